@@ -141,24 +141,26 @@ class _HeartbeatDetection(FoundDetection):
     def _explain_silence(self) -> DetectionParts:
         """Explain which heartbeat was the last to arrive, and why no newer heartbeat followed."""
         found = self._causes()
-        causes = proven = found.roots
-        roots = list(incident_steps(causes))
+        causes = found.roots
+        cause_steps = list(incident_steps(causes))
         down = self._incidents.absence(self._member, self._tick)
         if not causes and down:
             # The member's absence is a cause but not a root cause: without that scenario line, the
             # observer would still get no heartbeat.
-            causes, roots = [down], [*incident_steps([down], "cause")]
-        steps = [*roots, self._last_heartbeat()]
-        if self._missing or not roots or not down:
-            steps.append(self._no_heartbeat("missing" if roots or self._newer else "root"))
-        about = (
+            causes = [down]
+            cause_steps = list(incident_steps(causes, "cause"))
+        steps = [*cause_steps, self._last_heartbeat()]
+        is_explained_by_absence = down and cause_steps and not self._missing
+        if not is_explained_by_absence:
+            steps.append(self._no_heartbeat("missing" if cause_steps or self._newer else "root"))
+        silent = MemberSilent(
             self._tick,
             (self._observer,),
             self._member,
             self._last_heartbeat_tick,
-            lines_of(proven),
+            lines_of(found.roots),
         )
-        answer = MemberSilent(*about), self._verdict(causes, self._reached)
+        answer = silent, self._verdict(causes, self._reached)
         effect = new_step(self._detected(self._verb, self._tick), "effect")
         return DetectionParts(answer, [*in_order(steps, self._suspicion()), effect], found)
 
@@ -227,7 +229,7 @@ class _HeartbeatDetection(FoundDetection):
             chance for chance in chances if self._observers_heartbeats.reported(*chance) < 0
         ]
         fact = partial(NoHeartbeat, first, (observer,), observer, self._member)
-        if 2 * len(unlisted) >= len(chances) > 0:
+        if chances and 2 * len(unlisted) >= len(chances):
             return fact("all-shun" if len(unlisted) == len(chances) else "most-shun")
         knowing = sorted({peer for peer, _ in chances})
         return fact("chance", knowing=knowing, fanout=self._scenario.fanout)

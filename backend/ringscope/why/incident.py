@@ -1,6 +1,8 @@
 """Explain why a peer crashed, started or left, or a fault began or ended, and what followed."""
 
 from collections.abc import Iterator, Sequence
+from math import inf
+from typing import NamedTuple
 
 import msgspec
 
@@ -23,6 +25,18 @@ _MAX_OPERATION_STEPS = 4
 _REACTION_EVENTS = frozenset({MembersSuspected, MembersRemoved, MembersJoined, CopyStored})
 
 
+class _Recording(NamedTuple):
+    """A run up to tick `last`, by which the peers should have recovered from an incident.
+
+    `later` holds the events from the incident's tick on that may be reactions to it.
+    """
+
+    incidents: IncidentTracker
+    calls: CallTracker
+    later: list[AnyEvent]
+    last: int
+
+
 class WhyIncident(msgspec.Struct, frozen=True, tag=True):
     """Query: why did peers or the network change in this tick, and what were the consequences?"""
 
@@ -33,17 +47,7 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
 
         The explanation also shows the consequences. Raises `QueryError` if none of this happened.
         """
-        incidents, calls, later = IncidentTracker(), CallTracker(rerun.scenario), []
-        last = self.tick
-        dispatcher = EventDispatcher([incidents])
-        for span in rerun.spans(self.tick + recovery_ticks(rerun.scenario) + 1, self.tick):
-            calls.on_tick(span)
-            dispatcher.dispatch(span.events)
-            last = span.number
-            if last >= self.tick:
-                later += [
-                    e for e in span.events if type(e) in _REACTION_EVENTS and e.tick >= self.tick
-                ]
+        incidents, calls, later, last = self._record(rerun)
         begun = [incident for incident in incidents.all if incident.began == self.tick]
         over = [fault for fault in incidents.faults if fault.ended == self.tick]
         if not (begun or over):
@@ -53,7 +57,8 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
         ends = [new_step(FaultOver(self.tick, (), fault_fact(fault)), "root") for fault in over]
         answer: list[AnyFact] = [_origin(rerun, self.tick, [*begun, *over])]
         effects = [*_reactions(begun, later, incidents)]
-        if (actions := actions_of(begun)) and calls.ids:
+        actions = actions_of(begun)
+        if actions and calls.ids:
             others = _other_outcomes(rerun, calls, Actions(actions), self.tick)
             numbers = [got.transaction for got in others]
             answer.append(OperationsUnchanged(last, (), tuple(map(str, actions)), numbers))
@@ -64,22 +69,41 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
         question = f"What caused the change at tick {self.tick}?"
         return new_explanation(rerun, question, answer, steps, tick=self.tick, without=actions)
 
+    def _record(self, rerun: Rerun) -> _Recording:
+        incidents = IncidentTracker()
+        calls = CallTracker(rerun.scenario)
+        later: list[AnyEvent] = []
+        last = self.tick
+        dispatcher = EventDispatcher([incidents])
+        for span in rerun.spans(self.tick + recovery_ticks(rerun.scenario) + 1, self.tick):
+            calls.on_tick(span)
+            dispatcher.dispatch(span.events)
+            last = span.number
+            if last >= self.tick:
+                later += [
+                    e for e in span.events if type(e) in _REACTION_EVENTS and e.tick >= self.tick
+                ]
+        return _Recording(incidents, calls, later, last)
+
 
 def _origin(rerun: Rerun, tick: int, incidents: Sequence[Incident]) -> IncidentOrigin:
-    injected, written = {*rerun.injected}, {*rerun.scenario.timeline}
+    all_injected = set(rerun.injected)
+    all_written = set(rerun.scenario.timeline)
     actions = actions_of(incidents)
-    return IncidentOrigin(
-        tick,
-        (),
-        [str(action) for action in actions if action in injected],
-        [str(action) for action in actions if action in written and action not in injected],
-        [str(action) for action in actions if action not in written and action not in injected],
-        "lines"
-        if actions
-        else "code"
-        if any(incident.error for incident in incidents)
-        else "settings",
-    )
+    injected = []
+    written = []
+    others = []
+    for action in actions:
+        if action in all_injected:
+            injected.append(str(action))
+        elif action in all_written:
+            written.append(str(action))
+        else:
+            others.append(str(action))
+    if actions:
+        return IncidentOrigin(tick, (), injected, written, others, "lines")
+    has_error = any(incident.error for incident in incidents)
+    return IncidentOrigin(tick, (), [], [], [], "code" if has_error else "settings")
 
 
 def _reactions(
@@ -98,14 +122,20 @@ def _reactions(
     )
     yield from notice_facts("removed", (e for e in later if isinstance(e, MembersRemoved)), peers)
     yield from notice_facts("added", (e for e in later if isinstance(e, MembersJoined)), peers)
-    end = min(
-        (incident.began for incident in incidents.all if incident.began > begun[0].began),
-        default=None,
-    )
-    stored = (
-        event for event in later if isinstance(event, CopyStored) and event.cause == "stabilisation"
-    )
-    if copies := [event for event in stored if end is None or event.tick < end]:
+    yield from _restored_copies(begun[0].began, later, incidents)
+
+
+def _restored_copies(
+    tick: int, later: Sequence[AnyEvent], incidents: IncidentTracker
+) -> Iterator[CopiesRestored]:
+    """Describe the copies that stabilisation made before the first incident after `tick`."""
+    end = min((incident.began for incident in incidents.all if incident.began > tick), default=inf)
+    copies = [
+        event
+        for event in later
+        if isinstance(event, CopyStored) and event.cause == "stabilisation" and event.tick < end
+    ]
+    if copies:
         holders = sorted({event.peer for event in copies})
         yield CopiesRestored(copies[0].tick, holders, copies[-1].tick, len(copies))
 
@@ -118,11 +148,8 @@ def _other_outcomes(
     `without` holds these actions, all from `tick`. `calls` holds the operations of the actual run.
     """
     others = CallTracker(rerun.scenario)
-    until = (
-        max(request_id.request.tick for request_id in calls.ids.values())
-        + rerun.scenario.operation_timeout
-        + 1
-    )
+    last_start = max(request_id.request.tick for request_id in calls.ids.values())
+    until = last_start + rerun.scenario.operation_timeout + 1
     if until <= tick:
         return []
     for index, span in enumerate(rerun.spans_without(without, tick, until)):
@@ -131,13 +158,11 @@ def _other_outcomes(
         others.on_tick(span)
     found = []
     for number, request in calls.ids.items():
-        actual, other = calls.find(request), others.find(request)
-        if (
-            actual
-            and actual.outcome
-            and actual.ended is not None
-            and actual.outcome != (other and other.outcome)
-        ):
+        actual = calls.find(request)
+        other = others.find(request)
+        if not actual or not actual.outcome or actual.ended is None:
+            continue
+        if other is None or other.outcome != actual.outcome:
             name = rerun.cache.operations[number].asked
             found.append(
                 ClientGot(actual.ended, (actual.client,), number, actual.outcome, name=name)

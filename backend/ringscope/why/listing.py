@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from functools import cached_property
+from typing import NamedTuple
 
 import msgspec
 
@@ -53,13 +54,16 @@ class WhyListed(msgspec.Struct, frozen=True, tag=True):
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         listing = Listing(rerun, self.observer, self.member, until - 1)
         state, roots = listing.state, listing.roots()
-        does = "does peer {} list" if state.is_listed else "does peer {} not list"
-        question = f"Why {does.format(self.observer)} peer {self.member}?"
-        about = state.tick, state.peers, self.member, state.is_listed
+        lists = "list" if state.is_listed else "not list"
+        question = f"Why does peer {self.observer} {lists} peer {self.member}?"
         steps = in_order(incident_steps(roots), listing.between())
-        otherwise = ListOtherwise(*about[:3], not state.is_listed, lines_of(roots))
-        answer: list[AnyFact] = [state, otherwise] if roots else [state, *listing.trail_end()]
-        effect = new_step(ListSeen(*about), "effect")
+        about = state.tick, state.peers, self.member
+        answer: list[AnyFact] = [state]
+        if roots:
+            answer.append(ListOtherwise(*about, not state.is_listed, lines_of(roots)))
+        else:
+            answer += listing.trail_end()
+        effect = new_step(ListSeen(*about, state.is_listed), "effect")
         return new_explanation(rerun, question, answer, [*steps, effect], without=lines_of(roots))
 
 
@@ -67,10 +71,14 @@ def list_changes(tick: ComputedTick, observer: int, member: int) -> Iterator[boo
     """Yield True each time `observer` added `member` in `tick`, and False for each removal."""
     for event in tick.events:
         if isinstance(event, MembersJoined | MembersRemoved):
-            pairs = zip(event.observers, event.members, strict=True)
-            yield from (
-                type(event) is MembersJoined for pair in pairs if pair == (observer, member)
-            )
+            for pair in zip(event.observers, event.members, strict=True):
+                if pair == (observer, member):
+                    yield type(event) is MembersJoined
+
+
+class _ListChange(NamedTuple):
+    tick: int
+    is_added: bool
 
 
 class Listing:
@@ -85,32 +93,35 @@ class Listing:
         if observer == member:
             raise QueryError("choose two different peers")
         self._rerun, self._observer, self._member, self._last = rerun, observer, member, last
-        self._incidents = incidents = CauseTracker()
-        self._changes: list[tuple[int, bool]] = []
+        self._incidents = CauseTracker()
+        changes = []
         for tick in rerun.ticks(last + 1):
-            incidents.on_tick(tick)
-            self._changes += [
-                (tick.number, added) for added in list_changes(tick, observer, member)
-            ]
-        start = incidents.last(observer, last, *STARTS)
+            self._incidents.on_tick(tick)
+            for is_added in list_changes(tick, observer, member):
+                changes.append(_ListChange(tick.number, is_added))
+        start = self._incidents.last(observer, last, *STARTS)
         if start is None or self._is_down(observer):
             raise QueryError(f"peer {observer} is not running after {max(0, last + 1)} ticks")
-        if incidents.last(member, last, *STARTS) is None:
+        if self._incidents.last(member, last, *STARTS) is None:
             raise QueryError(f"peer {member} has not started in the first {last + 1} ticks")
-        self._changes = changes = [change for change in self._changes if change[0] >= start.began]
-        since, is_listed = changes[-1] if changes else (None, False)
+        self._changes = [change for change in changes if change.tick >= start.began]
+        since, is_listed = self._changes[-1] if self._changes else (None, False)
         is_up = not self._is_down(member)
-        last_change = incidents.last(member, last, *STARTS, *ABSENCES)
-        was_right = (
-            is_listed != is_up
-            and len(changes) > 1
-            and last_change
-            and changes[-2][0] >= last_change.began
-        )
-        undid = changes[-2][0] if was_right else None
+        undid = self._find_undone_change() if is_listed != is_up else None
         self.state = ListState(
             last, (observer,), member, is_listed, is_up, since, undid, start.began
         )
+
+    def _find_undone_change(self) -> int | None:
+        """Return the tick of the last change but one, if the member has kept its state since.
+
+        If the list is wrong at the end, that change was right, and the last change reversed it.
+        """
+        start_or_stop = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
+        if len(self._changes) < 2 or start_or_stop is None:
+            return None
+        tick = self._changes[-2].tick
+        return tick if tick >= start_or_stop.began else None
 
     def _is_down(self, peer: int) -> bool:
         down = self._incidents.last(peer, self._last, *ABSENCES)
@@ -185,28 +196,38 @@ class Listing:
         The range ends early at `self._last`. It is empty unless the join failed: `self._member` is
         running, but `self._observer` has not added it to its member list.
         """
-        starts = (
-            self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)
-        )
-        first = max(start.began for start in starts if start)
-        is_due = self.state.is_up and not self.state.is_listed and (self.state.since or 0) <= first
-        return range(first, min(self._last + 1, first + _JOINING_TICKS) if is_due else first)
+        first = max(start.began for start in self._last_starts())
+        is_missing = self.state.is_up and not self.state.is_listed
+        if not is_missing or (self.state.since or 0) > first:
+            return range(first, first)
+        return range(first, min(self._last + 1, first + _JOINING_TICKS))
+
+    def _last_starts(self) -> list[Incident]:
+        """Return the last start of the observer, and that of the member."""
+        peers = self._observer, self._member
+        starts = [self._incidents.last(peer, self._last, *STARTS) for peer in peers]
+        return [start for start in starts if start]
 
     def _change_step(self, index: int) -> ExplanationStep:
         tick, is_added = self._changes[index]
-        again = any(change[1] == is_added for change in self._changes[:index])
-        kind = MembersJoined if is_added else MembersRemoved
-        calls = self._handlers.calls(tick, tick) if self._handlers else []
-        observer_calls = (call for call in calls if call.peer == self._observer)
-        call = next(
-            (call for call in observer_calls if self._member in changed_members(call, kind)), None
-        )
+        again = any(change.is_added == is_added for change in self._changes[:index])
         about = tick, (self._observer,), self._member, is_added, again
+        call = self._find_call(self._changes[index])
         if call is None:
             return new_step(ListChanged(*about))
         place = call.places.get(self._member) or place_of(call, "members")
         fact = ListChanged(*about, trigger_of(call).clause, place)
         return new_step(fact, "cause", [call.cause.traced] if call.cause else [])
+
+    def _find_call(self, change: _ListChange) -> HandlerCall | None:
+        """Return the observer's handler call that made `change`, if a user's code made it."""
+        if not self._handlers:
+            return None
+        kind = MembersJoined if change.is_added else MembersRemoved
+        for call in self._handlers.calls(change.tick, change.tick):
+            if call.peer == self._observer and self._member in changed_members(call, kind):
+                return call
+        return None
 
     @cached_property
     def _trail(self) -> list[HandlerCall]:
@@ -216,22 +237,17 @@ class Listing:
         trail = [call for call in calls if call.peer == self._newcomer and call.sent][:1]
         while trail and len(trail) < _TRAIL:
             receivers = [message.receiver for message in trail[-1].sent if message.receiver]
-            nearest = (
-                receiver
-                for receiver in receivers
-                if receiver.peer in (self._observer, self._member)
-            )
             if not receivers:
                 break
-            trail.append(next(nearest, receivers[0]))
+            involved = [call for call in receivers if call.peer in (self._observer, self._member)]
+            trail.append(involved[0] if involved else receivers[0])
         return trail
 
     @property
     def _newcomer(self) -> int:
-        starts = (
-            self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)
-        )
-        return max((start.began, start.peer or 0) for start in starts if start)[1]
+        """The one of the two peers that started later."""
+        _, peer = max((start.began, start.peer or 0) for start in self._last_starts())
+        return peer
 
     @cached_property
     def _missing(self) -> MissingMessages:
@@ -248,8 +264,10 @@ class Listing:
             return MissingMessages(unhandled(sent, last), self._incidents, last)
 
         def select(event: MessagesSent) -> list[int]:
-            ends = enumerate(zip(event.sources, event.targets, strict=True))
-            return [at for at, pair in ends if peer in pair] if event.layer == "membership" else []
+            if event.layer != "membership":
+                return []
+            links = zip(event.sources, event.targets, strict=True)
+            return [number for number, link in enumerate(links) if peer in link]
 
         tracker, tracked, received = MessageTracker(select), [], set()
         for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):

@@ -146,15 +146,16 @@ class _Delivery:
                 self._faults = _faults_of(message, sent)
                 if message.layer == "store":
                     self._content = tick.cluster.network.store_sent[message.original][2]
-            if message is not None:
-                if message.arrival == tick.number:
-                    self._at_arrival = tick.events
-                    self._reactions = [] if self._has_handlers else [*self._react(message, tick)]
-                if message.is_lost or self._at_arrival:
-                    break
-                self._before = tick.cluster.group.heartbeat[message.target - 1].copy()
-                if self._has_handlers:
-                    continue
+            if message is None:
+                continue
+            if message.arrival == tick.number:
+                self._at_arrival = tick.events
+                self._reactions = [] if self._has_handlers else list(self._react(message, tick))
+            if message.is_lost or self._at_arrival:
+                break
+            # Note the receiver's state, because the message may arrive in the next tick.
+            self._before = tick.cluster.group.heartbeat[message.target - 1].copy()
+            if not self._has_handlers:
                 coordinator = tick.cluster.store_node(message.target).coordinator
                 pending = coordinator.pending.get(message.transaction)
                 self._was_writing = pending is not None and pending.goal is not None
@@ -177,10 +178,11 @@ class _Delivery:
 
     def explain(self) -> Explanation:
         message = self._message
-        first, *further = self._effects()
-        hindered = [first] if further and isinstance(first, MessageHindered) else []
-        if hindered:
-            first, *further = further
+        effects = self._effects()
+        hindered = []
+        if len(effects) > 1 and isinstance(effects[0], MessageHindered):
+            hindered.append(effects.pop(0))
+        first, *further = effects
         sent = MessageMoved(message.tick, (message.source,), message.id, "sent")
         has_arrived = message.arrival is not None and bool(self._at_arrival)
         end = self._moved("arrived" if has_arrived else "missing")
@@ -204,12 +206,10 @@ class _Delivery:
         The tick is the arrival tick, or the sending tick if the message did not arrive.
         """
         message = self._message
-        has_arrived = message.arrival is not None and self._at_arrival
-        return (
-            (message.arrival or 0) if has_arrived else message.tick,
-            (message.target,),
-            message.id,
-        )
+        tick = message.tick
+        if message.arrival is not None and self._at_arrival:
+            tick = message.arrival
+        return tick, (message.target,), message.id
 
     def _moved(self, stage: Stage) -> MessageMoved:
         return MessageMoved(*self._end, stage)
@@ -318,7 +318,9 @@ class _Delivery:
         if self._node_message:
             return [*fate, self._handling(self._node_message, message.arrival)]
         changes = self._list_changes() if message.layer == "membership" else self._store_changes()
-        return fate + ([*changes] or [TargetReacted(*self._end, "nothing")])
+        if facts := list(changes):
+            return fate + facts
+        return [*fate, TargetReacted(*self._end, "nothing")]
 
     def _handling(self, message: SentMessage, arrival: int) -> AnyFact:
         if call := message.receiver:
@@ -333,13 +335,15 @@ class _Delivery:
 
     def _list_changes(self) -> Iterator[AnyFact]:
         """Yield facts on how the message changed its receiver's member list."""
-        message, target = self._message, self._message.target
+        message = self._message
+        target = message.target
+        tick, _, _ = self._end
         size = min(len(self._sent), len(self._before))
         newer = (np.flatnonzero(self._sent[:size] > self._before[:size]) + 1).tolist()
         if message.kind == "goodbye":
             newer = [message.source]
         elif newer:
-            yield ListUpdated(*self._end[:2], "newer", newer)
+            yield ListUpdated(tick, (target,), "newer", newer)
         members = set(newer)
         for kind, how in _CHANGES.items():
             changed = [
@@ -347,10 +351,10 @@ class _Delivery:
                 for event in self._at_arrival
                 if type(event) is kind
                 for by, member in zip(event.observers, event.members, strict=True)
-                if by == target != member and member in members
+                if by == target and member != target and member in members
             ]
             if changed:
-                yield ListUpdated(*self._end[:2], how, changed)
+                yield ListUpdated(tick, (target,), how, changed)
 
     def _store_changes(self) -> Iterator[AnyFact]:
         """Yield facts on what the receiver did with a message of the built-in store."""
@@ -361,11 +365,9 @@ class _Delivery:
             carried = {(content.key, content.copy)}
         for event in self._at_arrival:
             match event:
-                case CopyStored(peer=message.target, key=key, value=value) if (
-                    key,
-                    Copy(event.version, value),
-                ) in carried:
-                    yield CopiesChanged(event.tick, (target,), key, value)
+                case CopyStored(peer=message.target, key=key, value=value):
+                    if (key, Copy(event.version, value)) in carried:
+                        yield CopiesChanged(event.tick, (target,), key, value)
                 case CopyDropped(peer=message.target, key=key) if key in message.keys:
                     yield CopiesChanged(event.tick, (target,), key, None, is_dropped=True)
                 case OperationEnded(transaction=message.transaction, outcome=outcome):

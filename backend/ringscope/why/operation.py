@@ -89,13 +89,14 @@ def _explanation(traced: TracedOperation) -> Explanation:
             traced.run.rerun, question, [fact], steps, key=key, transaction=number
         )
     outcome = outcome_of(traced)
-    question = f"Why did {operation} {OUTCOME_WORDS[ended.outcome].infinitive}?"
-    if ended.outcome == "lost":
-        question = f"Why was {operation} lost?"
-    if ended.logged:
-        question = f"Why did {operation} not succeed?"
     if outcome.wrong:
         question = f"Why did {operation} get a wrong answer?"
+    elif ended.logged:
+        question = f"Why did {operation} not succeed?"
+    elif ended.outcome == "lost":
+        question = f"Why was {operation} lost?"
+    else:
+        question = f"Why did {operation} {OUTCOME_WORDS[ended.outcome].infinitive}?"
     parts = outcome.answer(), outcome.steps(), outcome.notes()
     without = lines_of(outcome.causes.faults)
     return new_explanation(

@@ -1,6 +1,6 @@
 """Build a `.conf` file that repeats a run without the actions that an explanation blames."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 
 from msgspec.structs import replace
 
@@ -37,22 +37,39 @@ def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
         # line cannot express that.
         if len(test) > _MAX_SPELLED or (scenario.crud_test and scenario.capabilities.is_remote):
             return ""
-        keeps_loss = not any(isinstance(action, Drop) and str(action) in lines for action in test)
-        loss_settings = () if keeps_loss else ("DROP_MSG", "MSG_DROP_PROB")
         actions[:0] = [action for action in test if not isinstance(action, Drop)]
-        for key in ("CRUD_TEST", "KEYS", "SINGLE_FAILURE", *loss_settings):
-            text = with_value(text, key, None)
-        text = with_value(text, "TICKS", str(scenario.ticks))
+        omits_loss = any(isinstance(action, Drop) and str(action) in lines for action in test)
+        text = _without_test(text, scenario.ticks, omits_loss=omits_loss)
     if not lines:
         return ""
     in_order = map(str, sorted(actions, key=lambda action: action.tick))
-    kept = [line for line in in_order if line not in lines]
+    return _valid_conf(text, [line for line in in_order if line not in lines], inputs.name)
+
+
+def _without_test(conf: str, ticks: int, *, omits_loss: bool) -> str:
+    """Remove the settings of the course's test from a `.conf` text, but keep the run's length."""
+    keys = ["CRUD_TEST", "KEYS", "SINGLE_FAILURE"]
+    if omits_loss:
+        keys += ["DROP_MSG", "MSG_DROP_PROB"]
+    for key in keys:
+        conf = with_value(conf, key, None)
+    return with_value(conf, "TICKS", str(ticks))
+
+
+def _valid_conf(settings: str, timeline: Iterable[str], name: str) -> str:
+    """Return a `.conf` text with those lines of `timeline` that the parser accepts.
+
+    Returns an empty string if the parser rejects the settings.
+    """
+    kept = list(timeline)
     while True:
-        conf = with_timeline(text, kept)
+        conf = with_timeline(settings, kept)
         try:
-            parse_scenario(conf, inputs.name)
+            parse_scenario(conf, name)
         except ScenarioError as error:
-            index = (error.line or 0) - 1 - (conf.count("\n") - len(kept))
+            # The timeline is at the end of the text.
+            first_line = conf.count("\n") - len(kept) + 1
+            index = (error.line or 0) - first_line
             if index < 0:
                 return ""
             del kept[index]

@@ -84,7 +84,9 @@ class ExplainedOutcome(ABC):
         self._id = run.calls.ids[ended.transaction]
         wrong = run.calls.checked_answers(ended.key).wrong if run.is_linearizable else {}
         self.wrong, self.is_stuck = wrong.get(ended.transaction), is_stuck
-        self._given = found and found._replace(roots=run.incidents.find_equivalents(found.roots))
+        self._given = None
+        if found is not None:
+            self._given = found._replace(roots=run.incidents.find_equivalents(found.roots))
 
     @abstractmethod
     def between(self) -> list[ExplanationStep]:
@@ -150,7 +152,8 @@ class ExplainedOutcome(ABC):
         roots = [*incident_steps(self._faults)]
         if self._ended.outcome == "lost" and not roots:
             roots = [*incident_steps(self._suspects(), "cause")]
-        disks = incident_steps(self._needed_disks[0], "cause")
+        restarts, _ = self._needed_disks
+        disks = incident_steps(restarts, "cause")
         return [*in_order(roots, disks, self.between()), new_step(self.effect(), "effect")]
 
     def effect(self) -> ClientGot:
@@ -163,7 +166,9 @@ class ExplainedOutcome(ABC):
     def notes(self) -> list[AnyFact]:
         """Return the explanation's closing notes: caveats, and fixes such as a longer timeout."""
         luck = doubt_facts(self._found, self._ended.tick, self._ended.transaction)
-        return [*self._lasting(), *luck, *self._needed_disks[1], *self.cures()]
+        lasting = list(self._lasting())
+        _, disk_notes = self._needed_disks
+        return [*lasting, *luck, *disk_notes, *self.cures()]
 
     def left_out(self) -> list[AnyFact]:
         """If the client got a wrong result, describe the peers whose data the store overlooked.
@@ -186,8 +191,10 @@ class ExplainedOutcome(ABC):
 
     @cached_property
     def _found(self) -> Causes:
-        if self._given is not None or self._is_plain:
-            return self._given or Causes([], [])
+        if self._given is not None:
+            return self._given
+        if self._is_plain:
+            return Causes([], [])
         first, last = self._started, self._ended.tick
         near, every = self._suspects(), self._traced.incidents.until(last)
         # Most refusals are not caused by a fault, and the full search costs one rerun per action.
@@ -222,13 +229,16 @@ class ExplainedOutcome(ABC):
         other = self._run.alternatives.without(actions, self._id).find(self._id)
         if other is not None and other.client != self._ended.coordinator:
             return True
+        return self._is_restart_after_harmless_stop(actions) or any(map(is_random_fault, roots))
+
+    def _is_restart_after_harmless_stop(self, actions: Actions) -> bool:
         incidents = self._traced.incidents
         for incident in incidents.all:
             if incident.kind == "returned" and incident.peer and actions == {incident.action}:
                 down = incidents.last(incident.peer, incident.began, *ABSENCES)
                 if down and down.action and self._is_as_bad_without(Actions([down.action])):
                     return True
-        return any(map(is_random_fault, roots))
+        return False
 
     def _coordinator_stop(self) -> list[Incident]:
         stop = self._traced.incidents.last(self._ended.coordinator, self._ended.tick, *ABSENCES)
@@ -309,7 +319,9 @@ class ExplainedOutcome(ABC):
         ]
         if self._long_over is not None:
             yield LongOver(self._long_over, (), lines_of(self._faults))
-        elif 0 < len(lines := lines_of(lasting)) < len(actions_of(self._faults)):
+            return
+        lines = lines_of(lasting)
+        if 0 < len(lines) < len(actions_of(self._faults)):
             yield StillInForce(self._ended.tick, (), lines, self._ended.transaction)
 
     @cached_property
@@ -349,7 +361,8 @@ class ExplainedOutcome(ABC):
         timeout = self._run.timeout
         active = self._traced.incidents.faults_during(self._started, self._ended.tick)
         longer = min(timeout * (2 + _delay_of({*active, *self._faults})), MAX_TICKS)
-        if (took := self._ticks_with(longer)) <= timeout:
+        took = self._ticks_with(longer)
+        if took <= timeout:
             return
         if took < longer and self._ticks_with(took) == took:
             longer = took
@@ -364,7 +377,9 @@ class ExplainedOutcome(ABC):
             other = self._run.alternatives.with_timeout(timeout, self._id).find(self._id)
         except WorkLimitError:
             return 0
-        return (other.ended or 0) - other.started if other and other.answered else 0
+        if other is None or not other.answered:
+            return 0
+        return (other.ended or 0) - other.started
 
     def _without_faults(self) -> Iterator[AnyFact]:
         """Describe how the operation ends in a rerun without the faults blamed for its outcome."""

@@ -1,6 +1,7 @@
 """Add printed output and times in seconds to an explanation, if peers run standalone programs."""
 
 from collections import defaultdict
+from collections.abc import Sequence
 from dataclasses import replace as other_rerun
 
 from msgspec.structs import replace
@@ -29,28 +30,40 @@ def with_output(explanation: Explanation, rerun: Rerun) -> Explanation:
     if tick_ms is None or not explanation.steps:
         return explanation
     printed, observations = _output(rerun, max(step.tick for step in explanation.steps) + 1)
-    steps: list[ExplanationStep] = []
-    for step in reversed(explanation.steps):
-        is_code = step.part == "cause" and len(step.peers) == 1
-        has_room = sum(isinstance(added.fact, PeerPrinted) for added in steps) < _STEPS
-        if is_code and has_room and (lines := printed.pop((step.tick, step.peers[0]), None)):
-            fact = PeerPrinted(step.tick, step.peers, lines[:_LINES], len(lines[_LINES:]))
-            steps.append(new_step(fact))
-        steps.append(step)
+    steps = _with_printed_lines(explanation.steps, printed)
     seen = [
         SystemObserved(observation.first.tick, (observation.first.peer,), observation.first.text)
         for observation in observations.all[-_OBSERVATIONS:]
     ]
+    notes = [*explanation.notes, *(fact.text for fact in seen)]
     return replace(
         explanation,
         headline=with_seconds(explanation.headline, tick_ms),
         answer=with_seconds(explanation.answer, tick_ms),
-        steps=[_timed(step, tick_ms) for step in reversed(steps)],
-        notes=[
-            with_seconds(note, tick_ms) for note in (*explanation.notes, *(x.text for x in seen))
-        ],
+        steps=[_timed(step, tick_ms) for step in steps],
+        notes=[with_seconds(note, tick_ms) for note in notes],
         facts=(*explanation.facts, *seen),
     )
+
+
+def _with_printed_lines(
+    steps: Sequence[ExplanationStep], printed: dict[tuple[int, int], list[str]]
+) -> list[ExplanationStep]:
+    """Follow each of the last few steps about one peer with what it printed in that tick.
+
+    The lines that are used are removed from `printed`, so that they appear only once.
+    """
+    backwards: list[ExplanationStep] = []
+    for step in reversed(steps):
+        is_code = step.part == "cause" and len(step.peers) == 1
+        has_room = sum(isinstance(added.fact, PeerPrinted) for added in backwards) < _STEPS
+        if is_code and has_room:
+            lines = printed.pop((step.tick, step.peers[0]), None)
+            if lines:
+                fact = PeerPrinted(step.tick, step.peers, lines[:_LINES], len(lines[_LINES:]))
+                backwards.append(new_step(fact))
+        backwards.append(step)
+    return backwards[::-1]
 
 
 def _timed(step: ExplanationStep, tick_ms: int) -> ExplanationStep:
@@ -66,7 +79,8 @@ def _output(rerun: Rerun, until: int) -> tuple[dict[tuple[int, int], list[str]],
     """
 
     def new_cluster() -> Cluster:
-        (cluster := rerun.new_cluster()).hosting.reports_prints = True
+        cluster = rerun.new_cluster()
+        cluster.hosting.reports_prints = True
         return cluster
 
     printed: dict[tuple[int, int], list[str]] = defaultdict(list)

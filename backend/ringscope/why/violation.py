@@ -104,19 +104,17 @@ class ExplainedViolation:
         if change is None or change.standing != "violated":
             raise QueryError(f"{name} is not violated in the first {rerun.until} ticks")
         self.tick, self._verdict = change.tick - 1, change
-        ends = (
-            event
-            for event in events
-            if isinstance(event, OperationEnded) and event.tick == self.tick
-        )
-        timeouts = [
-            event.transaction
-            for event in ends
-            if (event.outcome, event.key) == ("timeout", change.key)
-        ]
-        self._transaction = change.transaction or (
-            timeouts[-1] if name == "progress" and timeouts else 0
-        )
+        self._transaction = change.transaction or 0
+        if not self._transaction and name == "progress":
+            self._transaction = self._last_timeout(events)
+
+    def _last_timeout(self, events: Sequence[AnyEvent]) -> int:
+        """Return the last operation on the verdict's key that timed out in `self.tick`, or 0."""
+        for event in reversed(events):
+            if isinstance(event, OperationEnded) and event.tick == self.tick:
+                if event.outcome == "timeout" and event.key == self._verdict.key:
+                    return event.transaction
+        return 0
 
     @cached_property
     def counterexample(self) -> Counterexample | None:
@@ -135,7 +133,8 @@ class ExplainedViolation:
     @property
     def causes(self) -> Causes:
         """The causes of the violation, such as crashes. Leaving them out prevents it."""
-        return self._search[0]
+        causes, _ = self._search
+        return causes
 
     @cached_property
     def _search(self) -> tuple[Causes, int]:
@@ -170,18 +169,20 @@ class ExplainedViolation:
         subject = _Subject()
         with suppress(QueryError):  # The peers or copies in question may be gone.
             subject = self._subject()
-        # If there is no root cause, crashes and leaves still help to understand the run.
-        so_far = self._incidents.until(self.tick)
-        stops = [incident for incident in so_far if incident.kind in ABSENCES and not roots][
-            -_MAX_STOPS:
-        ]
-        steps = in_order(incident_steps(roots), incident_steps(stops, "cause"), subject.steps)
+        steps = in_order(incident_steps(roots), self._background_steps(), subject.steps)
         # State the verdict only once: in the last step if there is a better summary for the answer,
         # and otherwise in the answer.
-        ends = subject.ends or [violated if subject.summary else replace(violated, statement="")]
+        ends: Sequence[AnyFact]
+        if subject.ends:
+            ends = subject.ends
+        elif subject.summary:
+            ends = [violated]
+        else:
+            ends = [replace(violated, statement="")]
         steps += [new_step(fact, "effect") for fact in ends]
         first, *more = subject.summary or [violated]
         why = [*self._otherwise(), *more] if roots else [*more, *self._otherwise()]
+        _, checked_until = self._search
         return new_explanation(
             self._rerun,
             f"Why is the property {self._name} violated?",
@@ -192,8 +193,16 @@ class ExplainedViolation:
             key=self._verdict.key,
             transaction=self._transaction,
             without=lines_of(roots),
-            takes_all=takes_all(partial(self._happens_without, self._search[1]), actions_of(roots)),
+            takes_all=takes_all(partial(self._happens_without, checked_until), actions_of(roots)),
         )
+
+    def _background_steps(self) -> Iterable[ExplanationStep]:
+        """If there is no root cause, show the last crashes and leaves, which may still help."""
+        if self.causes.roots:
+            return ()
+        so_far = self._incidents.until(self.tick)
+        stops = [incident for incident in so_far if incident.kind in ABSENCES]
+        return incident_steps(stops[-_MAX_STOPS:], "cause")
 
     def _subject(self) -> _Subject:
         rerun, verdict, tick = self._rerun, self._verdict, self.tick
@@ -246,9 +255,14 @@ class ExplainedViolation:
             return peers[0], peers[1]
         if kind in ("outsider", "no-group"):
             outsider = peers[0] if peers else _INTRODUCER + 1
-            return outsider, _INTRODUCER + (outsider == _INTRODUCER)
-        if kind != "different-lists":
-            return None
+            member = _INTRODUCER + 1 if outsider == _INTRODUCER else _INTRODUCER
+            return outsider, member
+        if kind == "different-lists":
+            return self._find_lone_mistake(peers)
+        return None
+
+    def _find_lone_mistake(self, peers: Sequence[int]) -> tuple[int, int] | None:
+        """Return (observer, member) for a member about which exactly one of `peers` is wrong."""
         with self._rerun.cluster_at(self.tick + 1) as cluster:
             lists = cluster.group.last_seen >= 0
         for member in range(1, len(lists) + 1):
@@ -295,9 +309,11 @@ class ExplainedViolation:
             dispatcher.dispatch(span.events)
             if incidents:
                 incidents.on_tick(span)
-            for last in (change for change in monitor.changes[known:] if change.name == self._name):
-                if last.standing == "violated":
-                    return last, span.events
+            for change in monitor.changes[known:]:
+                if change.name == self._name:
+                    last = change
+                    if change.standing == "violated":
+                        return change, span.events
         return last, ()
 
     def _happens_without(self, until: int, actions: Actions) -> bool:
@@ -311,13 +327,11 @@ class ExplainedViolation:
           restart or `HEAL` proves nothing, because the property can then stay undecided for ever.
         """
         change, _ = self._check_property(self._rerun.spans_without(actions, 0, until))
-        if change and change.kind == "missing-write" and change.peers:
+        if change is None:
+            return True
+        is_on_disk = change.kind == "missing-write" and change.peers
+        if is_on_disk or change.kind == "unchecked":
             return False
-        if (
-            change
-            and change.standing == "open"
-            and len(actions) == 1
-            and change.kind != "unchecked"
-        ):
+        if change.standing == "open" and len(actions) == 1:
             return all_have_impact(actions, "starts", "ends")
-        return change is None or (change.standing != "holds" and change.kind != "unchecked")
+        return change.standing != "holds"
