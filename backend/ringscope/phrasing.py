@@ -24,7 +24,8 @@ def join_words(things: Iterable[object], most: int | None = None, last: str = "a
     if most is not None and len(named) > most:
         named[most - 1 :] = [f"{len(named) - most + 1} more"]
     texts = [*map(str, named)]
-    return f" {last} ".join(filter(None, (", ".join(texts[:-1]), *texts[-1:])))
+    parts = [", ".join(texts[:-1]), *texts[-1:]]
+    return f" {last} ".join(filter(None, parts))
 
 
 def quoted(sentences: Iterable[str]) -> str:
@@ -54,7 +55,9 @@ def count(n: int, noun: str, many: str = "") -> str:
 
     `many` is the plural. It defaults to the singular with an "s".
     """
-    return f"{number_word(n)} {noun if n == 1 else many or f'{noun}s'}"
+    if n != 1:
+        noun = many or f"{noun}s"
+    return f"{number_word(n)} {noun}"
 
 
 def pluralize(n: float, noun: str) -> str:
@@ -115,7 +118,8 @@ def peer_list(numbers: Sequence[int], most: int | None = None) -> str:
     """
     if not numbers:
         return "no peer"
-    return f"peer{'s' if len(numbers) > 1 else ''} {join_words(numbers, most)}"
+    noun = "peers" if len(numbers) > 1 else "peer"
+    return f"{noun} {join_words(numbers, most)}"
 
 
 def peer_set(numbers: Iterable[int], most: int = 6) -> str:

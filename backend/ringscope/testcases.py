@@ -150,9 +150,8 @@ class Named(NamedTuple):
         found = assignments_in(self.path, has_mp1)
         if len(found) == 1:
             return [self]
-        return [
-            look_up(folder)._replace(remark=self.remark) for folder in found[0 if has_mp1 else 1 :]
-        ]
+        folders = found if has_mp1 else found[1:]
+        return [look_up(folder)._replace(remark=self.remark) for folder in folders]
 
 
 def look_up(given: PathLike[str] | str) -> Named:
@@ -191,9 +190,10 @@ def _find_shipped_for_path(path: Path) -> Named | None:
     Returns None if there is no such shipped file, or if the path points to the user's own work.
     """
     word = str(path)
-    shipped_file = (
-        (shipped_nodes() | shipped()).get(word) if word == path.name == path.stem else None
-    )
+    is_bare_word = word == path.name == path.stem
+    if not is_bare_word:
+        return None
+    shipped_file = (shipped_nodes() | shipped()).get(word)
     if shipped_file is None or path.is_file() or is_solution(path):
         return None
     if path.is_dir() and is_node_file(shipped_file):
@@ -210,9 +210,8 @@ def _prefer_users_file(word: str, shipped_file: Path) -> Named:
     """
     plain, file = Path(word), Path(shipped_file.name)
     has_file = file.is_file() and not file.samefile(shipped_file)
-    description = (
-        f"the {'example' if is_node_file(shipped_file) else 'scenario'} that comes with Ringscope"
-    )
+    noun = "example" if is_node_file(shipped_file) else "scenario"
+    description = f"the {noun} that comes with Ringscope"
     for candidate, is_meant in (
         (plain, plain.is_file()),
         (file, has_file and is_node_file(file)),
@@ -248,7 +247,6 @@ def _has_sources(folder: Path) -> bool:
 
 
 def _course_first(name: str) -> tuple[int, str]:
-    return (
-        COURSE_SCENARIOS.index(name) if name in COURSE_SCENARIOS else len(COURSE_SCENARIOS),
-        name,
-    )
+    if name in COURSE_SCENARIOS:
+        return COURSE_SCENARIOS.index(name), name
+    return len(COURSE_SCENARIOS), name

@@ -114,8 +114,13 @@ def _without_columns(log: str) -> str:
     """Join the cells of records that a spreadsheet has split at their spaces."""
 
     def joined(line: str) -> str:
-        found = _COLUMNS.match(line) if len(line) < 10_000 and "\r" not in line else None
-        return " ".join(["", *next(csv.reader([line], delimiter=found[1]))]) if found else line
+        if len(line) >= 10_000 or "\r" in line:
+            return line
+        found = _COLUMNS.match(line)
+        if not found:
+            return line
+        cells = next(csv.reader([line], delimiter=found[1]))
+        return " ".join(["", *cells])
 
     return "\n".join(map(joined, log.split("\n")))
 
@@ -126,23 +131,33 @@ def _without_margin(log: str) -> str:
     Similar text is also removed from lines that are not records.
     """
     lines = log.split("\n")
-    starts = [head.start() if (head := _find_record_head(line)) else None for line in lines]
-    margins = [line[:at].strip() for line, at in zip(lines, starts, strict=True) if at is not None]
+    heads = [_find_record_head(line) for line in lines]
+    margins = [head.string[: head.start()].strip() for head in heads if head]
     if not any(margins):
         return log
-    parts = re.findall(r"\d+|\S", margins[len(margins) // 2])
-    shape = "".join(r"\s*+" + (r"\d++" if part.isdigit() else re.escape(part)) for part in parts)
-    similar_margin = re.compile(rf"^{shape}\s?" if shape else "^")
-    return "\n".join(
-        similar_margin.sub("", line, 1) if start is None else " " + line[start:]
-        for line, start in zip(lines, starts, strict=True)
-    )
+    similar_margin = _compile_similar(margins[len(margins) // 2])
+    cleaned = []
+    for line, head in zip(lines, heads, strict=True):
+        if head:
+            cleaned.append(" " + line[head.start() :])
+        else:
+            cleaned.append(similar_margin.sub("", line, 1))
+    return "\n".join(cleaned)
+
+
+def _compile_similar(margin: str) -> re.Pattern[str]:
+    """Return a pattern for `margin` at the start of a line, with any numbers and spacing."""
+    shape = ""
+    for part in re.findall(r"\d+|\S", margin):
+        shape += r"\s*+"
+        shape += r"\d++" if part.isdigit() else re.escape(part)
+    return re.compile(rf"^{shape}\s?" if shape else "^")
 
 
 def _without_right_margin(log: str) -> str:
     """Remove text that copying added at the ends of the lines, such as the `$` of `cat -A`."""
     ends = Counter(re.sub(r"\d+", "0", end.strip()) for end in _BEFORE_END.findall(log))
-    [(end, _)] = ends.most_common(1) or [("", 0)]
+    end = max(ends, key=ends.__getitem__, default="")
     if not end or len(end) > _MAX_MARGIN_CHARS:
         return log
     shape = re.escape(end).replace("0", r"\d{1,20}") if end.strip(',;"') else '[,;"]{1,40}'

@@ -48,6 +48,10 @@ def is_outside_tools(path: str) -> bool:
     return _IGNORED.isdisjoint(path.split("/"))
 
 
+def _personal_names(folders: Sequence[str], *, with_dates: bool = True) -> set[str]:
+    return {personal_part(basename(folder), with_dates=with_dates) for folder in folders} - {""}
+
+
 def _name_below(top: str, folder: str) -> str:
     """Return the path from `top` to `folder`, without extensions and parents such as `mp1`."""
     *parents, last = map(without_extension, folder[len(top) :].lstrip("/").split("/"))
@@ -139,11 +143,11 @@ class Owners:
                     yield folder, _name_below(top, folder)
 
     def _students_below(self, folder: str) -> Iterator[str]:
-        is_student = self._is_student(folder)
-        if is_student or folder in self._work:
+        if self._is_student(folder):
             yield folder
-        if is_student:
             return
+        if folder in self._work:
+            yield folder
         for child in self._children[folder]:
             yield from self._students_below(child)
 
@@ -154,31 +158,42 @@ class Owners:
             return True
         if self._find_other_students(folder):
             return False
-        with_work = [child for child in self._children[folder] if self._work_in[child]]
-        inside, sectioned = with_work or self._children[folder], is_section(self._name(folder))
-        with_dates = is_top or sectioned
-        names = {personal_part(basename(child), with_dates=with_dates) for child in inside} - {""}
-        if names and sectioned and not (is_top and with_work):
+        with_work = self._list_children_with_work(folder)
+        has_section_name = is_section(self._name(folder))
+        children = with_work or self._children[folder]
+        names = _personal_names(children, with_dates=is_top or has_section_name)
+        if names and has_section_name and not (is_top and with_work):
             return False
         if self._fits(self._work_in[folder]):
             return True
         return len(names) < 2 and all(map(self._is_student, with_work))
 
+    def _list_children_with_work(self, folder: str) -> list[str]:
+        return [child for child in self._children[folder] if self._work_in[child]]
+
     def _has_single_owner(self, top: str) -> bool:
         """Return whether the subfolders of `top` belong to one student, and not to several."""
-        with_work = [child for child in self._children[top] if self._work_in[child]]
-        names = {personal_part(basename(child)) for child in with_work} - {""}
+        with_work = self._list_children_with_work(top)
         if len(with_work) == 1 and with_work == self._work_in[top]:
-            others = [child for child in self._children[top] if child not in with_work]
-            other_names = {personal_part(basename(child)) for child in others} - names - {""}
-            others += (path for path in self._tree.files if with_work[0] not in upwards(path))
-            is_submitted = (
-                _SOLUTION.search(path) or ARCHIVE_ENDING.search(path) for path in others
-            )
-            return not (names and other_names) and not any(is_submitted)
-        parts = [name for child in with_work if _PART.match(name := basename(child))]
-        is_numbered = not any(map(_ASSIGNMENT.match, parts))
-        return not names or (len(parts) == len(with_work) and (len(names) < 2 or is_numbered))
+            return not self._has_other_students_beside(with_work[0], top)
+        names = _personal_names(with_work)
+        if not names:
+            return True
+        # Folders such as `test1` and `test2` are parts of one student's work. So are `mp1_ann` and
+        # `mp2_ann`, but not `mp1_ann` and `mp2_bob`.
+        folder_names = [basename(child) for child in with_work]
+        if not all(_PART.match(name) for name in folder_names):
+            return False
+        return len(names) < 2 or not any(_ASSIGNMENT.match(name) for name in folder_names)
+
+    def _has_other_students_beside(self, work: str, top: str) -> bool:
+        """Return whether `top` seems to hold other submissions beside its only gradable `work`."""
+        others = [child for child in self._children[top] if child != work]
+        names = _personal_names([work])
+        if names and _personal_names(others) - names:
+            return True
+        others += (path for path in self._tree.files if work not in upwards(path))
+        return any(_SOLUTION.search(path) or ARCHIVE_ENDING.search(path) for path in others)
 
     def _is_submission(self, folder: str) -> bool:
         """Return whether a candidate folder is a student's submission, and not other material."""

@@ -199,7 +199,9 @@ def identify_as(kind: Assignment, logs: Sequence[FoundLog]) -> list[FoundLog]:
     found = []
     for folder in dict.fromkeys(log.folder for log in logs):
         inside = [identify_again(log) for log in logs if log.folder == folder]
-        found += _by_numbers(inside, kind) if folder in folders or not folders else inside
+        if folder in folders or not folders:
+            inside = _by_numbers(inside, kind)
+        found += inside
     return found
 
 
@@ -239,14 +241,14 @@ def guess_from_records(records: Records, ignore_store: bool = False) -> Guess:
             "keys"
         )
         return Guess(tuple(TESTS["mp2"]), why, True)
-    why = f"it ends at tick {records.last_tick} without a failure"
-    why += "" if operations else " or an operation"
+    if not any(records):
+        why = "it has no line in the format of the course's program"
+    elif operations:
+        why = f"it ends at tick {records.last_tick} without a failure"
+    else:
+        why = f"it ends at tick {records.last_tick} without a failure or an operation"
     is_store = any(created.store for created in records.of(CreatedRecord))
-    return Guess(
-        (),
-        why if any(records) else "it has no line in the format of the course's program",
-        is_store,
-    )
+    return Guess((), why, is_store)
 
 
 def _identify(path: str, file: UserFile, by_folder: bool) -> list[FoundLog]:
@@ -261,10 +263,13 @@ def _identify(path: str, file: UserFile, by_folder: bool) -> list[FoundLog]:
     if len(runs) == 1 and rank > HINTED:
         return [FoundLog(path, runs[0], named_test, rank)]
     found = []
-    for number, run in enumerate(runs, 1 if len(runs) > 1 else 0):
+    first_number = 1 if len(runs) > 1 else 0
+    for number, run in enumerate(runs, first_number):
         guess = guess_scenario(run)
-        log = FoundLog(path, run, next(iter(guess.tests), None), 0, guess, number)
-        found.append(log._replace(test=named_test, rank=rank) if guess.allows(named_test) else log)
+        if guess.allows(named_test):
+            found.append(FoundLog(path, run, named_test, rank, guess, number))
+        else:
+            found.append(FoundLog(path, run, next(iter(guess.tests), None), 0, guess, number))
     return found
 
 
@@ -273,8 +278,11 @@ def _scenario_and_rank(path: str, by_folder: bool) -> tuple[str | None, int]:
         return named[1], NAMED
     if by_folder and (test := scenario_of_folder(path)):
         return test, IN_FOLDER
-    test = _scenario_in(path) or (scenario_hinted_by_folder(path) if by_folder else None)
-    return test, HINTED if test else 0
+    if test := _scenario_in(path):
+        return test, HINTED
+    if by_folder and (test := scenario_hinted_by_folder(path)):
+        return test, HINTED
+    return None, 0
 
 
 def _scenario_in(path: str) -> str | None:
@@ -287,7 +295,10 @@ def _by_numbers(found: Sequence[FoundLog], only: Assignment | None = None) -> li
 
     The course counts from 0. We count from 1 instead if that matches the content of more logs.
     """
-    numbers = {log.path: int(n[1]) for log in found if (n := _NUMBERED.fullmatch(_base(log.path)))}
+    numbers = {}
+    for log in found:
+        if match := _NUMBERED.fullmatch(_base(log.path)):
+            numbers[log.path] = int(match[1])
 
     def numbered(kind: Assignment, first: int) -> list[FoundLog]:
         order = dict(enumerate(TESTS[kind], first))
@@ -297,11 +308,12 @@ def _by_numbers(found: Sequence[FoundLog], only: Assignment | None = None) -> li
             for log, test in zip(found, tests, strict=True)
         ]
 
-    is_store = any(log.guess.is_store for log in found if log.path in numbers)
-    kinds: tuple[Assignment, ...] = ("mp2",) if is_store else ("mp1", "mp2")
-    candidates = (
-        numbered(kind, first) for first, kind in product((0, 1), [only] if only else kinds)
-    )
+    kinds: list[Assignment] = ["mp1", "mp2"]
+    if only:
+        kinds = [only]
+    elif any(log.guess.is_store for log in found if log.path in numbers):
+        kinds = ["mp2"]
+    candidates = (numbered(kind, first) for first, kind in product((0, 1), kinds))
     return max(candidates, key=lambda logs: sum(log.rank for log in logs))
 
 
