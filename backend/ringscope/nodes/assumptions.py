@@ -95,8 +95,10 @@ class Assumptions:
                 return f"{peer_set(self.reliable)} never {crash}"
             case "peers":
                 least, most = self._sizes
-                if most in (None, least):
-                    return f"the group has {'' if most else 'at least '}{pluralize(least, 'peer')}"
+                if most is None:
+                    return f"the group has at least {pluralize(least, 'peer')}"
+                if most == least:
+                    return f"the group has {pluralize(least, 'peer')}"
                 return f"the group has {least} to {most} peers"
         return _NEVER[name]
 
@@ -126,35 +128,46 @@ _NEVER = {
 def choose_crash(assumed: Assumptions, peers: int) -> int | None:
     """Return the peer to crash in a default scenario, or None if no peer may crash."""
     candidates = [peer for peer in range(1, peers + 1) if peer not in assumed.reliable]
-    return candidates[:4][-1] if candidates and assumed.most_crashed(peers) else None
+    if not candidates or not assumed.most_crashed(peers):
+        return None
+    return candidates[:4][-1]  # The fourth candidate, or the last if there are fewer.
 
 
 def _expected(name: str, value: Any) -> str:
     """Describe the valid values of the assumption `name`, or return "" if `value` is valid."""
-
-    def is_int_at_least(number: object, least: int) -> bool:
-        return type(number) is int and number >= least
-
     if name in ("loss", "duplication", "reordering", "power_cuts", "restarts", "partial_steps"):
-        return "" if type(value) is bool else "False (it never happens) or True (it may happen)"
-    if name == "reliable":
+        is_valid = type(value) is bool
+        expected = "False (it never happens) or True (it may happen)"
+    elif name == "reliable":
         is_list = type(value) in (list, tuple, set, frozenset, range)
-        if is_list and all(is_int_at_least(peer, 1) for peer in value):
-            return ""
-        return (
+        is_valid = is_list and all(_is_int_at_least(peer, 1) for peer in value)
+        expected = (
             "a list of peers that never crash, such as [1] (for a network that loses no messages, "
             "write loss=False)"
         )
-    if value is None or is_int_at_least(value, 1 if name == "peers" else 0):
+    elif value is None:
         return ""
-    if name == "crashes":
-        return "" if value == "minority" else 'a number of peers such as 0, or "minority"'
-    if name != "peers":
-        return "a number of ticks such as 0"
-    is_pair = type(value) is tuple and len(value) == 2 and is_int_at_least(value[0], 1)
-    if is_pair and (value[1] is None or is_int_at_least(value[1], value[0])):
-        return ""
-    return "a number of peers, or a minimum and a maximum such as (3, 7) or (3, None)"
+    elif name == "crashes":
+        is_valid = _is_int_at_least(value, 0) or value == "minority"
+        expected = 'a number of peers such as 0, or "minority"'
+    elif name == "peers":
+        is_valid = _is_int_at_least(value, 1) or _is_size_range(value)
+        expected = "a number of peers, or a minimum and a maximum such as (3, 7) or (3, None)"
+    else:
+        is_valid = _is_int_at_least(value, 0)
+        expected = "a number of ticks such as 0"
+    return "" if is_valid else expected
+
+
+def _is_int_at_least(number: object, least: int) -> bool:
+    return type(number) is int and number >= least
+
+
+def _is_size_range(value: object) -> bool:
+    if type(value) is not tuple or len(value) != 2:
+        return False
+    least, most = value
+    return _is_int_at_least(least, 1) and (most is None or _is_int_at_least(most, least))
 
 
 def assumptions_of(

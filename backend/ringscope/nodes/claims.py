@@ -98,70 +98,114 @@ def claims_of(
     `members` has the attributes and methods of the class. `module_globals` is searched for
     conditions that were defined outside the class by mistake.
     """
-    found: dict[str, list[Claim]] = {"invariant": [], "eventually": []}
-    fixes: dict[str, list[str]] = defaultdict(list)
-    codes, forms, helpers = mentions.codes, list[LivenessForm](), list[str]()
+    collector = _ClaimCollector(cls, mentions, source)
     for name, member in members.items():
-        function = getattr(cls, name, None)
-        is_helper = mentions.has_name(name)  # The node's own code uses this name.
-        if not (isroutine(function) or isinstance(member, property)):
-            kind = _kind_by_prefix(name)
-            if kind and member is not None and not is_helper:
-                fixes[kind].append(f"{name} is not checked; {_signature_advice(kind)}")
-            continue
-        if not (kind := _guess_kind(name, member)):
-            continue
+        collector.examine_member(name, member)
+    for name, value in module_globals.items():
+        collector.examine_global(name, value)
+    return collector.result()
+
+
+class _ClaimCollector:
+    """Sorts the members of a node class into claims, faulty claims and everything else.
+
+    A `kind` is "invariant" or "eventually". A *helper* is a member whose name the node's own code
+    uses, so it may only look like a claim.
+    """
+
+    def __init__(self, cls: type[Node], mentions: Mentions, source: ClassSource) -> None:
+        self._cls = cls
+        self._mentions = mentions
+        self._source = source
+        self._claims: dict[str, list[Claim]] = {"invariant": [], "eventually": []}
+        self._advice: dict[str, list[str]] = defaultdict(list)  # By kind.
+        self._forms: list[LivenessForm] = []
+        self._helpers: list[str] = []
+
+    def examine_member(self, name: str, member: Any) -> None:
+        value = getattr(self._cls, name, None)
+        if isroutine(value) or isinstance(member, property):
+            if kind := _guess_kind(name, member):
+                self._examine_method(kind, name, member, value)
+            return
+        kind = _kind_by_prefix(name)
+        if kind and member is not None and not self._mentions.has_name(name):
+            self._advice[kind].append(f"{name} is not checked; {_signature_advice(kind)}")
+
+    def examine_global(self, name: str, value: Any) -> None:
+        """Give advice if `value` is a claim outside the class. Call this after the members."""
+        kind = _kind_by_prefix(name)
+        if not kind or self._claims[kind] or self._mentions.has_name(name):
+            return
+        if isfunction(value) and value.__module__ == self._cls.__module__:
+            fix = f"move it into the class {self._cls.__name__}, and mark it with @staticmethod"
+            self._advice[kind].append(f"{name} is not checked; {fix}")
+
+    def result(self) -> Claims:
+        flawed = {
+            kind: f"The function {'. The function '.join(texts)}."
+            for kind, texts in self._advice.items()
+        }
+        return Claims(
+            self._claims["invariant"],
+            self._claims["eventually"],
+            flawed,
+            self._forms,
+            self._helpers,
+        )
+
+    def _examine_method(self, kind: str, name: str, member: Any, function: Any) -> None:
+        is_helper = self._mentions.has_name(name)
         if is_helper and _liveness_form(name) != "eventually":
             # These prefixes had no meaning before release 0.12, so a helper may have one.
             if _is_static(member) and _first_parameter(function) == "nodes":
-                helpers.append(name)
-            continue
+                self._helpers.append(name)
+            return
         fix = _suggest_fix(kind, name, member, function)
-        can_be_false = can_fail(function, codes, _PASSING_RESULTS)
+        can_be_false = can_fail(function, self._mentions.codes, _PASSING_RESULTS)
         if fix:
             if can_be_false and not is_helper:
-                fixes[kind].append(f"{name} is not checked; {fix}")
+                self._advice[kind].append(f"{name} is not checked; {fix}")
         elif kind == "invariant" or not is_helper or _first_parameter(function) == "nodes":
-            claim, flaw = _claim(cls, name), source.describe_always_true(function)
-            if kind == "eventually" and claim.only_asserts and not can_be_false:
-                fixes[kind].append(
-                    f"{name} {flaw or 'returns nothing; return whether the condition holds'}"
-                )
-                continue
-            found[kind].append(claim)
-            if kind == "eventually":
-                forms.append(_liveness_form(name))
-            if flaw:
-                fixes[kind].append(f"{name} {flaw}")
-            elif not can_fail(
-                function, codes, _PASSING_RESULTS if kind == "invariant" else (True,)
-            ):
-                fixes[kind].append(
-                    f"{name} can never be false, so it checks nothing; make it return False when "
-                    "the condition does not hold"
-                )
-    for name, function in module_globals.items():
-        kind = _kind_by_prefix(name)
-        is_ignored = kind and not found[kind] and not mentions.has_name(name)
-        if is_ignored and isfunction(function) and function.__module__ == cls.__module__:
-            fix = f"move it into the class {cls.__name__}, and mark it with @staticmethod"
-            fixes[kind].append(f"{name} is not checked; {fix}")
-    flawed = {
-        kind: f"The function {'. The function '.join(texts)}." for kind, texts in fixes.items()
-    }
-    return Claims(found["invariant"], found["eventually"], flawed, forms, helpers)
+            self._add_claim(kind, name, function, can_be_false=can_be_false)
+
+    def _add_claim(self, kind: str, name: str, function: Any, *, can_be_false: bool) -> None:
+        claim = _claim(self._cls, name)
+        flaw = self._source.describe_always_true(function)
+        if kind == "eventually" and claim.only_asserts and not can_be_false:
+            flaw = flaw or "returns nothing; return whether the condition holds"
+            self._advice[kind].append(f"{name} {flaw}")
+            return
+        self._claims[kind].append(claim)
+        if kind == "eventually":
+            self._forms.append(_liveness_form(name))
+        passing_results = _PASSING_RESULTS if kind == "invariant" else (True,)
+        if flaw:
+            self._advice[kind].append(f"{name} {flaw}")
+        elif not can_fail(function, self._mentions.codes, passing_results):
+            self._advice[kind].append(
+                f"{name} can never be false, so it checks nothing; make it return False when "
+                "the condition does not hold"
+            )
 
 
 def find_ignored_conditions(members: Mapping[str, Any], mentions: Mentions) -> list[str]:
     """Return the methods that take `nodes` like an invariant, but that nothing ever calls."""
-    return [
-        name
-        for name, member in members.items()
-        if isfunction(function := member.__func__ if _is_static(member) else member)
-        and function.__code__.co_varnames[: function.__code__.co_argcount]
-        in (("nodes",), ("cls", "nodes"))
-        and not (name.startswith("_") or mentions.has_name(name) or _guess_kind(name, member))
-    ]
+    ignored = []
+    for name, member in members.items():
+        if not _takes_only_nodes(member) or name.startswith("_"):
+            continue
+        if not mentions.has_name(name) and not _guess_kind(name, member):
+            ignored.append(name)
+    return ignored
+
+
+def _takes_only_nodes(member: Any) -> bool:
+    function = member.__func__ if _is_static(member) else member
+    if not isfunction(function):
+        return False
+    code = function.__code__
+    return code.co_varnames[: code.co_argcount] in (("nodes",), ("cls", "nodes"))
 
 
 def _kind_by_prefix(name: str) -> str:
@@ -191,11 +235,8 @@ def _guess_kind(name: str, member: Any) -> str:
     for kind in ("invariant", "eventually"):
         if name.startswith(kind) or get_close_matches(kind, words, cutoff=0.85):
             return kind
-        if (
-            _SYNONYMS[kind] & {*words}
-            and _is_static(member)
-            and _first_parameter(member.__func__) == "nodes"
-        ):
+        has_synonym = not _SYNONYMS[kind].isdisjoint(words)
+        if has_synonym and _is_static(member) and _first_parameter(member.__func__) == "nodes":
             return kind
     return ""
 
@@ -214,9 +255,9 @@ def _suggest_fix(kind: str, name: str, member: object, function: Any) -> str:
     """
     is_named = _kind_by_prefix(name) == kind or name == "promise"
     form = _signature_advice(name if is_named else kind)
-    if isinstance(member, property) or (
-        _first_parameter(function) == "self" and not _is_static(member)
-    ):
+    if isinstance(member, property):
+        return form
+    if _first_parameter(function) == "self" and not _is_static(member):
         return form
     try:
         signature(function).bind([], **Claim("", function).extras((), ()))

@@ -50,6 +50,20 @@ class _Statement(NamedTuple):
     comment: str
 
 
+class _Uses(NamedTuple):
+    """How the source code of a node uses names that may be constants.
+
+    Attributes:
+        read: The names that are read as attributes, or while the class is created.
+        bypasses: For each name, the file and line of a read that would ignore an override.
+        words: The strings that consist of one word.
+    """
+
+    read: set[str]
+    bypasses: dict[str, tuple[str, int]]
+    words: set[str]
+
+
 class NodeConstants(dict[str, Constant]):
     """The constants of one node class, by name.
 
@@ -92,30 +106,24 @@ class NodeConstants(dict[str, Constant]):
         self._values = {name: value for name, value in members.items() if _NAME.fullmatch(name)}
         names = [name for name, value in self._values.items() if _is_setting(name, value)]
         trees = _parse(texts) if names else {}
-        statements = [*_statements(node, trees, texts)]
-        last = {stmt.target: stmt for stmt in statements}
-        formulas = [
-            stmt for stmt in statements if stmt is last[stmt.target] and self._record_formula(stmt)
-        ]
-        bypasses = _early_reads([stmt for stmt in statements if stmt not in formulas])
-        read = {name for stmt in statements for name, _ in _names_at_definition(stmt.tree)}
-        classes = {base.__name__ for base in node.__mro__}
-        for file, tree in trees.items():
-            for part in ast.walk(tree):
-                match part:
-                    case ast.Attribute(ast.Name(owner), name) if owner in classes:
-                        bypasses.setdefault(name, (file, part.lineno))
-                    case ast.Attribute(attr=name):
-                        read.add(name)
-                    case ast.Constant(str(word)) if WORD.fullmatch(word):
-                        self.words.add(word)
-        for name, formula in reversed(self._formulas.items()):
-            for source, _ in _names_at_definition(formula) if name in bypasses else ():
-                bypasses.setdefault(source, bypasses[name])
+        statements = list(_statements(node, trees, texts))
+        definitions = {stmt.target: stmt for stmt in statements}  # The last assignment wins.
+        formulas = []
+        for stmt in statements:
+            if stmt is definitions[stmt.target] and self._record_formula(stmt):
+                formulas.append(stmt)
+        uses = _find_uses(node, trees, statements, formulas)
+        self.words = uses.words
+        self._add_indirect_bypasses(uses.bypasses)
+        mentioned = uses.read.union(uses.bypasses, uses.words)
         for name in names:
-            is_read = name in read or name in bypasses or name in self.words or is_named(name)
-            meaning, choices = last[name].comment if name in last else "", _choices(node, name)
-            bypass = f"{file_name(at[0])}:{at[1]}" if (at := bypasses.get(name)) else ""
+            is_read = name in mentioned or is_named(name)
+            meaning = definitions[name].comment if name in definitions else ""
+            choices = _choices(node, name)
+            bypass = ""
+            if name in uses.bypasses:
+                file, line = uses.bypasses[name]
+                bypass = f"{file_name(file)}:{line}"
             self[name] = Constant(name, self._values[name], meaning, choices, bypass, is_read)
         return self
 
@@ -138,6 +146,13 @@ class NodeConstants(dict[str, Constant]):
                     ) from None
         changed = (name for name in [*given, *self._formulas] if values[name] != self._values[name])
         return {name: values[name] for name in sorted(changed)}
+
+    def _add_indirect_bypasses(self, bypasses: dict[str, tuple[str, int]]) -> None:
+        """Extend `bypasses`: code that ignores a new value of `B = 2 * A` also ignores `A`."""
+        for name, formula in reversed(self._formulas.items()):
+            if name in bypasses:
+                for source, _ in _names_at_definition(formula):
+                    bypasses.setdefault(source, bypasses[name])
 
     def _record_formula(self, statement: _Statement) -> bool:
         """Record `statement` if it is a formula like `B = 2 * A`, and return whether it is."""
@@ -180,7 +195,9 @@ def _statements(
         for part in ast.walk(tree)
         if isinstance(part, ast.ClassDef)
     }
-    for name in filter(found.__contains__, {base.__name__: base for base in reversed(cls.__mro__)}):
+    for name in dict.fromkeys(base.__name__ for base in reversed(cls.__mro__)):
+        if name not in found:
+            continue
         file, definition = found[name]
         lines = texts[file].encode().splitlines()
         for tree in definition.body:
@@ -190,6 +207,30 @@ def _statements(
                     yield _Statement(file, tree, target, rest.partition("#")[2].strip())
                 case _:
                     yield _Statement(file, tree, "", "")
+
+
+def _find_uses(
+    cls: type,
+    trees: Mapping[str, ast.Module],
+    statements: list[_Statement],
+    formulas: list[_Statement],
+) -> _Uses:
+    """Find the uses of names in `trees`. `formulas` is a subset of the class's `statements`."""
+    # A formula is evaluated again for each scenario, so it does not bypass an override.
+    bypasses = _early_reads([stmt for stmt in statements if stmt not in formulas])
+    read = set(_early_reads(statements))
+    words = set()
+    classes = {base.__name__ for base in cls.__mro__}
+    for file, tree in trees.items():
+        for part in ast.walk(tree):
+            match part:
+                case ast.Attribute(ast.Name(owner), name) if owner in classes:
+                    bypasses.setdefault(name, (file, part.lineno))
+                case ast.Attribute(attr=name):
+                    read.add(name)
+                case ast.Constant(str(word)) if WORD.fullmatch(word):
+                    words.add(word)
+    return _Uses(read, bypasses, words)
 
 
 def _early_reads(statements: list[_Statement]) -> dict[str, tuple[str, int]]:
@@ -214,6 +255,7 @@ def _names_at_definition(tree: ast.AST) -> Iterator[tuple[str, int]]:
 def _choices(cls: type, name: str) -> tuple[str, ...]:
     for base in cls.__mro__:
         with suppress(Exception):  # An annotation may be any text.
-            if get_origin(hint := get_annotations(base, eval_str=True).get(name)) is Literal:
+            hint = get_annotations(base, eval_str=True).get(name)
+            if get_origin(hint) is Literal:
                 return tuple(word for word in get_args(hint) if isinstance(word, str))
     return ()
