@@ -36,25 +36,30 @@ class AttributeWatcher:
 
         A container is reported by its size, as `len(name)`. A deleted attribute maps to None.
         """
-        disk, values = node.disk, node.__dict__.values()
         # Most turns change nothing. This list detects that without converting every value to text.
-        fingerprint = [
-            item
-            if type(item) in _SCALARS
-            else len(item)
-            if isinstance(item, _CONTAINERS)
-            else _to_attribute_value(item)
-            for item in ((*values, *disk, *disk.values()) if disk else values)
-        ]
+        fingerprint: list[object] = list(node.__dict__.values())
+        disk = node.disk
+        if disk:
+            fingerprint += (*disk, *disk.values())
+        for index, item in enumerate(fingerprint):
+            if type(item) in _SCALARS:
+                continue
+            if isinstance(item, _CONTAINERS):
+                fingerprint[index] = len(item)
+            else:
+                fingerprint[index] = _to_attribute_value(item)
         if fingerprint == self._fingerprint:
             return {}
-        old, self._fingerprint = self._values, fingerprint
-        self._values = new = {
+        self._fingerprint = fingerprint
+        old = self._values
+        new = {
             f"len({name})" if _is_container(value) else name: _to_attribute_value(value)
             for name, value in attributes_of(node).items()
         }
+        self._values = new
+        changed = {name: value for name, value in new.items() if old.get(name, ...) != value}
         gone = {name: None for name in old if name not in new}
-        return {name: value for name, value in new.items() if old.get(name, ...) != value} | gone
+        return changed | gone
 
 
 def _is_container(value: object) -> bool:

@@ -50,7 +50,9 @@ class CrashedRunner:
     def __init__(self, node: Node, cut: Cut) -> None:
         self.remains = copy_at_crash(node)
         self._node, self._cut, self._runner = node, cut, node._runner
-        self._unsent, self._untold = cut.kind if cut.untold else "", {*cut.untold}
+        # The first kind of message that the crash prevented, and the peers that missed it.
+        self._unsent = cut.kind if cut.untold else ""
+        self._untold = set(cut.untold)
         self._stdout, sys.stdout, node._runner = sys.stdout, None, self
 
     def end(self, handler: str) -> Interruption:
@@ -62,9 +64,13 @@ class CrashedRunner:
         if self._stdout is not None:
             sys.stdout = self._stdout
         cut = self._cut
-        untold = sorted(self._untold - {*cut.told} if self._unsent == cut.kind else self._untold)
-        unsent, unwritten = self._unsent if untold else "", self._unwritten()
-        return Interruption(handler, cut.place, cut.kind, cut.told, unsent, untold, unwritten)
+        untold = self._untold
+        if self._unsent == cut.kind:
+            untold = untold - set(cut.told)
+        unsent = self._unsent if untold else ""
+        return Interruption(
+            handler, cut.place, cut.kind, cut.told, unsent, sorted(untold), self._unwritten()
+        )
 
     def _unwritten(self) -> list[str]:
         old, new = self.remains.disk, self._node.disk
@@ -82,7 +88,8 @@ class CrashedRunner:
         The targets of the first lost kind of message are saved, to show the user who missed it.
         """
         name, targets = kind_name(kind, self._runner.code.members), [*targets_of(to)]
-        self._unsent = self._unsent or (name if targets else "")
+        if targets and not self._unsent:
+            self._unsent = name
         if name == self._unsent:
             self._untold.update(int(peer) for peer in targets)
 

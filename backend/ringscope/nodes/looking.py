@@ -21,7 +21,7 @@ from ringscope.nodes.look_view import (
     TimerView,
 )
 from ringscope.nodes.node import Node
-from ringscope.nodes.runner import NodeRunner
+from ringscope.nodes.runner import NodeRunner, _Call
 from ringscope.nodes.values import as_text, describe_error, short_text
 from ringscope.phrasing import blank_unprintable, join_words
 
@@ -44,23 +44,19 @@ def look_views(
     """
     if len(runners) > MAX_PEERS:
         return []
-    views = [
-        _view(runner, now, len(runners)) if runner.is_running else LookView() for runner in runners
-    ]
+    peers = len(runners)
+    views = [_view(runner, now, peers) if runner.is_running else LookView() for runner in runners]
     for peer, runner in (crashed or {}).items():
-        views[peer - 1] = LookView(row=_view(runner, now, len(runners)).row)
+        views[peer - 1] = LookView(row=_view(runner, now, peers).row)
     return views if any(view != LookView() for view in views) else []
 
 
 def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
-    is_detailed, method = peers <= MAX_DETAILED, runner.code.members.get("_look_")
+    is_detailed = peers <= MAX_DETAILED
+    method = runner.code.members.get("_look_")
     calls = sorted(runner.timers, key=lambda call: call.due) if is_detailed else []
     try:
-        timers = [
-            TimerView(_call_text(call.handler, call.arguments), call.due - call.since, left)
-            for call in calls[:_MAX_TIMERS]
-            for left in [max(0, call.due - now)]  # A paused peer's timer may be overdue.
-        ]
+        timers = [_timer_view(call, call.arguments, now) for call in calls[:_MAX_TIMERS]]
         lists = _lists(runner.node) if is_detailed else ()
         if method is None:
             long = (timer for timer in timers if timer.ticks >= _SHORTEST_ARC)
@@ -69,18 +65,17 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
         look = method(_copy_for_drawing(runner.node, now - runner.last_turn))
         if not isinstance(look, Look):
             raise TypeError(f"_look_ must return a Look, found {short_text(look)[:40]}")
-        label, color = _lines(look.label), _color(look.color)
+        label = _lines(look.label)
+        color = _color(look.color)
         pointers = _pointers(look.pointers, peers)
         if not is_detailed:
             return LookView(label, color, pointers=pointers)
         wanted = _function(look.timer)
-        arcs = (
-            TimerView(_call_text(call.handler, ()), call.due - call.since, max(0, call.due - now))
-            for call in calls
-            if _function(call.handler) is wanted
-        )
-        row = _row(as_text(look.title)[:80], look.cells) if look.title or look.cells else None
+        row = None
+        if look.title or look.cells:
+            row = _row(as_text(look.title)[:80], look.cells)
         arrows = _arrows(look.arrow, peers)
+        arcs = (_timer_view(call, (), now) for call in calls if _function(call.handler) is wanted)
         return LookView(label, color, arrows, next(arcs, None), timers, row, lists, "", pointers)
     except (Exception, SystemExit) as error:  # Drawing must not crash a peer.
         file, line = runner.code.locate(error, method)
@@ -158,7 +153,9 @@ def _function(method: object) -> object:
 
 
 def _arrows(to: Any, peers: int) -> list[int]:
-    targets = [] if to is None else [*to] if isinstance(to, Iterable) else [to]
+    if to is None:
+        return []
+    targets = list(to) if isinstance(to, Iterable) else [to]
     for peer in targets:
         if peer not in range(1, peers + 1):
             raise ValueError(
@@ -177,7 +174,8 @@ def _pointers(to: Any, peers: int) -> dict[int, str]:
             f"the argument pointers= must be a list or a dict, found {short_text(to)[:40]}"
         )
     found: dict[int, str] = {}
-    for name, target in to.items() if isinstance(to, Mapping) else (("", peer) for peer in to):
+    labelled = to.items() if isinstance(to, Mapping) else (("", peer) for peer in to)
+    for name, target in labelled:
         for peer in _arrows(target, peers):
             found.setdefault(peer, _clip(as_text(name), _CELL_WIDTH))
     return found
@@ -186,9 +184,12 @@ def _pointers(to: Any, peers: int) -> dict[int, str]:
 # --- timers and cells -----------------------------------------------------------------------------
 
 
-def _call_text(method: object, arguments: Sequence[object]) -> str:
-    name = getattr(method, "__name__", "a timer")
-    return _clip(f"{name}({short_text([*arguments])[1:-1]})" if arguments else name, 60)
+def _timer_view(call: _Call, shown_arguments: Sequence[object], now: int) -> TimerView:
+    text = getattr(call.handler, "__name__", "a timer")
+    if shown_arguments:
+        text = f"{text}({short_text(list(shown_arguments))[1:-1]})"
+    ticks_left = max(0, call.due - now)  # A paused peer's timer may be overdue.
+    return TimerView(_clip(text, 60), call.due - call.since, ticks_left)
 
 
 def _lists(node: Node) -> Sequence[RowView]:

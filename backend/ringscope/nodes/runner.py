@@ -240,17 +240,23 @@ class NodeRunner:
 
         The result is always `now`. `shown` is the value to put in the operation's start event.
         """
-        client, kind, key, value = request.transaction, request.kind, request.key, request.value
-        replicas, quorum = (
-            (ring.replicas(key), quorum) if self._host.features.uses_ring else ((), 0)
-        )
+        client = request.transaction
+        kind = request.kind
+        key = request.key
+        value = request.value
+        replicas: ReplicaSet = ()
+        if self._host.features.uses_ring:
+            replicas = ring.replicas(key)
+        else:
+            quorum = 0
         operands = request.operands
         started = OperationStarted(
             now, client, kind, key, shown, self._peer, replicas, quorum, operands
         )
         given = (client, key, *operands)
         if workload := self._code.workload:
-            keys, reads = (key,) * workload.has_keys, workload.operations[kind].reads
+            keys = (key,) if workload.has_keys else ()
+            reads = workload.operations[kind].reads
             text = request_text(kind, (*keys, *operands))
             started = msgspec.structs.replace(started, request=text, reads=reads)
             given = (client, *keys, *workload.arguments(kind, operands))
@@ -371,8 +377,9 @@ class NodeRunner:
             if is_plain_container(value) and not (name == "disk" and node.disk):
                 # Without a copy, all peers and all runs would share the container.
                 setattr(node, name, deepcopy(value))
-        for handler in filter(None, map(self._handler, ("__init__", "start"))):
-            self._call(0, handler)
+        for name in ("__init__", "start"):
+            if handler := self._handler(name):
+                self._call(0, handler)
         self._has_started = True
 
     def _receive(self, inbox: Sequence[Envelope[NodeMessage]]) -> None:
@@ -449,10 +456,12 @@ class NodeRunner:
         outbox, point = self._outbox, self._crash_points.get(self._peer)
         if point is None or self._first_sent is None:
             return
-        last = outbox[len(outbox) - count :]
-        if (reached := point(self._peer, kind, [sent[1] for sent in last])) is None:
+        start = len(outbox) - count
+        last = outbox[start:]
+        reached = point(self._peer, kind, [to for _, to, _ in last])
+        if reached is None:
             return
-        outbox[len(outbox) - count :] = [sent for sent in last if sent[1] in reached]
+        outbox[start:] = [envelope for envelope in last if envelope[1] in reached]
         told = sorted({to for _, to, msg in outbox[self._first_sent :] if msg.kind == kind})
         untold = [to for _, to, _ in last if to not in reached]
         callers = self._code.callers(sys._getframe())
@@ -508,7 +517,8 @@ class NodeRunner:
     def _fail(self, error: BaseException) -> None:
         self.is_running, handled = False, ""
         if self._envelope is not None:
-            handled = f"{self._envelope[2].text()} from peer {self._envelope[0]}"
+            sender, _, message = self._envelope
+            handled = f"{message.text()} from peer {sender}"
         elif call := self._host.clients.recent.get(self._transaction):
             request = call.started.request or f"a {call.started.kind} of {call.started.key}"
             handled = f"operation {self._transaction}, {request}"
@@ -525,22 +535,19 @@ class NodeRunner:
         if type(kind) is not str and isinstance(kind, Enum):
             kind = kind_name(kind, self._code.members)
         if f"on_{kind}" not in self._code.members:
-            kinds = [name[3:] for name in self._code.members if name.startswith("on_")]
-            close = get_close_matches(str(kind), kinds, n=1)
-            advice = f"did you mean {close[0]!r}?" if close else f"add on_{kind}(self, sender, ...)"
-            raise ValueError(f"there is no handler for the message {kind!r}; {advice}")
+            raise ValueError(self._describe_unknown_kind(kind))
         key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
         keys = (key,) if type(key) is str else ()
         message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
-        if (
-            type(to) is int and to in peers and len(outbox) < self._outbox_capacity
-        ):  # The usual case.
+        # This is the usual case.
+        if type(to) is int and to in peers and len(outbox) < self._outbox_capacity:
             outbox.append((self._peer, to, message))
             if self._crash_points:
                 self._crash_if_due(kind, 1)
             return
         before = len(outbox)
-        for peer in to if type(to) is list else targets_of(to):
+        targets = to if type(to) is list else targets_of(to)
+        for peer in targets:
             if peer not in peers:
                 raise ValueError(
                     f"cannot send {kind!r} to {peer!r}; the peers are numbered 1 to {len(peers)}"
@@ -548,14 +555,28 @@ class NodeRunner:
             outbox.append((self._peer, int(peer), message))
         if self._crash_points and len(outbox) > before:
             self._crash_if_due(kind, len(outbox) - before)
-        if len(outbox) <= self._outbox_capacity or self._crashed:
-            return
+        if len(outbox) > self._outbox_capacity and not self._crashed:
+            self._enforce_message_limits(kind, len(outbox) - before)
+
+    def _describe_unknown_kind(self, kind: object) -> str:
+        kinds = [name.removeprefix("on_") for name in self._code.members if name.startswith("on_")]
+        close = get_close_matches(str(kind), kinds, n=1)
+        advice = f"did you mean {close[0]!r}?" if close else f"add on_{kind}(self, sender, ...)"
+        return f"there is no handler for the message {kind!r}; {advice}"
+
+    def _enforce_message_limits(self, kind: str, count: int) -> None:
+        """Raise an exception if the run or this peer has sent far too many messages.
+
+        The last `count` messages in the outbox, which are of this `kind`, have just been added.
+        """
+        outbox = self._outbox
         allowance = self._host.allowance
         if allowance and len(outbox) > allowance.room:
             handled = f'"{self._envelope[2].kind}"' if self._envelope else ""
-            places, call = self._code.callers(sys._getframe()), (self._now, id(self._envelope))
-            deed = ExcessOutput(self._peer, f'"{kind}"', places, call, handled)
-            allowance.deeds += [deed] * (len(outbox) - before)
+            places = self._code.callers(sys._getframe())
+            call = self._now, id(self._envelope)
+            excess = ExcessOutput(self._peer, f'"{kind}"', places, call, handled)
+            allowance.deeds += [excess] * count
             if allowance.is_spent:
                 self._count_outbox(allowance)
                 raise SystemExit  # This ends the turn even if the node catches `Exception`.
@@ -675,4 +696,6 @@ def _accepts_argument_count(function: Callable[..., object], count: int) -> bool
 def _timer_key(method: object, arguments: tuple[Any, ...]) -> object:
     if not arguments:
         return method
-    return method, arguments if _PLAIN.issuperset(map(type, arguments)) else describe(arguments)
+    if _PLAIN.issuperset(map(type, arguments)):
+        return method, arguments
+    return method, describe(arguments)

@@ -1,7 +1,7 @@
 """Turn a node's use of its `store` into events, so that the user does not have to emit any."""
 
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Literal
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.events import CopyDropped, CopyStored, ReplicaAnswered
@@ -89,18 +89,20 @@ class StoreWatcher:
             call = self._clients.recent.get(transaction)
             if call is not None and call.started.key != key:
                 call = None
+            # `writer` is the operation that wrote the new value. It need not be `call`, because a
+            # write may arrive through a replicated log, in a message that belongs to no operation.
             writer = self._clients.writes.get((key, new))
-            writes = call is not None and call.started.writes
-            if call and writes and (call.value == new or writer is None):
+            call_writes = call is not None and call.started.writes
+            if call and call_writes and (call.value == new or writer is None):
                 writer = call
-            # A write may arrive through a replicated log, in a message that belongs to no
-            # operation.
             is_write = writer is not None and writer.started.transaction in self._clients.recent
-            if writer and is_write and (new != old or (is_written and writer is call and new)):
+            # A client may write the value that the key already has.
+            has_effect = new != old or (is_written and writer is call and new)
+            if writer and is_write and has_effect:
                 self._answer(now, writer, ok=True, value=writer.value)
             elif call and _is_refused(call, old):
                 self._answer(now, call, ok=False, value=call.value)
-            elif call and not writes:
+            elif call and not call_writes:
                 self._answer(now, call, ok=True, value=old)
             if new != old:
                 self._change(now, key, new, writer, is_write)
@@ -115,10 +117,12 @@ class StoreWatcher:
             return entry
         fields = getattr(entry, "__dict__", None) or entry
         parts = [*fields.values()] if isinstance(fields, dict) else fields
-        for part in parts if isinstance(parts, list | tuple) else ():
+        if not isinstance(parts, list | tuple):
+            return as_text(entry)
+        for part in parts:
             if isinstance(part, str) and (key, part) in self._clients.writes:
                 return part
-        is_deleted = isinstance(parts, list | tuple) and any(part is None for part in parts)
+        is_deleted = any(part is None for part in parts)
         return None if is_deleted else as_text(entry)
 
     def _answer(self, now: int, call: ClientCall, ok: bool, value: str | None) -> None:
@@ -135,8 +139,5 @@ class StoreWatcher:
             return
         version = writer.version if writer else (now, 0, self._peer)
         self.copies[key] = Copy(version, value)
-        self._emit(
-            CopyStored(
-                now, self._peer, key, value, version, "write" if is_write else "stabilisation"
-            )
-        )
+        cause: Literal["write", "stabilisation"] = "write" if is_write else "stabilisation"
+        self._emit(CopyStored(now, self._peer, key, value, version, cause))

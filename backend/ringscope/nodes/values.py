@@ -41,9 +41,8 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
         parts = map(repr if is_flat else partial(describe, depth=depth - 1), value)
         return "{" + _joined(sorted(sorted(parts), key=len), room) + "}"
     if isinstance(value, list | tuple | deque):
-        return ("({})" if isinstance(value, tuple) else "[{}]").format(
-            _joined(map(inner, value), room)
-        )
+        elements = _joined(map(inner, value), room)
+        return f"({elements})" if isinstance(value, tuple) else f"[{elements}]"
     if isinstance(value, Enum):
         return value.name
     if hasattr(value, "__dict__") and not callable(value):
@@ -57,10 +56,11 @@ def _is_like_repr(value: Any) -> bool:
     kind = type(value)
     if kind is dict and len(value) <= _MAX_REPR_ELEMENTS:
         return _PLAIN.issuperset(map(type, (*value, *value.values())))
-    is_short = (
-        (kind is list or kind is tuple) and len(value) <= _MAX_REPR_ELEMENTS and len(value) != 1
-    )
-    return is_short and _PLAIN.issuperset(map(type, value))
+    if kind is not list and kind is not tuple:
+        return False
+    length = len(value)
+    # `repr` would write a comma after the only element of a tuple.
+    return length <= _MAX_REPR_ELEMENTS and length != 1 and _PLAIN.issuperset(map(type, value))
 
 
 def is_plain_container(value: object) -> bool:
@@ -76,7 +76,8 @@ def _joined(parts: Iterable[str], room: int) -> str:
     taken, length = [], -len(", ")
     for part in parts:
         taken.append(part)
-        if (length := length + len(", ") + len(part)) > room:
+        length += len(", ") + len(part)
+        if length > room:
             break
     return ", ".join(taken)
 
