@@ -107,7 +107,8 @@ def _missed_lines(function: Function, taken: frozenset[int], file: str) -> Itera
     statements = sorted(function.statements, key=lambda stmt: stmt.lines[0])
     for is_missed, group in groupby(statements, lambda stmt: reached.isdisjoint(stmt.lines)):
         if is_missed:
-            first, *_ = block = [*group]
+            block = list(group)
+            first = block[0]
             last = max(stmt.lines[-1] for stmt in block)
             yield Gap("never-reached", file, first.lines[0], last, function.name, first.text)
 
@@ -130,10 +131,8 @@ def protocol_functions(code: NodeCode) -> Sequence[Function]:
     """
     probed = probed_code(code)
     functions = [func for func in probed.functions if (func.file, func.lines[0]) in probed.places]
-    claims = (*code.invariants, *code.eventualities)
-    outside = {*_DISPLAY_METHODS, *(getattr(claim.function, "__name__", "") for claim in claims)}
-    outside.update(cls.__name__ for cls in code.model_classes)
-    observers = [func for func in probed.functions if not outside.isdisjoint(_names(func))]
+    observer_names = _observer_names(code)
+    observers = [func for func in probed.functions if not observer_names.isdisjoint(_names(func))]
     others = [func for func in functions if func not in observers]
     helpers, classes = _closure(observers, others), {cls.__name__ for cls in code.cls.__mro__}
     methods = (func for func in others if not classes.isdisjoint(_names(func)[:-1]))
@@ -144,6 +143,15 @@ def protocol_functions(code: NodeCode) -> Sequence[Function]:
         for func in others
         if func in used and (func.file, func.lines[0]) not in code.entered_at_import
     ]
+
+
+def _observer_names(code: NodeCode) -> set[str]:
+    """Return the names of the functions and classes that only check or display the node."""
+    names = set(_DISPLAY_METHODS)
+    for claim in (*code.invariants, *code.eventualities):
+        names.add(getattr(claim.function, "__name__", ""))
+    names.update(cls.__name__ for cls in code.model_classes)
+    return names
 
 
 def _names(function: Function) -> list[str]:

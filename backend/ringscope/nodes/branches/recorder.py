@@ -64,7 +64,8 @@ class ProbedCode:
     def _add_file(
         self, file: str, text: str, originals: list[FunctionType], names: Counter[str]
     ) -> None:
-        functions = add_probes(tree := ast.parse(text), file, text, names)
+        tree = ast.parse(text)
+        functions = add_probes(tree, file, text, names)
         probed = {_key(inner): inner for inner in nested_code(compile_guarded(tree, file))}
         for function in originals:
             plain = function.__code__

@@ -22,11 +22,13 @@ def outside_complaint(
     if not used:
         return None
     first = used[0]
-    alike = {
-        call.line for call in used if (call.file, not call.clock) == (first.file, not first.clock)
-    }
-    others = [str(line) for line in sorted(alike - {first.line})][:5]
-    also = f" (also in line{'s' * (len(others) > 1)} {join_words(others)})" if others else ""
+    same_kind = (call for call in used if bool(call.clock) == bool(first.clock))
+    lines = {call.line for call in same_kind if call.file == first.file}
+    others = [str(line) for line in sorted(lines - {first.line})][:5]
+    also = ""
+    if others:
+        noun = "lines" if len(others) > 1 else "line"
+        also = f" (also in {noun} {join_words(others)})"
     where = f"{code.file_name(first.file)}:{first.line}"
     if first.clock:
         return f"{where}: {first.clock} reads the real clock{also}; count ticks with self.now"
@@ -44,10 +46,18 @@ def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | No
     file = code.shared.files.get(label.module, "")
     line = _definition(_source(code, file), label) if file else None
     defined = f"{code.file_name(file)}:{line}" if line else ""
-    where = f"{code.file_name(change[0])}:{change[1]}" if change else defined or code.name
-    name = f"{label.name} (from {defined})" if defined not in ("", where) else label.name
+    if change:
+        changing_file, changing_line = change
+        where = f"{code.file_name(changing_file)}:{changing_line}"
+        subject = "this line"
+    else:
+        where = defined or code.name
+        subject = "the node"
+    name = label.name
+    if defined and defined != where:
+        name += f" (from {defined})"
     return (
-        f"{where}: {'this line' if change else 'the node'} changes {name}, which all peers share; "
+        f"{where}: {subject} changes {name}, which all peers share; "
         "keep state in attributes of self that you set in start(), and send messages to inform "
         "other peers"
     )

@@ -12,7 +12,7 @@ from copy import deepcopy
 from inspect import getattr_static, iscoroutine, signature
 from random import Random
 from types import FrameType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeAlias
 
 from ringscope.nodes.inspection.mentions import Mentions
 from ringscope.nodes.inspection.tracing import silence, tracing
@@ -25,6 +25,9 @@ _PEERS, _TICKS = range(1, 6), 40
 _VALUES = {1: "1", 30: "1", 35: 1}
 #: The trial ends after this many messages and handler calls, or after this many exceptions.
 _MAX_CALLS, _MAX_ERRORS = 3_000, 10
+
+#: The sender, target, kind and fields of a message in the trial.
+_Message: TypeAlias = tuple[int, int, str, dict[str, Any]]
 
 
 class FeatureUse(NamedTuple):
@@ -57,9 +60,14 @@ class FeatureUse(NamedTuple):
         last means that the node notes when it last heard from each member, but sets no `suspects`.
         """
         found = {*uses}
-        reads = not found.isdisjoint(("members", "replicas"))
-        used = "members=" in found, reads, "replicas" in found, "disk" in found
-        return cls(*used, are_observed, "ages" in found)
+        return cls(
+            keeps_members="members=" in found,
+            uses_members="members" in found or "replicas" in found,
+            uses_ring="replicas" in found,
+            uses_disk="disk" in found,
+            are_observed=are_observed,
+            leaves_suspicion="ages" in found,
+        )
 
 
 def features_of(
@@ -85,7 +93,8 @@ def features_of(
 
     seen = observe(keeps)
     if "members=" in seen and not keeps:
-        seen |= observe(keeps := True)
+        keeps = True
+        seen |= observe(keeps)
     executed: set[tuple[object, int]] = set()
     if not seen.issuperset(mentions.uses()):
 
@@ -112,7 +121,7 @@ class _Trial:
         self.uses: set[str] = set()
         self.members, self._operations, self._keeps = members, operations, keeps
         self.now = self.calls = self._errors = 0
-        self.sent: list[tuple[int, int, str, dict[str, Any]]] = []
+        self.sent: list[_Message] = []
 
     def play(self, cls: type[Node]) -> None:
         watched = {name: self._watched(name) for name in ("members", "disk")}
@@ -124,20 +133,27 @@ class _Trial:
             if self.now == _TICKS // 4:
                 del peers[max(peers)]
             for peer, runner in peers.items():
-                runner.node.now = self.now
-                if self.now in (0, _TICKS // 2):
-                    for name in ("members_changed",) if self.now else ("__init__", "start"):
-                        self._call(runner.handler(name))
-                for sender, _, kind, fields in (msg for msg in arrived if msg[1] == peer):
-                    self._call(runner.handler(f"on_{kind}"), sender, **fields)
-                for name in self._operations if self.now in _VALUES and peer < 3 else ():
-                    self._call_operation(runner.handler(name))
-                for method, arguments in runner.due():
-                    self._call(method, *arguments)
-                self._call(runner.handler("tick"))
+                self._turn(peer, runner, arrived)
             if self._keeps and self._leaves_suspicion(peers[1].node):
                 self.uses.add("ages")
         self._call(peers[1].handler("leave"))
+
+    def _turn(self, peer: int, runner: "_TrialRunner", arrived: list[_Message]) -> None:
+        runner.node.now = self.now
+        if self.now == 0:
+            self._call(runner.handler("__init__"))
+            self._call(runner.handler("start"))
+        elif self.now == _TICKS // 2:
+            self._call(runner.handler("members_changed"))
+        for sender, target, kind, fields in arrived:
+            if target == peer:
+                self._call(runner.handler(f"on_{kind}"), sender, **fields)
+        if self.now in _VALUES and peer < 3:
+            for name in self._operations:
+                self._call_operation(runner.handler(name))
+        for method, arguments in runner.due():
+            self._call(method, *arguments)
+        self._call(runner.handler("tick"))
 
     def _leaves_suspicion(self, node: Node) -> bool:
         """Return whether the node seems to store a tick for each member, but sets no `suspects`.
@@ -207,7 +223,8 @@ class _TrialRunner:
 
     def send(self, to: Any, kind: Any, fields: dict[str, Any]) -> None:
         trial = self._trial
-        for peer in sorted(to) if isinstance(to, Iterable) else (to,):
+        targets = sorted(to) if isinstance(to, Iterable) else [to]
+        for peer in targets:
             trial.calls += 1
             if trial.calls > _MAX_CALLS:
                 raise RuntimeError("the trial is over")

@@ -15,6 +15,8 @@ from ringscope.nodes.node import Node
 from ringscope.user_classes import closure_values
 
 _NAMES = frozenset({"members", "replicas", "disk"})
+#: The feature that a node uses if it assigns, or its class defines, one of these names.
+_USE_IF_ASSIGNED = {"members": "members=", "disk": "disk", "members_changed": "members"}
 _JUMPS = frozenset({*hasjrel, *hasjabs})
 
 
@@ -61,18 +63,17 @@ class Mentions:
         not skipped, because only a part of it may have run.
         """
         left = [m for m in self._found if m.is_conditional or (m.code, m.line) not in executed]
-        assigned = {mention.name for mention in left if mention.is_set} | {*self._members}
-        found = {mention.name for mention in left} - {
-            mention.name for mention in self._found if mention.is_set
-        }
-        by_name = {"members": "members=", "disk": "disk", "members_changed": "members"}
-        return found - assigned | {use for name, use in by_name.items() if name in assigned}
+        assigned = {mention.name for mention in left if mention.is_set} | set(self._members)
+        ever_assigned = {mention.name for mention in self._found if mention.is_set}
+        only_read = {mention.name for mention in left} - ever_assigned - assigned
+        implied = {use for name, use in _USE_IF_ASSIGNED.items() if name in assigned}
+        return only_read | implied
 
 
 def _mentions(code: CodeType) -> Iterator[_Mention]:
     if _NAMES.isdisjoint(code.co_names):
         return
-    loaded: object = None
+    loaded: object = None  # The last name that the previous instruction loaded, in a tuple.
     with_jumps = set[int | None]()
     for instr in get_instructions(code):
         line = instr.positions.lineno if instr.positions else None

@@ -118,25 +118,37 @@ def only_prints(
     With `trusts_names`, a call such as `self.log(...)` counts as output whatever its code does.
     """
     try:
-        scope: ast.AST = ast.parse(source)
+        module = ast.parse(source)
     except SyntaxError:
         return False
     user_code: list[ast.AST] = []
     if not trusts_names:
-        user_code += ast.walk(scope)
+        user_code += ast.walk(module)
         with suppress(SyntaxError):
             user_code += ast.walk(ast.parse(other_files))
-    for node in ast.walk(scope):  # Outer functions come first, so the innermost one wins.
+    scope = _scope_at(module, line)
+    statements = [child for child in ast.walk(scope) if isinstance(child, ast.stmt)]
+    outer = set(re.findall(r"\w+", other_files)) if scope is module else set()
+    is_output = _output_test(statements, outer, lambda called: _is_printer(called, user_code))
+    innermost = _innermost_at(statements, line)
+    return bool(innermost) and all(map(is_output, innermost))
+
+
+def _scope_at(module: ast.Module, line: int) -> ast.AST:
+    """Return the innermost function whose body contains `line`, or else `module`."""
+    scope: ast.AST = module
+    for node in ast.walk(module):  # Outer functions come first, so the innermost one wins.
         if not isinstance(node, ast.FunctionDef):
             continue
         if node.body[0].lineno <= line <= (node.end_lineno or 0):
             scope = node
-    statements = [child for child in ast.walk(scope) if isinstance(child, ast.stmt)]
-    outer = {*re.findall(r"\w+", other_files if isinstance(scope, ast.Module) else "")}
-    is_output = _output_test(statements, outer, lambda called: _is_printer(called, user_code))
+    return scope
+
+
+def _innermost_at(statements: list[ast.stmt], line: int) -> list[ast.stmt]:
+    """Return the `statements` that cover `line`, and have no nested statement that does so."""
     here = [stmt for stmt in statements if stmt.lineno <= line <= (stmt.end_lineno or 0)]
-    inner = [stmt for stmt in here if not any(other in here for other in _inner_statements(stmt))]
-    return bool(inner) and all(map(is_output, inner))
+    return [stmt for stmt in here if set(here).isdisjoint(_inner_statements(stmt))]
 
 
 def _name_of(called: ast.expr) -> str:

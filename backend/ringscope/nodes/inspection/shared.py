@@ -158,26 +158,31 @@ class SharedState:
         code, module = function.__code__, str(function.__globals__.get("__name__"))
         name, line = function.__name__, code.co_firstlineno
         if is_own(module):
-            self.functions.append(function)
-            codes = [*nested_code(code)]
-            words = {word for inner in codes for word in inner.co_names}
-            self._words |= words | {w for inner in codes for w in inner.co_consts if type(w) is str}
-            if code.co_filename != "<string>":
-                self.files.setdefault(module, code.co_filename)
-            self.may_reach_outside |= not _IMPORTING.isdisjoint(words)
-            self._add_variables(function.__globals__, None if is_of_file(module) else words)
-            for imported in _imports(codes):
-                self._uses(imported)
-                self._follow([sys.modules.get(imported)], Label(imported))
-            self._add(Namespace(function, Label(name)))
-            if function.__defaults__ or function.__kwdefaults__:
-                self._add_defaults(function, Label(name, module, near=line))
+            self._visit_own_function(function, module)
         else:
             self._uses(module)
             # A decorator keeps the wrapped function in an attribute.
             self._follow(vars(function).values(), Label(name))
         for word, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
             self._waiting.append((cell, Label(word, module, word, line)))
+
+    def _visit_own_function(self, function: FunctionType, module: str) -> None:
+        self.functions.append(function)
+        code = function.__code__
+        codes = list(nested_code(code))
+        names = {name for inner in codes for name in inner.co_names}
+        strings = {const for inner in codes for const in inner.co_consts if type(const) is str}
+        self._words |= names | strings
+        if code.co_filename != "<string>":
+            self.files.setdefault(module, code.co_filename)
+        self.may_reach_outside |= not _IMPORTING.isdisjoint(names)
+        self._add_variables(function.__globals__, None if is_of_file(module) else names)
+        for imported in _imports(codes):
+            self._uses(imported)
+            self._follow([sys.modules.get(imported)], Label(imported))
+        self._add(Namespace(function, Label(function.__name__)))
+        if function.__defaults__ or function.__kwdefaults__:
+            self._add_defaults(function, Label(function.__name__, module, near=code.co_firstlineno))
 
     def _visit_object(self, value: Any, label: Label) -> None:
         if self._is_cached_method(value):
@@ -221,8 +226,9 @@ class SharedState:
         names = [""] if only is None else only
         new = sorted(name for name in names if (key, name) not in self._variables)
         self._variables.update((key, name) for name in new)
-        if origin := is_of_file(module) and getattr(variables.get("__spec__"), "origin", None):
-            self.files[module] = origin
+        if is_of_file(module):
+            if origin := getattr(variables.get("__spec__"), "origin", None):
+                self.files[module] = origin
         if new:
             self._add(Namespace(variables, Label("", module), None if only is None else new))
 
@@ -253,10 +259,11 @@ class SharedState:
 
 
 def _imports(codes: Iterable[CodeType]) -> Iterator[str]:
-    for code in (code for code in codes if _IMPORT_NAME in code.co_code[::2]):
-        yield from (
-            instr.argval for instr in get_instructions(code) if instr.opcode == _IMPORT_NAME
-        )
+    for code in codes:
+        if _IMPORT_NAME in code.co_code[::2]:  # This quick test avoids most disassembly.
+            for instruction in get_instructions(code):
+                if instruction.opcode == _IMPORT_NAME:
+                    yield instruction.argval
 
 
 def _is_harmless(cls: type) -> bool:

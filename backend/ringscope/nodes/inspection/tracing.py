@@ -50,10 +50,12 @@ def silence() -> Iterator[None]:
         out.is_muted = errors.is_muted = False
         # Remove new log handlers, because the real run will add them again. Keep them if a module
         # was imported, since an import that adds a handler runs only once.
-        for logger in _loggers() if len(sys.modules) == modules else ():
-            for handler in [new for new in logger.handlers if new not in handlers.get(logger, ())]:
-                logger.removeHandler(handler)
-                handler.close()
+        if len(sys.modules) == modules:
+            for logger in _loggers():
+                known = handlers.get(logger, ())
+                for handler in [new for new in logger.handlers if new not in known]:
+                    logger.removeHandler(handler)
+                    handler.close()
 
 
 def _loggers() -> list[logging.Logger]:

@@ -6,7 +6,7 @@ Create one with `from_source`, `from_folder` or `from_class`.
 import linecache
 import re
 import sys
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, nullcontext, suppress
 from functools import cached_property
 from hashlib import sha256
@@ -15,7 +15,7 @@ from itertools import filterfalse
 from operator import attrgetter
 from pathlib import Path, PurePath
 from traceback import walk_stack, walk_tb
-from types import CodeType, FrameType
+from types import CodeType, FrameType, ModuleType
 from typing import Any, get_args
 
 import cloudpickle
@@ -23,7 +23,7 @@ import cloudpickle
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.events import Caller, OperationKind
 from ringscope.nodes.assumptions import assumptions_of
-from ringscope.nodes.claims import claims_of, find_ignored_conditions, recovery_of
+from ringscope.nodes.claims import Claims, claims_of, find_ignored_conditions, recovery_of
 from ringscope.nodes.constants import NodeConstants
 from ringscope.nodes.inspection.feature_use import FeatureUse, features_of
 from ringscope.nodes.inspection.mentions import Mentions
@@ -118,7 +118,8 @@ class NodeCode:
         self.class_state = own_copies(others)
         self._mentions = Mentions(cls, self.members)
         self._files = {code.co_filename for code in self._mentions.codes}
-        self._files.update(sources.modules if sources else ())
+        if sources:
+            self._files.update(sources.modules)
         self.shared = SharedState(cls)
         self.outside: Collection[OutsideCall] = ()
         self.functions = [*self.shared.functions]
@@ -141,19 +142,8 @@ class NodeCode:
         )
         self.invariants, self.eventualities = claims.invariants, claims.eventualities
         self.flawed_claims, self.liveness_forms = claims.flawed, claims.forms
-        notes += (
-            f"{self.name}: Ringscope does not check the condition {helper}, because other code in "
-            "the class calls this function; move the code that both need into a helper function "
-            "with a different name"
-            for helper in claims.helpers
-        )
         self.ignored_conditions = find_ignored_conditions(self.members, self._mentions)
-        notes += (
-            f"{self.name}: the function {name} is not checked; if it is a condition, rename it to "
-            f"invariant_{name} or eventually_{name}"
-            for name in self.ignored_conditions
-        )
-        notes += (f"{self.name}: t{fix[1:-1]}" for fix in claims.flawed.values())
+        notes += self._notes_on_claims(claims)
         self.recovery, self.notes = recovery_of(self.name, self.members, notes), notes
         is_used = self._mentions.has_name
         self.assumptions = assumptions_of(self.name, self.members, module_globals, is_used, notes)
@@ -192,7 +182,22 @@ class NodeCode:
         self.waiting = workload.waiting
         workload.check_judge(self._source_of(workload.members))
         if workload.judge_cure:
-            notes.append(f"{workload.name}: t{workload.judge_cure[1:-1]}")
+            notes.append(f"{workload.name}: {_as_clause(workload.judge_cure)}")
+
+    def _notes_on_claims(self, claims: Claims) -> Iterator[str]:
+        for helper in claims.helpers:
+            yield (
+                f"{self.name}: Ringscope does not check the condition {helper}, because other "
+                "code in the class calls this function; move the code that both need into a "
+                "helper function with a different name"
+            )
+        for name in self.ignored_conditions:
+            yield (
+                f"{self.name}: the function {name} is not checked; if it is a condition, rename "
+                f"it to invariant_{name} or eventually_{name}"
+            )
+        for advice in claims.flawed.values():
+            yield f"{self.name}: {_as_clause(advice)}"
 
     def _adopt_layout(self, variables: Mapping[str, Any], notes: list[str]) -> None:
         """Use the node class's `RingLayout`, if it has one, to place peers and keys on the ring.
@@ -264,7 +269,8 @@ class NodeCode:
 
         Release 0.8 worked this way, so its stored runs need this instead of `features`.
         """
-        named = FeatureUse.of(uses := self._mentions.uses(), are_observed=False)
+        uses = self._mentions.uses()
+        named = FeatureUse.of(uses, are_observed=False)
         may_leave = "members=" in uses and not self._mentions.has_name("suspects")
         return named._replace(leaves_suspicion=may_leave)
 
@@ -381,6 +387,11 @@ class NodeCode:
                 )
 
 
+def _as_clause(sentence: str) -> str:
+    """Return `sentence` with a lower-case first letter, and without its full stop."""
+    return sentence[0].lower() + sentence[1:-1]
+
+
 def reference_of(name: str, text: str) -> str:
     """Return `name@digest` for the code `text`, replacing any unsafe characters in `name`."""
     word = re.sub(r"[^A-Za-z0-9_-]+", "-", name).strip("-")[:40] or "node"
@@ -398,7 +409,8 @@ def from_source(name: str, source: str) -> NodeCode:
         return LOADED[reference]
     sources, folder = _sources_of(reference, source), Path()
     if sources.mention("__file__"):
-        sources.write(folder := spare_root() / reference / "node")
+        folder = spare_root() / reference / "node"
+        sources.write(folder)
     importer = NodeImporter(reference, sources, folder.absolute())
     try:
         return _execute(reference, sources, importer)
@@ -431,15 +443,20 @@ def from_folder(name: str, folder: NodeFolder) -> NodeCode:
             if sources.data or not is_complete:
                 LOADED.pop(reference, None)
                 importer.unload()
-        # Load data files from a copy, so that later edits do not change this version.
         if is_complete:
-            code = from_source(name, text) if sources.data else code
-            for sentence, is_misread in folder._find_default_encodings():
-                if is_misread:
-                    code.mistake = code.mistake or sentence
-                elif sentence not in code._doubts:
-                    code._doubts.append(sentence)
+            # Load data files from a copy, so that later edits do not change this version.
+            if sources.data:
+                code = from_source(name, text)
+            _report_default_encodings(code, folder)
             return code
+
+
+def _report_default_encodings(code: NodeCode, folder: NodeFolder) -> None:
+    for sentence, is_misread in folder._find_default_encodings():
+        if is_misread:
+            code.mistake = code.mistake or sentence
+        elif sentence not in code._doubts:
+            code._doubts.append(sentence)
 
 
 def _sources_of(reference: str, text: str) -> NodeSources:
@@ -457,36 +474,46 @@ def _execute(
     try:
         module = importer.load()
     except (Exception, SystemExit) as error:
-        locations = [
-            (frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)
-        ]
-        if isinstance(error, SyntaxError):
-            locations.append((error.filename or "", error.lineno or 1))
-        in_user_code = [
-            (sources.main, 1),
-            *(location for location in locations if location[0] in sources.modules),
-        ]
+        where = _locate_import_error(error, sources)
         text = describe_error(error).replace(f"{reference}.", "")
-        raise ScenarioError.in_code(in_user_code[-1], text) from None
-    classes = [value for value in vars(module).values() if isinstance(value, type)]
-    nodes = [cls for cls in classes if issubclass(cls, Node)]
-    nodes = [cls for cls in nodes if cls.__module__ == module.__name__] or [
-        cls for cls in nodes if cls.__module__.startswith(reference)
-    ]
-    if not nodes:
+        raise ScenarioError.in_code(where, text) from None
+    cls = _find_node_class(module, reference)
+    if cls is None:
         raise ScenarioError(
             f"{sources.main}: has no class derived from ringscope.Node; run `ringscope new store` "
             "to create an example"
         )
-    cls, make = nodes[-1], _code_class(nodes[-1])
+    code_class = _code_class(cls)
     if folder:
-        make.gather(cls, sources.main, folder)
-    code = make(reference, cls, sources, _scenario(sources.main, cls, module))
+        code_class.gather(cls, sources.main, folder)
+    code = code_class(reference, cls, sources, _scenario(sources.main, cls, module))
     code.outside, importer.on_loaded = importer.outside.calls, code.shared.add
     for loaded in importer.modules:
         code.shared.add(loaded)
     code.functions, code.entered_at_import = [*code.shared.functions], {*importer.outside.entered}
     return code
+
+
+def _locate_import_error(error: BaseException, sources: NodeSources) -> tuple[str, int]:
+    """Return the innermost file and line of the user's code, or else the main file's first line."""
+    locations = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
+    if isinstance(error, SyntaxError):
+        locations.append((error.filename or "", error.lineno or 1))
+    for file, line in reversed(locations):
+        if file in sources.modules:
+            return file, line
+    return sources.main, 1
+
+
+def _find_node_class(module: ModuleType, reference: str) -> type[Node] | None:
+    """Return the last node class that `module` defines, or else imports from the user's files."""
+    classes = [value for value in vars(module).values() if isinstance(value, type)]
+    nodes = [cls for cls in classes if issubclass(cls, Node)]
+    defined = [cls for cls in nodes if cls.__module__ == module.__name__]
+    if defined:
+        return defined[-1]
+    imported = [cls for cls in nodes if cls.__module__.startswith(reference)]
+    return imported[-1] if imported else None
 
 
 def from_class(cls: type) -> NodeCode:
@@ -525,13 +552,12 @@ def find_loaded(reference: str) -> NodeCode | None:
 def _scenario(where: str, *owners: object) -> str | None:
     text = next((owner.SCENARIO for owner in owners if hasattr(owner, "SCENARIO")), None)
     if text is None:  # Under another spelling, accept only text that is clearly a scenario.
-        others = (
-            getattr(owner, name, None) for owner in owners for name in ("scenario", "Scenario")
-        )
-        return next(
-            (value for value in others if isinstance(value, str) and "MAX_NNB" in value.upper()),
-            None,
-        )
+        for owner in owners:
+            for name in ("scenario", "Scenario"):
+                value = getattr(owner, name, None)
+                if isinstance(value, str) and "MAX_NNB" in value.upper():
+                    return value
+        return None
     if isinstance(text, str):
         return text
     raise ScenarioError(
@@ -560,10 +586,10 @@ def _from_pickle(
 
 
 def _unpickled_class(reference: str, cls: bytes, whole: bytes | None) -> Any:
-    with suppress(*(ImportError, AttributeError) if whole else ()):
+    if not whole:
+        return cloudpickle.loads(cls)
+    with suppress(ImportError, AttributeError):
         frozen = cloudpickle.loads(cls)
-        if not whole:
-            return frozen
         fingerprint = freeze(frozen.__base__)[1]
         texts = fingerprint, without_default_assumptions(fingerprint, ASSUMPTIONS_OF_0_11)
         if any(reference_of(frozen.__name__, text) == reference for text in texts):

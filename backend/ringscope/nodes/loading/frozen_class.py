@@ -86,15 +86,15 @@ class _Freezer:
             return self._function(value)
         if isinstance(value, type) and value not in self._classes:
             self._classes.add(value)
-            for member in own_members(value, Node).items():
-                self.copy(*member)
+            for member_name, member in own_members(value, Node).items():
+                self.copy(member_name, member)
         elif not isinstance(value, ModuleType):
             self.fingerprint.append(describe(value))
         elif is_own(value.__name__) and value not in self._classes:
             self._classes.add(value)
-            for member in vars(value).items():
-                if member[0][:2] != "__":
-                    self._note(*member)
+            for member_name, member in vars(value).items():
+                if not member_name.startswith("__"):
+                    self._note(member_name, member)
         return deepcopy(value) if is_plain_container(value) else value
 
     def _layout(self, layout: RingLayout) -> RingLayout:
@@ -117,23 +117,18 @@ class _Freezer:
         for code in nested_code(function.__code__):
             self.fingerprint.append(describe((code.co_code, code.co_varnames, _words(code))))
             for name in code.co_names:
-                if name in original and name not in names:
-                    value = names[name] = original[name]
-                    if (
-                        not callable(value)
-                        or getattr(value, "__module__", "") == function.__module__
-                    ):
-                        names[name] = self.copy(name, value)
-                    else:
-                        self._note(name, value)
+                if name not in original or name in names:
+                    continue
+                value = names[name] = original[name]  # This ends the recursion of `copy`.
+                if callable(value) and getattr(value, "__module__", "") != function.__module__:
+                    self._note(name, value)
+                else:
+                    names[name] = self.copy(name, value)
         cells = closure_values(function)
         self.fingerprint.append(describe((function.__defaults__, function.__kwdefaults__, cells)))
         for captured in cells:
-            if (
-                type(captured) is FunctionType
-                and is_own(str(captured.__module__))
-                and captured not in self.enclosed
-            ):
+            is_users_function = type(captured) is FunctionType and is_own(str(captured.__module__))
+            if is_users_function and captured not in self.enclosed:
                 self.enclosed.append(captured)
         code, closure = _guarded(function.__code__), function.__closure__
         copy = FunctionType(code, names, function.__name__, function.__defaults__, closure)

@@ -84,10 +84,14 @@ class NodeImporter:
             *self._sources.modules,
             *(f"{location}/" for location in self._sources.names.values()),
         ]
-        for parts in (path.split("/") for path in folders):
-            files |= {self._name_of("/".join(parts[:end])): "" for end in range(1, len(parts))}
+        for path in folders:
+            parts = path.split("/")
+            for end in range(1, len(parts)):
+                files[self._name_of("/".join(parts[:end]))] = ""
+        # A package takes precedence over a module with the same name, so it has to come last.
         for path in sorted(self._sources.modules, key=lambda path: path.endswith("__init__.py")):
-            files[self._name_of(f"/{splitext(path)[0]}".removesuffix("/__init__")[1:])] = path
+            location = f"/{splitext(path)[0]}".removesuffix("/__init__").removeprefix("/")
+            files[self._name_of(location)] = path
         if main not in files.values():  # A package has the same name as the main file.
             files[self._name_of(f"{splitext(main)[0]}-main")] = main
         return files
@@ -104,9 +108,8 @@ class NodeImporter:
             if self.on_missing:
                 self.on_missing(name.split(".")[1:], True)
             return None
-        is_package = not file or (
-            file.rpartition("/")[2] == "__init__.py" and not self._sources.is_one_file
-        )
+        is_init_file = file.rpartition("/")[2] == "__init__.py" and not self._sources.is_one_file
+        is_package = not file or is_init_file
         return ModuleSpec(name, self, origin=file, is_package=is_package)  # type: ignore[arg-type]
 
     def create_module(self, spec: ModuleSpec) -> None:
@@ -138,7 +141,8 @@ class NodeImporter:
         level: int = 0,
     ) -> ModuleType:
         real = name if level else self._resolve_name(name)
-        with nullcontext() if level or real in sys.modules else self.outside.watching(is_on=False):
+        may_load_library = not level and real not in sys.modules
+        with self.outside.watching(is_on=False) if may_load_library else nullcontext():
             module = builtins.__import__(real, globals, locals, fromlist, level)
         if real != name and not fromlist:
             return sys.modules[self._resolve_name(name.partition(".")[0])]

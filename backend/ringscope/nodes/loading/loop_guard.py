@@ -54,13 +54,15 @@ class _LoopGuard(ast.NodeTransformer):
             return _LoopGuard().generic_visit(node)
         if not isinstance(node, ast.While | ast.For):
             return self.generic_visit(node)
-        around, self._outermost = self._outermost, self._outermost or node
+        enclosing_loop = self._outermost
+        outermost = self._outermost = enclosing_loop or node
         self.generic_visit(node)
-        node.body[:0] = _statements(
-            _COUNT, node if isinstance(node, ast.While) else self._outermost
-        )
-        self._outermost = around
-        return node if around else [*_statements("_rounds_ = 0", node), node]
+        self._outermost = enclosing_loop
+        blamed = node if isinstance(node, ast.While) else outermost
+        node.body[:0] = _statements(_COUNT, blamed)
+        if enclosing_loop:
+            return node
+        return [*_statements("_rounds_ = 0", node), node]
 
 
 def _statements(source: str, line_of: ast.AST) -> list[ast.stmt]:

@@ -121,23 +121,24 @@ class Outline:
         `name` is looked up in the file `path`. At most `steps` aliases and base classes are
         followed.
         """
-        for stmt in _statements(self._syntax[path]) if name and steps else ():
-            meanings: list[tuple[str, list[str]]] = []
+        if not name or not steps:
+            return None
+        for stmt in _statements(self._syntax[path]):
+            # Each candidate is a file and a name in it, which is a base or the meaning of `name`.
+            candidates: list[tuple[str, list[str]]] = []
             match stmt:
                 case ast.ClassDef() if [stmt.name] == name:
-                    meanings = [(path, _dotted(base)) for base in stmt.bases]
+                    candidates = [(path, _dotted(base)) for base in stmt.bases]
                 case ast.Assign(targets=[ast.Name(id=alias)]) if alias == name[0]:
-                    meanings = [(path, [*_dotted(stmt.value), *name[1:]])]
+                    candidates = [(path, [*_dotted(stmt.value), *name[1:]])]
                 case ast.Import() | ast.ImportFrom():
-                    for alias, level, parts in _imports(stmt):
-                        is_plain = isinstance(stmt, ast.Import) and alias == parts[0]
-                        whole = [*parts, *name[alias != "*" :]] if not is_plain else [*name]
-                        if alias in (name[0], "*") and whole:
-                            if not level and whole[0] == "ringscope" and whole[-1] in _BASES:
-                                return []
-                            meanings.append(self.find(whole, level, path))
-            for file, inner in meanings:
-                if file and (found := self._lineage(file, inner, steps - 1)) is not None:
+                    for level, full_name in _imported_as(stmt, name):
+                        if not level and full_name[0] == "ringscope" and full_name[-1] in _BASES:
+                            return []
+                        candidates.append(self.find(full_name, level, path))
+            for file, inner in candidates:
+                found = self._lineage(file, inner, steps - 1) if file else None
+                if found is not None:
                     return [path, *found] if isinstance(stmt, ast.ClassDef) else found
         return None
 
@@ -205,6 +206,21 @@ def _imports(statement: ast.Import | ast.ImportFrom) -> Iterator[tuple[str, int,
             module = statement.module.split(".") if statement.module else []
             target = module if alias.name == "*" else [*module, alias.name]
             yield alias.asname or alias.name, statement.level, target
+
+
+def _imported_as(
+    statement: ast.Import | ast.ImportFrom, name: Sequence[str]
+) -> Iterator[tuple[int, list[str]]]:
+    """Yield (relative import level, full name) for each import that may define the dotted `name`.
+
+    For example, after `import ringscope as rs`, the full name of `rs.Node` is `ringscope.Node`.
+    """
+    for alias, level, parts in _imports(statement):
+        if alias == "*":
+            yield level, [*parts, *name]
+        elif alias == name[0]:
+            is_plain = isinstance(statement, ast.Import) and alias == parts[0]
+            yield level, list(name) if is_plain else [*parts, *name[1:]]
 
 
 def _statements(block: ast.AST) -> Iterator[ast.AST]:
