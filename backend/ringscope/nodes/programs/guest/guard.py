@@ -89,31 +89,48 @@ class Guard:
     def _check(self, event: str, arguments: tuple[Any, ...]) -> None:
         if action := _REFUSED.get(event):
             unsupported(action)
-        if event == "ctypes.dlsym":
+        elif event == "ctypes.dlsym":
             if arguments[1] == "PyThreadState_SetAsyncExc" and RULES.is_faithful:
                 unsupported("raise an exception in another thread")
-            return
-        if event == "open" and arguments[0] in ("/dev/stdin", *self.virtual_files):
-            # This is harmless unless the program needs the typed input.
-            if arguments[0] in ("/dev/stdin", 0):
-                tolerate("open a socket or its input as a file")
-            elif RULES.is_faithful:
-                unsupported("open a socket or its input as a file")
-        if event in _CONTROLLING:
+        elif event in _CONTROLLING:
             if arguments[0] >= FIRST_FD:
                 unsupported(f"call {event} on a socket")
-            return
-        writes = event != "open" or arguments[2] & (os.O_WRONLY | os.O_RDWR)
-        for named in (arguments[at] for at in _CHANGING[event] if writes or self.left_out):
-            path = os.devnull if isinstance(named, int) else os.path.abspath(os.fsdecode(named))
-            if not writes and path in self.left_out and not os.path.exists(path):
-                unsupported(
-                    f"read {named}", "that file is too large to be copied, so make it smaller"
-                )
-            is_inside = any(f"{path}/".startswith(f"{folder}/") for folder in self.folders)
-            has_no_effect = path == os.devnull or (event == "os.mkdir" and os.path.isdir(path))
-            if writes and not (is_inside or has_no_effect):
-                unsupported(f"change {named} outside its folder", "use a relative path")
+        elif event == "open":
+            file, flags = arguments[0], arguments[2]
+            if file in ("/dev/stdin", *self.virtual_files):
+                _check_opening_virtual(file)
+            if flags & (os.O_WRONLY | os.O_RDWR):
+                self._check_change(event, file)
+            elif self.left_out:
+                self._check_read(file)
+        else:
+            for index in _CHANGING[event]:
+                self._check_change(event, arguments[index])
+
+    def _check_read(self, file: Any) -> None:
+        path = _absolute_path(file)
+        if path in self.left_out and not os.path.exists(path):
+            unsupported(f"read {file}", "that file is too large to be copied, so make it smaller")
+
+    def _check_change(self, event: str, file: Any) -> None:
+        path = _absolute_path(file)
+        is_inside = any(f"{path}/".startswith(f"{folder}/") for folder in self.folders)
+        has_no_effect = path == os.devnull or (event == "os.mkdir" and os.path.isdir(path))
+        if not is_inside and not has_no_effect:
+            unsupported(f"change {file} outside its folder", "use a relative path")
+
+
+def _check_opening_virtual(file: str | int) -> None:
+    if file in ("/dev/stdin", 0):
+        # This is harmless unless the program needs the typed input.
+        tolerate("open a socket or its input as a file")
+    elif RULES.is_faithful:
+        unsupported("open a socket or its input as a file")
+
+
+def _absolute_path(file: Any) -> str:
+    """Return the absolute path of `file`. A file descriptor is harmless, so it gives `devnull`."""
+    return os.devnull if isinstance(file, int) else os.path.abspath(os.fsdecode(file))
 
 
 GUARD = Guard()

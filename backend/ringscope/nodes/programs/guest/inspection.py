@@ -39,12 +39,18 @@ def variables() -> Iterator[tuple[object, dict[str, Any]]]:
     waiting += map(locals_of, _coroutines())
     kept = []  # Keep the objects alive, so that their ids are not reused.
     while waiting:
-        if id(holder := waiting.popleft()) not in seen:
-            seen.add(id(holder))
-            kept.append(holder)
-            names = holder if type(holder) is dict else vars(holder)
-            yield None if names is holder else holder, names
-            waiting += filter(is_own, [*names.values()])
+        holder = waiting.popleft()
+        if id(holder) in seen:
+            continue
+        seen.add(id(holder))
+        kept.append(holder)
+        if type(holder) is dict:
+            names = holder
+            yield None, names
+        else:
+            names = vars(holder)
+            yield holder, names
+        waiting += filter(is_own, list(names.values()))
 
 
 def event_loop() -> Any:
@@ -56,8 +62,10 @@ def event_loop() -> Any:
 
 def _coroutines() -> list[Any]:
     """Return the frames of the user's coroutines that are running as asyncio tasks."""
-    loop = "asyncio" in sys.modules and event_loop()
-    tasks = sorted(sys.modules["asyncio.tasks"].all_tasks(loop), key=hash) if loop else ()
+    loop = event_loop() if "asyncio" in sys.modules else None
+    if not loop:
+        return []
+    tasks = sorted(sys.modules["asyncio.tasks"].all_tasks(loop), key=hash)
     found = (getattr(task.get_coro(), "cr_frame", None) for task in tasks)
     return [frame for frame in found if frame and frame.f_code.co_filename in OWN_FILES]
 
@@ -76,9 +84,8 @@ def plain(value: Any, depth: int = 8) -> Any:
     if depth and isinstance(value, set | frozenset):
         return {_key(item, depth) for item in value}
     if depth and isinstance(value, list | tuple | deque | type({}.keys()) | type({}.values())):
-        return (tuple if isinstance(value, tuple) else list)(
-            plain(item, depth - 1) for item in value
-        )
+        items = (plain(item, depth - 1) for item in value)
+        return tuple(items) if isinstance(value, tuple) else list(items)
     if depth and is_own(value):
         return plain(vars(value), depth - 1)
     return re.sub(" at 0x[0-9a-f]+", "", str(value))
@@ -104,7 +111,10 @@ def _words(value: Any, depth: int = 3) -> list[Any]:
         return [value.name]
     if not depth or kind is float:
         return []
-    value = value if isinstance(value, _CONTAINERS) else vars(value) if is_own(value) else ()
+    if not isinstance(value, _CONTAINERS):
+        if not is_own(value):
+            return []
+        value = vars(value)
     if not isinstance(value, dict):
         return [word for item in value for word in _words(item, depth - 1)]
     found = []
@@ -147,26 +157,35 @@ class MemberLists:
     def peers_in(self, values: Any) -> list[int]:
         """Return the sorted peers that `values` refer to by number, host, IP address or port."""
         numbers = {item for item in values if type(item) is int and 0 < item <= len(NETWORK.hosts)}
-        return sorted({*numbers, *(self._read([*values]) or ([], []))[0]})
+        named, _ = self._read(list(values)) or ([], [])
+        return sorted({*numbers, *named})
 
     def _read(self, value: Any) -> Listed | None:
         """Return the members and suspects listed in `value`, or None if it mentions no peer."""
         if not isinstance(value, _CONTAINERS):
             return None
-        members, suspects, names_peers = set(), set(), False
-        for entry in value.items() if isinstance(value, dict) else value:
-            peer, is_gone, is_suspected = 0, False, False
+        members = set()
+        suspects = set()
+        names_peers = False
+        entries = value.items() if isinstance(value, dict) else value
+        for entry in entries:
+            peer = 0  # The first peer that the entry names.
+            is_gone = is_suspected = False
             for word in _words(entry, 4):
                 if type(word) is str:
-                    named, gone, suspected = self._meaning(word)
-                    peer, is_gone = peer or named, is_gone or gone
-                    is_suspected |= suspected
-                else:
-                    peer = peer or NETWORK.owners.get(word, 0)
-            names_peers |= peer > 0
-            if peer and not is_gone:
+                    named, means_gone, means_suspected = self._meaning(word)
+                    peer = peer or named
+                    is_gone |= means_gone
+                    is_suspected |= means_suspected
+                elif not peer:
+                    peer = NETWORK.owners.get(word, 0)
+            if not peer:
+                continue
+            names_peers = True
+            if not is_gone:
                 members.add(peer)
-                suspects.update([peer] * is_suspected)
+                if is_suspected:
+                    suspects.add(peer)
         return (sorted(members), sorted(suspects)) if names_peers else None
 
     def read(self) -> dict[str, Listed]:
@@ -201,11 +220,13 @@ class MemberLists:
             for name, value in [*names.items()]:
                 is_vague = "member" in owner.lower() and "member" not in name.lower()
                 label = f"{owner}.{name}" if is_vague else name
-                fits = self._name in (name, f"{owner}.{name}")
-                fits = fits or (self._name == "*" and bool(_LIST_NAME.search(label)))
-                label += LOCAL * (holder is None)
-                if (fits or label == self._name) and label not in labels and self._read(value):
+                is_likely = self._name == "*" and _LIST_NAME.search(label)
+                if holder is None:
+                    label += LOCAL
+                is_wanted = is_likely or self._name in (name, f"{owner}.{name}", label)
+                if is_wanted and label not in labels and self._read(value):
                     labels.add(label)
                     # Copy only this local variable, so that the function's other locals can be
                     # freed.
-                    yield label, (names if holder is not None else {name: value}, name)
+                    namespace = {name: value} if holder is None else names
+                    yield label, (namespace, name)

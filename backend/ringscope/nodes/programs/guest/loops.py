@@ -45,7 +45,8 @@ def locals_of(frame: FrameType) -> dict[str, Any]:
     Up to Python 3.12, reading `f_locals` leaves a snapshot in the frame. It is cleared here,
     because it would keep the objects alive.
     """
-    found = dict(names := frame.f_locals)
+    names = frame.f_locals
+    found = dict(names)
     if type(names) is dict and frame.f_code.co_flags & 1:  # This flag marks a function's frame.
         names.clear()
     return found
@@ -72,7 +73,7 @@ def _change_indicator(kind: Any) -> str:
         return {float: "rounded", ModuleType: "module"}.get(kind, "value")
     if issubclass(kind, _SIZED):
         return "length"
-    return "variables" * (kind.__module__ == "queue" or _is_own_class(kind))
+    return "variables" if kind.__module__ == "queue" or _is_own_class(kind) else ""
 
 
 def _state(values: Any, depth: int) -> list[object]:

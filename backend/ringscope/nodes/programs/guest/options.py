@@ -97,19 +97,28 @@ def decode(name: str, given: Any) -> Any:
     data = struct.pack("i", given) if isinstance(given, int) else bytes(memoryview(given))
     if not _is_known(name):
         return data
+    values = _unpack(name, data)
+    if name in _LAYOUTS:
+        return values
+    [number] = values
+    if name in _RANGES and number not in _RANGES[name]:
+        raise failure(errno.EINVAL)
+    if name in _FIXED and number != _FIXED[name]:
+        _note_ignored(name)
+    if name in _SMALLEST:
+        return max(_SMALLEST[name], 2 * min(number % 2**32, _LARGEST))
+    return type(DEFAULTS[name])(number)
+
+
+def _unpack(name: str, data: bytes) -> tuple[int, ...]:
+    """Return the numbers in `data`, the C value of the option `name`."""
     layout = "B" if name.startswith("IP_") and len(data) < 4 else _LAYOUTS.get(name, "i")
     if len(data) < struct.calcsize(layout):
         raise failure(errno.EINVAL)
     values = struct.unpack_from(layout, data)
-    if layout == "ll" and not 0 <= values[1] < 10**6:
+    if layout == "ll" and not 0 <= values[1] < 10**6:  # These are seconds and microseconds.
         raise failure(errno.EDOM)
-    if name in _RANGES and values[0] not in _RANGES[name]:
-        raise failure(errno.EINVAL)
-    if name in _FIXED and values[0] != _FIXED[name]:
-        _note_ignored(name)
-    if name in _SMALLEST:
-        return max(_SMALLEST[name], 2 * min(values[0] % 2**32, _LARGEST))
-    return values if name in _LAYOUTS else type(DEFAULTS[name])(values[0])
+    return values
 
 
 def encode(name: str, value: Any, size: int) -> int | bytes:

@@ -160,17 +160,13 @@ class Peer:
         is_module = words[:1] == ["-m"]
         is_script = words and not is_module
         sys.path.insert(0, os.path.dirname(os.path.abspath(words[0])) if is_script else self._home)
-        sys.argv = words[is_module:]
+        sys.argv = words[1:] if is_module else words[:]
         return [*words]
 
     def _run(self, words: list[str], module: ModuleType) -> None:
         command, words = shlex.join(words), self._enter(words)
         if words[:1] == ["-m"] and words[1:]:
-            spec = find_spec(words[1])
-            if spec and spec.submodule_search_locations:
-                spec = find_spec(f"{words[1]}.__main__")
-            module.__spec__, module.__package__ = spec, spec.parent if spec else None
-            words[:2] = [spec.origin if spec and spec.origin else words[1]]
+            words[:2] = [_locate_module(words[1], module)]
         if not (words and os.path.isfile(words[0]) and COMPILER.name_of(words[0])):
             sentence = f"the command {command!r} does not start a file in the program's folder"
             give_up(
@@ -308,12 +304,10 @@ class Peer:
 
     def _end_step(self, cause: str, number: int) -> None:
         if RECORDS or cause == "packet":
-            records = [
-                ("printed", record[1].replace(self._home, "~"))
-                if record[0] == "printed"
-                else record
-                for record in RECORDS
-            ]
+            records = list(RECORDS)
+            for index, record in enumerate(records):
+                if record[0] == "printed":
+                    records[index] = "printed", record[1].replace(self._home, "~")
             self._steps.append((cause, number, [*filter(None, SCHEDULER.ran)], records))
             RECORDS.clear()
         SCHEDULER.ran.clear()
@@ -375,6 +369,16 @@ def _call_hook(error: BaseException) -> None:
                 sys.excepthook(*parts)
         elif threading.excepthook is not threading.__excepthook__:
             threading.excepthook(threading.ExceptHookArgs((*parts, thread)))
+
+
+def _locate_module(name: str, main: ModuleType) -> str:
+    """Prepare the module `main` as `python -m name` would. Return the file to run, or `name`."""
+    spec = find_spec(name)
+    if spec and spec.submodule_search_locations:
+        spec = find_spec(f"{name}.__main__")
+    main.__spec__ = spec
+    main.__package__ = spec.parent if spec else None
+    return spec.origin if spec and spec.origin else name
 
 
 def _shut_down() -> None:

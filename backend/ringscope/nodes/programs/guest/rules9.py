@@ -50,5 +50,7 @@ def getaddrinfo(host: Any, port: Any, family: int, type: int, flags: int) -> lis
 
 def find_host(name: str) -> tuple[str, list[str], list[str]]:
     """Look up a host name or IP address like `gethostbyaddr`. An unknown IP is its own name."""
-    peer = NETWORK.peer_at(ip := NETWORK.resolve(name))
-    return "localhost" if ip == LOOPBACK else NETWORK.hosts.get(peer, name), [], [ip]
+    ip = NETWORK.resolve(name)
+    peer = NETWORK.peer_at(ip)
+    host = "localhost" if ip == LOOPBACK else NETWORK.hosts.get(peer, name)
+    return host, [], [ip]

@@ -100,11 +100,8 @@ def _new_end(family: int, type: int, proto: int) -> End:
         type, proto = type & 0xF, 0
     elif (type, proto) == (TCP, _MULTIPATH_TCP):
         proto = _socket.IPPROTO_TCP
-    if (
-        family != _socket.AF_INET
-        or type not in _PROTOCOLS
-        or proto not in (0, *_PROTOCOLS.values())
-    ):
+    is_known = type in _PROTOCOLS and proto in (0, *_PROTOCOLS.values())
+    if family != _socket.AF_INET or not is_known:
         reason = "a peer has only UDP and TCP over IPv4, which is a limit of Ringscope"
         if family != _socket.AF_INET6 or not NETWORK.is_faithful:
             raise UnsupportedError(errno.EAFNOSUPPORT, reason)
@@ -132,11 +129,14 @@ class Socket:
         self._kind = family, type, proto
         self.timeout = 0.0 if type > 0 and type & _NONBLOCK else _socket.getdefaulttimeout()
         if fileno is None:
-            self._end = _new_end(index(family), type & ~(_NONBLOCK | _CLOEXEC), index(proto))
-        elif fileno not in NETWORK.open or fileno < FIRST_FD:
+            end = _new_end(index(family), type & ~(_NONBLOCK | _CLOEXEC), index(proto))
+        elif fileno in NETWORK.open and fileno >= FIRST_FD:
+            end = NETWORK.open[fileno]
+        else:
             raise failure(errno.EBADF)
-        end = self._end = self._end or NETWORK.open[fileno]
-        self._kind = _socket.AF_UNIX if end.partner else _socket.AF_INET, end.type, end.proto
+        self._end = end
+        family = _socket.AF_UNIX if end.partner else _socket.AF_INET
+        self._kind = family, end.type, end.proto
 
     @property
     def _open(self) -> Any:
@@ -188,7 +188,8 @@ class Socket:
             raise failure(errno.EOPNOTSUPP)
         if end.state not in ("new", "listening") and NETWORK.is_faithful:
             raise failure(errno.EINVAL)
-        end.port or end.bind()
+        if not end.port:
+            end.bind()
         for other in NETWORK.bound[TCP, end.port].sharers():
             if other is not end and other.is_listening():
                 end.check_sharing(other)
@@ -205,33 +206,44 @@ class Socket:
         return stream.fd, stream.remote
 
     def connect(self, address: Any) -> None:
-        end, (ip, port) = self._open, _address(address)
-        if end.type == TCP and end.state == "connecting":
+        end = self._open
+        ip, port = _address(address)
+        if ip == ANY:
+            ip = LOOPBACK
+        if end.type == TCP:
+            Socket._connect_stream(self, end, ip, port)
+            return
+        if not end.port:
+            end.bind()
+        end.remote = ip, port
+
+    def _connect_stream(self, end: Stream, ip: str, port: int) -> None:
+        if end.state == "connecting":
             raise failure(errno.EALREADY)
-        if end.type == TCP and end.is_pending:
+        if end.is_pending:
             end.is_pending = False
             if end.state == "open":
                 return
             raise failure(end.take_error() or errno.ECONNABORTED)
-        if end.type == TCP and end.state != "new":
+        if end.state != "new":
             if end.state != "over" or (end.was_open() and NETWORK.is_faithful):
                 raise failure(errno.EISCONN)
             end = self._renew()
-        end.port or end.bind()
-        ip = LOOPBACK if ip == ANY else ip
-        if end.type == TCP and NETWORK.misses(TCP, ip, port):
+        if not end.port:
+            end.bind()
+        if NETWORK.misses(TCP, ip, port):
             raise failure(errno.ECONNREFUSED)
         end.remote = ip, port
-        if end.type == TCP:
-            end.is_pending = self.timeout is not None and NETWORK.is_faithful
-            end.begin("connecting", NETWORK.route(TCP, ip, port), ip, port)
-            if self.timeout == 0:
-                raise failure(errno.EINPROGRESS)
-            self._await(WRITE, late=errno.EINPROGRESS)
+        end.is_pending = self.timeout is not None and NETWORK.is_faithful
+        end.begin("connecting", NETWORK.route(TCP, ip, port), ip, port)
+        if self.timeout == 0:
+            raise failure(errno.EINPROGRESS)
+        self._await(WRITE, late=errno.EINPROGRESS)
 
     def _renew(self) -> Stream:
         """Replace the socket's `Stream` with a new one after a failed connection attempt."""
-        (old := self._end).close()
+        old = self._end
+        old.close()
         fresh = self._end = NETWORK.open[old.fd] = Stream()
         fresh.fd, fresh.options, fresh.proto = old.fd, old.options, old.proto
         if old.chosen_at is None:
@@ -252,30 +264,45 @@ class Socket:
             return Socket.send(self, data)
         if len(rest) not in (1, 2):
             raise TypeError(f"sendto() takes 2 or 3 arguments ({len(rest) + 1} given)")
-        end, data, (ip, port) = self._open, _bytes(data), _address(rest[-1])
+        end = self._open
+        data = _bytes(data)
+        *flags, address = rest  # `flags` has one item or none.
+        ip, port = _address(address)
         if end.type == TCP:
-            return Socket.send(self, data, *rest[:-1])
-        if rest[1:]:
-            options.check_flags(rest[0], is_stream=False)
+            return Socket.send(self, data, *flags)
+        if flags:
+            options.check_flags(flags[0], is_stream=False)
         if len(data) > _MAX_DATAGRAM:
             raise failure(errno.EMSGSIZE)
         if (end.is_shut or not port) and NETWORK.is_faithful:
             raise failure(errno.EPIPE if port else errno.EINVAL)
-        end.port or end.bind()
+        if not end.port:
+            end.bind()
         is_broadcast = ip.endswith(".255") and not NETWORK.peer_at(ip)
         if is_broadcast and not end.options.get("SO_BROADCAST"):
             raise failure(errno.EACCES)
         if end.error:
-            self._await(WRITE)
-        header = BROADCAST if is_broadcast else CONNECTED if end.remote == (ip, port) else ()
-        header = header if NETWORK.is_faithful else ()
+            self._await(WRITE)  # This raises the error that an earlier datagram has caused.
+
+        header: tuple[int, ...] = ()
+        if NETWORK.is_faithful:
+            if is_broadcast:
+                header = BROADCAST
+            elif end.remote == (ip, port):
+                header = CONNECTED
         if NETWORK.misses(UDP, ip, port):
             end.error = errno.ECONNREFUSED if header else 0
             wait(None, 0)
             return len(data)
-        source_ip = LOOPBACK if ip == ANY or ip.startswith("127.") else NETWORK.ips[NETWORK.me]
-        source_ip = end.host if end.host.startswith("127.") else source_ip
-        for peer in range(1, NETWORK.size + 1) if is_broadcast else [NETWORK.route(UDP, ip, port)]:
+
+        if end.host.startswith("127."):
+            source_ip = end.host
+        elif ip == ANY or ip.startswith("127."):
+            source_ip = LOOPBACK
+        else:
+            source_ip = NETWORK.ips[NETWORK.me]
+        targets = range(1, NETWORK.size + 1) if is_broadcast else [NETWORK.route(UDP, ip, port)]
+        for peer in targets:
             _STORMS.count(peer, data)
             NETWORK.transmit(peer, ("udp", end.port, port, data, header), source_ip, place())
         SCHEDULER.now += _SEND_SECONDS
@@ -302,7 +329,8 @@ class Socket:
 
     def _pass(self, data: bytes, flags: int) -> int:
         """Send a datagram to the other end of a `socketpair`, blocking if its buffer is full."""
-        if (partner := self._await(WRITE, flags).partner).fd not in NETWORK.open:
+        partner = self._await(WRITE, flags).partner
+        if partner.fd not in NETWORK.open:
             raise failure(errno.ECONNREFUSED)
         if self._open.is_shut:
             raise failure(errno.EPIPE)
@@ -311,13 +339,11 @@ class Socket:
         return len(data)
 
     def _write(self, data: Any, flags: int) -> int:
-        if (end := self._open).state == "connecting" or end.error or end.room() <= 0:
+        end = self._open
+        if end.state == "connecting" or end.error or end.room() <= 0:
             self._await(WRITE, flags)
-        if (
-            end.state != "open"
-            or end.is_shut
-            or (end.partner and end.partner.fd not in NETWORK.open)
-        ):
+        has_lost_partner = end.partner and end.partner.fd not in NETWORK.open
+        if end.state != "open" or end.is_shut or has_lost_partner:
             handler = _signal.SIG_IGN if flags & options.NO_SIGNAL else get_handler(_signal.SIGPIPE)
             if callable(handler):
                 handler(_signal.SIGPIPE, sys._getframe())
@@ -333,7 +359,8 @@ class Socket:
         return len(part)
 
     def sendall(self, data: Any, flags: int = 0) -> None:
-        sent = Socket.send(self, data := _bytes(data), flags)
+        data = _bytes(data)
+        sent = Socket.send(self, data, flags)
         while sent < len(data):
             sent += self._write(memoryview(data)[sent:], flags)
 
@@ -345,33 +372,28 @@ class Socket:
             raise ValueError("negative buffersize in recv")
         if getattr(end, "state", "") in ("new", "listening"):
             raise failure(errno.ENOTCONN)
-        # With a timeout, Python makes the underlying socket non-blocking, so MSG_WAITALL is
-        # ignored.
-        if (
-            end.type == TCP
-            and flags & _socket.MSG_WAITALL
-            and (self.timeout is None or not NETWORK.is_faithful)
-        ):
-            end.wanted = size
-            wait(lambda: len(end.buffer) >= size or end.at_end, self._timeout_for(READ, flags))
-            end.wanted, flags = 0, flags | _socket.MSG_DONTWAIT
+        if end.type == TCP and flags & _socket.MSG_WAITALL:
+            # With a timeout, Python makes the underlying socket non-blocking, so the flag is
+            # ignored.
+            if self.timeout is None or not NETWORK.is_faithful:
+                end.wanted = size
+                wait(lambda: len(end.buffer) >= size or end.at_end, self._timeout_for(READ, flags))
+                end.wanted = 0
+                flags |= _socket.MSG_DONTWAIT
         self._await(READ, flags)
-        peeks, data, sender = flags & _socket.MSG_PEEK, b"", None
+        peeks = flags & _socket.MSG_PEEK
+        data = b""
+        sender = None
         if end.type == TCP:
             if len(end.buffer) < min(size, end.option("SO_RCVLOWAT")) and not end.at_end:
                 refuse("wait for the minimum number of bytes set by the socket option SO_RCVLOWAT")
             data = bytes(end.buffer[:size])
-            del end.buffer[: 0 if peeks else size]
+            if not peeks:
+                del end.buffer[:size]
         elif end.queue:
             data, sender = end.queue[0] if peeks else end.queue.popleft()
-            if len(data) > size and flags & _socket.MSG_TRUNC and NETWORK.is_faithful:
-                refuse("use the flag MSG_TRUNC")
-            if len(data) > size and not peeks:
-                observe(
-                    "cut",
-                    f"A datagram of {len(data):,} bytes was cut to {size:,} bytes, the size of "
-                    "the receive buffer.",
-                )
+            if len(data) > size:
+                _on_cut_datagram(len(data), size, flags)
         if data:
             note_progress()
         return data[:size], sender
@@ -399,18 +421,24 @@ class Socket:
         if not is_valid and NETWORK.is_faithful:
             raise failure(errno.EINVAL)
         state = getattr(end, "state", "open" if end.remote or end.partner else "new")
-        end.at_end |= how != _socket.SHUT_WR and (end.type == UDP or state != "new")
-        end.is_shut |= how != _socket.SHUT_RD and end.type == UDP
+        stops_reading = how != _socket.SHUT_WR
+        stops_writing = how != _socket.SHUT_RD
+        if stops_reading and (end.type == UDP or state != "new"):
+            end.at_end = True
+        if stops_writing and end.type == UDP:
+            end.is_shut = True
         if state not in ("open", "listening") or end.has_finished():
             raise failure(errno.ENOTCONN)
-        if how != _socket.SHUT_RD and end.type == TCP and state == "open" and not end.is_shut:
+        if stops_writing and end.type == TCP and state == "open" and not end.is_shut:
             end.write(b"")
 
     def close(self) -> None:
         end = getattr(self, "_end", None)
         Socket.__del__(self)
-        if end and end.type == TCP and all(linger := end.option("SO_LINGER")):
-            wait(end.is_confirmed, linger[1])
+        if end and end.type == TCP:
+            lingers, seconds = end.option("SO_LINGER")
+            if lingers and seconds:
+                wait(end.is_confirmed, seconds)
 
     def __del__(self) -> None:
         if end := getattr(self, "_end", None):
@@ -428,7 +456,8 @@ class Socket:
         if (end := self._open).partner:
             return ""
         if end.remote and end.host == ANY:
-            return LOOPBACK if end.remote[0] == LOOPBACK else NETWORK.ips[NETWORK.me], end.port
+            ip = LOOPBACK if end.remote[0] == LOOPBACK else NETWORK.ips[NETWORK.me]
+            return ip, end.port
         return end.host, end.port
 
     def getpeername(self) -> Any:
@@ -451,7 +480,8 @@ class Socket:
             "SO_TYPE": end.type, "SO_ERROR": end.error, "SO_ACCEPTCONN": end.is_listening(),
             "SO_DOMAIN": self._kind[0], "SO_PROTOCOL": 0 if end.partner else _PROTOCOLS[end.type],
         }  # fmt: skip
-        end.error *= name != "SO_ERROR"
+        if name == "SO_ERROR":  # Reading the error clears it.
+            end.error = 0
         return options.encode(name, (options.DEFAULTS | end.options | facts).get(name), size)
 
     def setsockopt(self, level: int, number: int, value: Any, *_: int) -> None:
@@ -475,6 +505,18 @@ class Socket:
 
     def getblocking(self) -> bool:
         return self.timeout != 0
+
+
+def _on_cut_datagram(length: int, size: int, flags: int) -> None:
+    """Report that a datagram of `length` bytes does not fit into a buffer of `size` bytes."""
+    if flags & _socket.MSG_TRUNC and NETWORK.is_faithful:
+        refuse("use the flag MSG_TRUNC")
+    if not flags & _socket.MSG_PEEK:
+        observe(
+            "cut",
+            f"A datagram of {length:,} bytes was cut to {size:,} bytes, the size of the receive "
+            "buffer.",
+        )
 
 
 def _bytes(data: Any) -> bytes:
@@ -511,7 +553,6 @@ def getaddrinfo(
 ) -> list[Any]:
     if not NETWORK.is_faithful:
         return rules9.getaddrinfo(host, port, family, type, flags)
-    unknown = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
     if family not in (_socket.AF_UNSPEC, _socket.AF_INET):
         error = _socket.gaierror(_socket.EAI_FAMILY, "ai_family not supported")
         raise mark_exempt(error, describe_limit("use IPv6", "use IPv4 addresses"))
@@ -523,32 +564,50 @@ def getaddrinfo(
         proto = 0
     host, port = (part.decode() if isinstance(part, bytes) else part for part in (host, port))
     if host and flags & _socket.AI_NUMERICHOST and not host.replace(".", "").isdecimal():
-        raise unknown
+        error = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
+        raise error
     if not isinstance(port, int | str | None):
         raise OSError("Int or String expected")
     if isinstance(port, str) and port and not port.strip().isdecimal():
-        if flags & _socket.AI_NUMERICSERV:
-            raise unknown
-        try:
-            port = _socket.getservbyname(port)
-        except OSError:
-            raise _socket.gaierror(_socket.EAI_SERVICE, "Servname not supported") from None
-    ip = NETWORK.resolve(host or (ANY if flags & _socket.AI_PASSIVE else LOOPBACK))
+        port = _port_of_service(port, flags)
+    default_host = ANY if flags & _socket.AI_PASSIVE else LOOPBACK
+    ip = NETWORK.resolve(host or default_host)
     name = gethostbyname_ex(host)[0] if host and flags & _socket.AI_CANONNAME else ""
-    kinds = [kind for kind in _PROTOCOLS.items() if type in (0, kind[0]) and proto in (0, kind[1])]
-    address = ip, int(port or 0)
-    return [(_socket.AF_INET, *kind, name * (kind is kinds[0]), address) for kind in kinds]
+    return _address_entries(type, proto, name, (ip, int(port or 0)))
+
+
+def _port_of_service(service: str, flags: int) -> int:
+    if flags & _socket.AI_NUMERICSERV:
+        error = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
+        raise error
+    try:
+        return _socket.getservbyname(service)
+    except OSError:
+        raise _socket.gaierror(_socket.EAI_SERVICE, "Servname not supported") from None
+
+
+def _address_entries(type: int, proto: int, name: str, address: Address) -> list[Any]:
+    """Return the result of `getaddrinfo`. A `type` or `proto` of 0 matches both UDP and TCP."""
+    entries = []
+    for socket_type, protocol in _PROTOCOLS.items():
+        if type in (0, socket_type) and proto in (0, protocol):
+            entries.append((_socket.AF_INET, socket_type, protocol, name, address))
+            name = ""  # Only the first entry has the canonical name.
+    return entries
 
 
 def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
     if not NETWORK.is_faithful:
         return rules9.find_host(name)
-    if not (peer := NETWORK.peer_at(ip := NETWORK.resolve(name))):
+    ip = NETWORK.resolve(name)
+    peer = NETWORK.peer_at(ip)
+    if not peer:
         raise mark_exempt(
             _socket.herror(1, "Unknown host"),
             f"no peer has the address {ip}; check the setting `ips`",
         )
-    return "localhost" if ip == LOOPBACK else NETWORK.hosts[peer], [], [ip]
+    host = "localhost" if ip == LOOPBACK else NETWORK.hosts[peer]
+    return host, [], [ip]
 
 
 def gethostbyname_ex(name: str) -> tuple[str, list[str], list[str]]:
@@ -562,11 +621,11 @@ def getnameinfo(address: Address, flags: int) -> tuple[str, str]:
     if not NETWORK.is_faithful:
         return rules9.find_host(address[0])[0], str(address[1])
     host, port = _address(address)
-    if not flags & _socket.NI_NUMERICHOST and (
-        NETWORK.peer_at(host) or flags & _socket.NI_NAMEREQD
-    ):
+    wants_name = not flags & _socket.NI_NUMERICHOST
+    if wants_name and (NETWORK.peer_at(host) or flags & _socket.NI_NAMEREQD):
         host = gethostbyaddr(host)[0]
-        host = host.partition(".")[0] if flags & _socket.NI_NOFQDN else host
+        if flags & _socket.NI_NOFQDN:
+            host = host.partition(".")[0]
     with suppress(OSError):
         if not flags & _socket.NI_NUMERICSERV:
             return host, _socket.getservbyport(port, "udp" if flags & _socket.NI_DGRAM else "tcp")
@@ -593,7 +652,7 @@ def events_of(fd: int) -> int:
         return _INVALID
     # A real descriptor is typically a pipe between the peer's own threads.
     readable, writable, _ = real_select([fd], [fd], [], 0)
-    return READ * len(readable) | WRITE * len(writable)
+    return (READ if readable else 0) | (WRITE if writable else 0)
 
 
 class Poll:
@@ -616,37 +675,45 @@ class Poll:
     def _ready(self) -> list[tuple[int, int]]:
         ready = []
         for fd, mask in self._wanted.items():
-            if found := events_of(fd):
-                found |= (
-                    bool(found & READ) * real.POLLRDNORM | bool(found & WRITE) * real.POLLWRNORM
-                )
-                if (end := NETWORK.open.get(fd)) and end.at_end:
-                    found |= _READ_HANG_UP
-                ready += [(fd, found & mask)] if found & mask else []
+            found = events_of(fd)
+            if not found:
+                continue
+            if found & READ:
+                found |= real.POLLRDNORM
+            if found & WRITE:
+                found |= real.POLLWRNORM
+            end = NETWORK.open.get(fd)
+            if end and end.at_end:
+                found |= _READ_HANG_UP
+            if found & mask:
+                ready.append((fd, found & mask))
         return ready
 
     def poll(self, ms: float | None = None) -> list[tuple[int, int]]:
-        return (
-            self._ready() if wait(self._ready, None if ms is None or ms < 0 else ms / 1e3) else []
-        )
+        seconds = None if ms is None or ms < 0 else ms / 1e3
+        return self._ready() if wait(self._ready, seconds) else []
 
 
 def select(
     readers: Iterable[Any], writers: Iterable[Any], others: Iterable[Any], timeout: Any = None
 ) -> tuple[list[Any], ...]:
     """Implement `select.select`. The third result is always empty, as there is no urgent data."""
-    asked = [[(file, _fd(file)) for file in files] for files in (readers, writers)]
+    to_read = [(file, _fd(file)) for file in readers]
+    to_write = [(file, _fd(file)) for file in writers]
     if NETWORK.is_faithful:
-        asked.append([(file, _fd(file)) for file in others])
+        to_ignore = [(file, _fd(file)) for file in others]
         if timeout is not None and timeout < 0:
             raise ValueError("timeout must be non-negative")
-        if any(fd >= FIRST_FD and fd not in NETWORK.open for files in asked for _, fd in files):
-            raise failure(errno.EBADF)
+        for _, fd in to_read + to_write + to_ignore:
+            if fd >= FIRST_FD and fd not in NETWORK.open:
+                raise failure(errno.EBADF)
 
-    def ready(also: int = 0) -> list[list[Any]]:
-        pairs = zip(asked, (READ | ERROR | HANG_UP, WRITE | ERROR), strict=False)
-        return [[file for file, fd in files if events_of(fd) & (on | also)] for files, on in pairs]
+    def ready(also: int = 0) -> tuple[list[Any], list[Any]]:
+        readable = [file for file, fd in to_read if events_of(fd) & (READ | ERROR | HANG_UP | also)]
+        writable = [file for file, fd in to_write if events_of(fd) & (WRITE | ERROR | also)]
+        return readable, writable
 
     wait(lambda: any(ready()), timeout)
     # Another thread may have closed a socket during the wait, which also counts as ready.
-    return *ready(_INVALID * NETWORK.is_faithful), []
+    readable, writable = ready(_INVALID if NETWORK.is_faithful else 0)
+    return readable, writable, []

@@ -92,7 +92,8 @@ def _guard_times_of_files() -> None:
     def guarded(real: Any, unit: float, status: os.stat_result) -> Any:
         if (value := real.__get__(status)) / unit >= began:
             frame: Any = sys._getframe(1)
-            frame = frame.f_back if frame.f_globals.get("__name__") == "genericpath" else frame
+            if frame.f_globals.get("__name__") == "genericpath":  # It implements `getmtime`.
+                frame = frame.f_back
             if "_is_own_" in frame.f_globals:
                 note_limit(
                     describe_limit("get simulated timestamps for a file that it has written")
@@ -172,7 +173,8 @@ def _install_time() -> None:
     datetime_dict["utcnow"] = classmethod(
         lambda cls: cls.fromtimestamp(wall(), UTC).replace(tzinfo=None)
     )
-    (getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache)()
+    clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache
+    clear_caches()
 
 
 def _install_threads() -> None:
@@ -285,7 +287,8 @@ def _install_process() -> None:
 
     def waiting_read(fd: int, size: int, is_blocking: Any = os.get_blocking) -> bytes:
         if fd == 0:
-            if not (text := TERMINAL.readline(size)) and size:
+            text = TERMINAL.readline(size)
+            if size and not text:
                 raise failure(errno.EAGAIN)
             return text.encode()
         if is_blocking(fd):  # Let other threads run, because one may write to this pipe.
@@ -416,7 +419,8 @@ def _install_loader() -> None:
                 importers.pop(self.name, None)
         else:
             execute(self, module)
-            _AFTER_IMPORT.get(module.__name__, id)(module)
+            if patch := _AFTER_IMPORT.get(module.__name__):
+                patch(module)
 
     def leave(self: Any, kind: Any, error: Any, *rest: Any, real: Any = suppress.__exit__) -> Any:
         if "_is_own_" in sys._getframe(1).f_globals:

@@ -71,9 +71,10 @@ class Stream(End):
         """Return the free bytes in the send buffer. When replaying old runs, there is no limit."""
         if not NETWORK.is_faithful:
             return sys.maxsize
-        return _SEND_BUFFER_BYTES - (
-            self._written - self._unconfirmed[0][0] if self._unconfirmed else 0
-        )
+        if not self._unconfirmed:
+            return _SEND_BUFFER_BYTES
+        first_unconfirmed, _ = self._unconfirmed[0]
+        return _SEND_BUFFER_BYTES - (self._written - first_unconfirmed)
 
     def is_listening(self) -> bool:
         """Return whether the socket accepts connections."""
@@ -94,8 +95,11 @@ class Stream(End):
         port.
         """
         if port and NETWORK.is_faithful:
-            until, last = _ENDED.get(port, (0, self))
-            for stream in (*_STREAMS.values(), *[last] * (SCHEDULER.now < until)):
+            holders = list(_STREAMS.values())
+            reserved_until, last = _ENDED.get(port, (0, self))
+            if SCHEDULER.now < reserved_until:
+                holders.append(last)
+            for stream in holders:
                 if stream.port == port and stream.chosen_at is None:
                     self.check_sharing(stream)
         super().bind(host, port)
@@ -149,7 +153,10 @@ class Stream(End):
             self.queue.pop().abort(error=0)
         lingers, seconds = self.option("SO_LINGER")
         if self.state == "open" and not self.buffer and (seconds or not lingers):
-            self.write(b"") if not self.is_shut else self._end_if_done()
+            if self.is_shut:
+                self._end_if_done()
+            else:
+                self.write(b"")
         elif self._token:
             self.abort(0, tell=self.state == "open")
 
@@ -177,10 +184,12 @@ class Stream(End):
 
     def _repeat(self) -> None:
         if self.state != "open":
-            return self._send("syn" if self.state == "connecting" else "syn-ack")
+            self._send("syn" if self.state == "connecting" else "syn-ack")
+            return
         if data := b"".join(part for _, part in self._unconfirmed):
             self._send("data", self._unconfirmed[0][0], data)
-        return self._send("fin", self._written - 1) if self.is_shut else None
+        if self.is_shut:
+            self._send("fin", self._written - 1)
 
     def flush(self) -> float:
         """Send the retransmissions, acknowledgements and keep-alive probes that are due.
@@ -202,7 +211,8 @@ class Stream(End):
             self._repeat()
         if self._owes_ack:
             self._send("ack")
-        if (wake := self._keep_alive(now) if self._retry_at == inf else self._retry_at) == inf:
+        wake = self._keep_alive(now) if self._retry_at == inf else self._retry_at
+        if wake == inf:
             _BUSY.pop(self._token, None)
         return wake
 
@@ -213,9 +223,8 @@ class Stream(End):
         if now <= self._heard_at + silence:
             return float(self._heard_at + silence)
         limit = self.option("TCP_USER_TIMEOUT") / 1000
-        if self._probes and (
-            silence >= limit if limit else self._probes >= self.option("TCP_KEEPCNT")
-        ):
+        is_over_limit = silence >= limit if limit else self._probes >= self.option("TCP_KEEPCNT")
+        if self._probes and is_over_limit:
             self.abort(errno.ETIMEDOUT)
         else:
             self._probes += 1
@@ -277,12 +286,18 @@ class Stream(End):
 
 
 def _listener(peer: int, port: int) -> Stream | None:
-    ends = last.sharers() if (last := NETWORK.listener(TCP, peer, port)) else []
-    return next((end for end in ends if isinstance(end, Stream) and end.is_listening()), None)
+    if newest := NETWORK.listener(TCP, peer, port):
+        for end in newest.sharers():
+            if isinstance(end, Stream) and end.is_listening():
+                return end
+    return None
 
 
 def _transmit(peer: int, packet: Packet, where: str) -> None:
-    receive(peer, packet) if peer == NETWORK.me else NETWORK.send(peer, packet, where)
+    if peer == NETWORK.me:
+        receive(peer, packet)
+    else:
+        NETWORK.send(peer, packet, where)
 
 
 def receive(peer: int, packet: Packet) -> None:

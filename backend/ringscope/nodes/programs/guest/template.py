@@ -22,6 +22,7 @@ from .loops import COMPILER
 #: Modules that must not be preloaded, because importing them has side effects or a peer replaces
 #: them.
 _NEVER_PRELOADED = ("antigravity", "this", "ringscope", "__main__", "tkinter", "turtle", "readline")
+_MODULE_ENDINGS = (".py", "/__init__.py")
 
 
 def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: list[str]) -> None:
@@ -54,9 +55,11 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
     gc.disable()
     gc.freeze()
     for number in range(sys.maxsize):
-        if not (rights := channel.recvmsg(1, 64)[1]):
+        _, attachments, _, _ = channel.recvmsg(1, 64)
+        if not attachments:
             break
-        fd = int.from_bytes(rights[0][2][:4], sys.byteorder)
+        _, _, passed_fds = attachments[0]
+        fd = int.from_bytes(passed_fds[:4], sys.byteorder)
         if (child := os.fork()) == 0:
             channel.close()
             os.close(0)
@@ -111,20 +114,36 @@ def _preload_imports(file: str, roots: list[str], seen: dict[str, None]) -> None
     except (OSError, SyntaxError, ValueError):
         return
     for node in statements:  # The list grows during the loop.
-        statements += (*node.body, *node.orelse) if isinstance(node, ast.Try | ast.If) else ()
-        statements += (x for y in getattr(node, "handlers", ()) for x in y.body)
+        if isinstance(node, ast.Try | ast.If):
+            statements += (*node.body, *node.orelse)
+        for handler in getattr(node, "handlers", ()):
+            statements += handler.body
         if not isinstance(node, ast.Import | ast.ImportFrom):
             continue
-        module, level = getattr(node, "module", None) or "", getattr(node, "level", 0)
+        level = getattr(node, "level", 0)  # The number of leading dots in a relative import.
         folders = [os.path.join(os.path.dirname(file), *[".."] * (level - 1))] if level else roots
-        for name in [module] * bool(module) + [f"{module}.{x.name}".strip(".") for x in node.names]:
-            parts = name.split(".")
-            stems = [os.path.join(f, *parts[: n + 1]) for f in folders for n in range(len(parts))]
-            paths = [os.path.normpath(s + end) for s in stems for end in (".py", "/__init__.py")]
+        for name in _imported_names(node):
+            stems = _module_stems(name, folders)
+            paths = [os.path.normpath(stem + end) for stem in stems for end in _MODULE_ENDINGS]
             for path in filter(os.path.isfile, paths):
                 if path not in seen:
                     _preload_imports(path, roots, seen)
             is_own = level or any(map(os.path.exists, (*stems, *paths)))
-            if not is_own and parts[0] not in _NEVER_PRELOADED:
+            if not is_own and name.partition(".")[0] not in _NEVER_PRELOADED:
                 with suppress(Exception):  # The peer will hit the same error, and report it.
                     __import__(name)
+
+
+def _imported_names(statement: ast.Import | ast.ImportFrom) -> list[str]:
+    """Return the names of all possible modules: "a" and "a.b" for `from a import b`."""
+    names = [alias.name for alias in statement.names]
+    if isinstance(statement, ast.ImportFrom) and statement.module:
+        return [statement.module, *(f"{statement.module}.{name}" for name in names)]
+    return names
+
+
+def _module_stems(name: str, folders: list[str]) -> list[str]:
+    """Return the paths, without an ending, where the module `name` and its packages might be."""
+    parts = name.split(".")
+    prefixes = [parts[:length] for length in range(1, len(parts) + 1)]
+    return [os.path.join(folder, *prefix) for folder in folders for prefix in prefixes]
