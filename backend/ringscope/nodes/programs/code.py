@@ -84,37 +84,62 @@ class ProgramCode(NodeCode):
         super().__init__(reference, _with_clients(cls), sources, scenario)
         del LOADED[reference]  # It is registered again once the trial has succeeded.
         self._check_operations(declared)
-        given = re.search(r"(?:MAX_NNB|PEERS|NODES)\s*:\s*(\d+)", scenario or "", re.IGNORECASE)
-        named = len(settings.hosts)
-        usual = named if named < MAX_PEERS else 3 if self.operations else 10
-        self.size = int(given[1]) if given else self.assumptions.nearest_size(min(usual, 10))
+        self.size = self._choose_size(scenario)
         for attribute, error in settings.bounds_errors.items():
             # Before release 0.11 these names were free, so the class may use them for itself.
             if not self._mentions.has_name(attribute):
                 self.mistake = f"{sources.main}: {error}"
-        has_bounds = bool(settings.detects_within)
-        guesses = declared.get(
-            "keeps_members", has_bounds or not (self.operations or "view" in declared)
-        )
-        self.pace = pace = self._measured(settings.member_list or ("*" if guesses else ""))
+        self.pace = pace = self._measured(self._member_list_to_watch(declared))
         self.mistake = self.mistake or pace.refusal or None
-        has_lists, uses_disk = bool(pace.member_list), bool(declared.get("uses_disk"))
+        has_lists = bool(pace.member_list)
         self.features = self.assumed_features = FeatureUse(
-            keeps_members=has_lists, uses_members=has_lists, uses_ring=False, uses_disk=uses_disk
+            keeps_members=has_lists,
+            uses_members=has_lists,
+            uses_ring=False,
+            uses_disk=bool(declared.get("uses_disk")),
         )
-        is_named = bool(settings.member_list) or pace.member_list == "view" or has_bounds
-        self.judges_lists = has_lists and (is_named or bool(pace.detected) or pace.needs_kill)
+        self.judges_lists = has_lists and self._is_member_list_certain()
         self.unjudged = "" if self.judges_lists else self._why_unjudged(declared)
         if not any(type(value) is Assumptions for value in declared.values()):
-            is_detector = has_lists and not self.operations
-            self.assumptions = (
-                _DETECTOR_ASSUMPTIONS if is_detector else Assumptions(restarts=uses_disk)
-            )
+            self.assumptions = self._default_assumptions()
         if self.recovery.ticks is None:
             self.recovery = self.recovery._replace(ticks=self._recovery_ticks, is_measured=True)
         self.notes = [*self.notes, *self._trial_notes()]
         self.scenario = scenario or self._default_scenario()
         LOADED[reference] = self
+
+    def _choose_size(self, scenario: str | None) -> int:
+        given = re.search(r"(?:MAX_NNB|PEERS|NODES)\s*:\s*(\d+)", scenario or "", re.IGNORECASE)
+        if given:
+            return int(given[1])
+        hosts = len(self.settings.hosts)
+        if hosts < MAX_PEERS:  # The class lists its hosts. A pattern would give the maximum.
+            usual = min(hosts, 10)
+        elif self.operations:
+            usual = 3
+        else:
+            usual = 10
+        return self.assumptions.nearest_size(usual)
+
+    def _member_list_to_watch(self, declared: dict[str, Any]) -> str:
+        """Return the variable that holds the member list, "*" to guess it, or "" for none."""
+        if self.settings.member_list:
+            return self.settings.member_list
+        has_other_job = self.operations or "view" in declared
+        seems_detector = bool(self.settings.detects_within) or not has_other_job
+        return "*" if declared.get("keeps_members", seems_detector) else ""
+
+    def _is_member_list_certain(self) -> bool:
+        """Return whether the class declares a member list, or the list dropped a crashed peer."""
+        settings = self.settings
+        pace = self.pace
+        is_declared = settings.member_list or settings.detects_within or pace.member_list == "view"
+        return bool(is_declared or pace.detected or pace.needs_kill)
+
+    def _default_assumptions(self) -> Assumptions:
+        if self.pace.member_list and not self.operations:
+            return _DETECTOR_ASSUMPTIONS
+        return Assumptions(restarts=self.features.uses_disk)
 
     def _check_handlers(self) -> None:
         """Skip the checks for handlers, because the methods of a program may block or be async."""
@@ -137,12 +162,11 @@ class ProgramCode(NodeCode):
         seen = [f"{self.name}: a tick is {pace.tick_ms} ms."]
         if pace.member_list not in ("", "view"):
             seen.append(f"Its member list is in the variable {pace.member_list}.")
-        times = {
-            "answers clients after" if self.operations else "forms its group in": pace.settled,
-            "notices a crash in": pace.detected,
-        }
-        measured = ((phrase, ticks) for phrase, ticks in times.items() if ticks is not None)
-        seen += (f"It {phrase} {seconds_of(ticks, pace.tick_ms)}." for phrase, ticks in measured)
+        if pace.settled is not None:
+            phrase = "answers clients after" if self.operations else "forms its group in"
+            seen.append(f"It {phrase} {seconds_of(pace.settled, pace.tick_ms)}.")
+        if pace.detected is not None:
+            seen.append(f"It notices a crash in {seconds_of(pace.detected, pace.tick_ms)}.")
         return " ".join(seen)
 
     # --- times ----------------------------------------------------------------------------------
@@ -158,7 +182,10 @@ class ProgramCode(NodeCode):
         None if the user's class does not set a valid `detects_within`.
         """
         bounds = self.settings.detects_within
-        return bounds and (self.ticks(bounds[0]), self.ticks(bounds[1]))
+        if bounds is None:
+            return None
+        first, last = bounds
+        return self.ticks(first), self.ticks(last)
 
     @property
     def settle_ticks(self) -> int:
@@ -182,8 +209,12 @@ class ProgramCode(NodeCode):
     @property
     def _cleanup_ticks(self) -> int:
         stated = max(self.detects_within or [0])
-        guessed = 0 if stated else self.ticks(20 if self.pace.member_list else 5)
-        measured = self.pace.detected or guessed
+        if self.pace.detected:
+            measured = self.pace.detected
+        elif stated:
+            measured = 0
+        else:  # Nothing is known, so we guess.
+            measured = self.ticks(20 if self.pace.member_list else 5)
         return _rounded(max(_SLACK * measured, stated, self.settle_ticks, self.ticks(5), 20))
 
     @property
@@ -207,9 +238,10 @@ class ProgramCode(NodeCode):
         own_sources = [path.read_bytes() for path in sorted(GUEST.parent.rglob("*.py"))]
         key = sha256(repr((self.reference, self.settings.python, own_sources)).encode()).hexdigest()
         cache_files = [folder / key for folder in _pace_folders()]
-        for path in cache_files if key not in _PACES else ():
-            with suppress(OSError, msgspec.DecodeError):
-                _PACES[key] = msgspec.json.decode(path.read_bytes(), type=Pace)
+        if key not in _PACES:
+            for path in cache_files:
+                with suppress(OSError, msgspec.DecodeError):
+                    _PACES[key] = msgspec.json.decode(path.read_bytes(), type=Pace)
         if key not in _PACES:
             kills = not self.assumptions.power_cuts
             _PACES[key] = measure(self, self.size, member_list, self._calls, kills)
@@ -233,12 +265,10 @@ class ProgramCode(NodeCode):
             yield op.kind, [*key, *workload.arguments(op.kind, op.words)]
 
     def _why_unjudged(self, declared: dict[str, Any]) -> str:
-        pace, how = (
-            self.pace,
-            (
-                "set member_list to the name of the list's variable, or return the key "
-                '"members" from the method view()'
-            ),
+        pace = self.pace
+        how = (
+            "set member_list to the name of the list's variable, or return the key "
+            '"members" from the method view()'
         )
         if self.settings.detects_within:
             self.mistake = f"{self.files.main}: detects_within needs a member list; {how}"
@@ -303,7 +333,8 @@ class ProgramCode(NodeCode):
         lines = [(tick, op.text) for tick, op in zip(ticks, self._requests(), strict=False)]
         if (victim := choose_crash(self.assumptions, self.size)) and self.size > 2:
             verb = "FAIL" if self.assumptions.power_cuts else "KILL"
-            lines.append((first + 3 * gap * bool(lines), f"{verb} {victim}"))
+            crash_tick = first + 3 * gap if lines else first  # After the first three operations.
+            lines.append((crash_tick, f"{verb} {victim}"))
         timeline = "".join(f"AT {tick} {line}\n" for tick, line in sorted(lines))
         return f"MAX_NNB: {self.size}\n\n{timeline}"
 

@@ -45,15 +45,8 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
     `named` is the path to write as the class's `folder` setting. Raises `ScenarioError` if the
     folder has no Python file, apart from files that import Ringscope.
     """
-    files = read_folder(folder, 1_000_000).files
-    texts = {
-        Path(path).relative_to(folder).as_posix(): content.decode(errors="replace")
-        for path, content in files.items()
-    }
-    modules = {
-        path: _without_comments(text) for path, text in texts.items() if path.endswith(".py")
-    }
-    modules = {path: text for path, text in modules.items() if "import ringscope" not in text}
+    texts = _read_texts(folder)
+    modules = _program_modules(texts)
     if not modules:
         raise ScenarioError(
             f"{folder}: has no Python file; only a Python program can run as the peers"
@@ -61,24 +54,50 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
     main = max(modules, key=lambda path: _score(path, modules))
     source = "\n".join(modules[file] for file in _reached(main, modules))
     data = (text for path, text in texts.items() if _is_data(Path(path), source))
-    addresses = [*_guess_addresses("\n".join([source, *data]))]
-    [(port, _)] = Counter(_PORT.findall(source)).most_common(1) or [("9000", 0)]
-    known = {guess.name: guess.value for guess in addresses} | {"port": port}
+    addresses = list(_guess_addresses("\n".join([source, *data])))
+    arguments = list(_arguments(modules[main], _known_values(source, addresses)))
+    reason = "the most likely main file"
+    if arguments:
+        reason += ", with arguments guessed from their names"
+    guesses = [Guess("command", json.dumps(" ".join([main, *arguments])), reason), *addresses]
+    if re.search(r"input\(|stdin", source):
+        guesses += _commands(source)
+    return _class_source(folder.name, named, guesses), guesses
+
+
+def _read_texts(folder: Path) -> dict[str, str]:
+    files = read_folder(folder, 1_000_000).files
+    return {
+        Path(path).relative_to(folder).as_posix(): content.decode(errors="replace")
+        for path, content in files.items()
+    }
+
+
+def _program_modules(texts: Mapping[str, str]) -> dict[str, str]:
+    """Return the Python files without their comments, except those that import Ringscope."""
+    modules = {
+        path: _without_comments(text) for path, text in texts.items() if path.endswith(".py")
+    }
+    return {path: text for path, text in modules.items() if "import ringscope" not in text}
+
+
+def _known_values(source: str, addresses: list[Guess]) -> dict[str, str]:
+    """Return the guesses from which `_value` derives command-line arguments."""
+    known = {guess.name: guess.value for guess in addresses}
+    ports = Counter(_PORT.findall(source))
+    known["port"] = max(ports, key=ports.__getitem__, default="9000")
     if re.search(r"(?i)introducer\w*\.r?split\(':'", source):
         known["introducer"] = "{host}:{port}"
-    arguments = [*_arguments(modules[main], known)]
-    reason = "the most likely main file" + (
-        ", with arguments guessed from their names" if arguments else ""
-    )
-    guesses = [Guess("command", json.dumps(" ".join([main, *arguments])), reason), *addresses]
-    guesses += _commands(source) if re.search(r"input\(|stdin", source) else ()
-    name = "".join(map(str.capitalize, re.findall("[A-Za-z][A-Za-z0-9]*", folder.name))) or "Mine"
-    lines = [
-        f"folder = {json.dumps(named)}",
-        *(f"{guess.name} = {guess.value}" for guess in guesses),
-    ]
+    return known
+
+
+def _class_source(folder_name: str, folder_setting: str, guesses: list[Guess]) -> str:
+    words = re.findall("[A-Za-z][A-Za-z0-9]*", folder_name)
+    name = "".join(word.capitalize() for word in words) or "Mine"
+    lines = [f"folder = {json.dumps(folder_setting)}"]
+    lines += (f"{guess.name} = {guess.value}" for guess in guesses)
     body = "".join(f"    {line}\n" for line in lines)
-    return f"import ringscope as rs\n\n\nclass {name}(rs.Program):\n{body}", guesses
+    return f"import ringscope as rs\n\n\nclass {name}(rs.Program):\n{body}"
 
 
 def _tree_of(text: str) -> ast.Module | None:
@@ -120,9 +139,8 @@ def _reached(main: str, modules: Mapping[str, str]) -> list[str]:
     """Return `main` and the files that it seems to import, directly or not."""
     found = [main]
     for path in found:  # The list grows during the loop.
-        words = {
-            *re.findall(r"\w+", " ".join(re.findall(r"(?m)^\s*(?:from|import) .*", modules[path])))
-        }
+        imports = re.findall(r"(?m)^\s*(?:from|import) .*", modules[path])
+        words = set(re.findall(r"\w+", " ".join(imports)))
         found += (file for file in modules if Path(file).stem in words and file not in found)
     return found
 
@@ -138,33 +156,50 @@ def _score(path: str, modules: Mapping[str, str]) -> tuple[object, ...]:
 
 def _hosts(text: str) -> str:
     """Guess the `hosts` setting as Python source, or return "" if `text` names no hosts."""
+    pattern = _host_pattern(text)
+    named = _named_hosts(text)
+    if len(named) > 2 and set(named) - {pattern.format(n=n) for n in range(1, 11)}:
+        return json.dumps(named[:10])  # The pattern does not cover these names.
+    if not pattern:
+        return ""
+    if end := _GROUP.search(text):
+        return f"[f{json.dumps(pattern)} for n in range(1, {end[1]})]"
+    return json.dumps(pattern)
+
+
+def _host_pattern(text: str) -> str:
+    """Return the most frequent form of numbered host name, such as "vm{n:02}.cs.edu", or ""."""
     patterns = Counter[str]()
     for stem, number, domain in _HOST.findall(text):
-        has_zero = len(number) == 2 if number.isdecimal() else "02" in number or "zfill" in number
-        patterns[f"{stem}{{n{':02' * has_zero}}}{domain}"] += 1
-    pattern = max(patterns, key=patterns.__getitem__, default="")
+        if number.isdecimal():
+            is_padded = len(number) == 2
+        else:
+            is_padded = "02" in number or "zfill" in number
+        field = "{n:02}" if is_padded else "{n}"
+        patterns[stem + field + domain] += 1
+    return max(patterns, key=patterns.__getitem__, default="")
+
+
+def _named_hosts(text: str) -> list[str]:
+    """Return the host names that `text` spells out, without a domain that the program appends."""
     adds_domain = re.search(r"hostname(?:\(\))? \+ '\.", text)
-    found = _NAMED_HOST.findall(text)
-    named = [*{label: label if adds_domain else label + domain for label, domain in found}.values()]
-    if len(named) > 2 and {*named} - {pattern.format(n=n) for n in range(1, 11)}:
-        return json.dumps(named[:10])
-    if pattern and (end := _GROUP.search(text)):
-        return f"[f{json.dumps(pattern)} for n in range(1, {end[1]})]"
-    return pattern and json.dumps(pattern)
+    by_label = {}
+    for label, domain in _NAMED_HOST.findall(text):
+        by_label[label] = label if adds_domain else label + domain
+    return list(by_label.values())
 
 
 def _guess_addresses(text: str) -> Iterator[Guess]:
     if hosts := _hosts(text):
         yield Guess("hosts", hosts, "like the names in the program")
-    if ips := [*dict.fromkeys(_ADDRESS.findall(text))][:10]:
+    ips = list(dict.fromkeys(_ADDRESS.findall(text)))[:10]
+    if len(ips) >= 3:
+        yield Guess("ips", json.dumps(ips), "the program mentions these addresses")
+    elif ips:
         net, _, last = ips[-1].rpartition(".")
-        more = [f"{net}.{(int(last) + n) % 254 + 1}" for n in range(20)] if len(ips) < 3 else []
-        reason = (
-            "the program mentions these addresses"
-            if not more
-            else f"the program mentions {ips[0]}; other addresses are invented"
-        )
-        yield Guess("ips", json.dumps([*dict.fromkeys([*ips, *more])][:10]), reason)
+        invented = [f"{net}.{(int(last) + n) % 254 + 1}" for n in range(20)]
+        reason = f"the program mentions {ips[0]}; other addresses are invented"
+        yield Guess("ips", json.dumps(list(dict.fromkeys(ips + invented))[:10]), reason)
     if not (hosts or ips) and re.search(r"localhost|127\.0\.0\.1", text):
         ports = [*dict.fromkeys(map(int, _LOCAL_PORT.findall(text)))][:10]
         first = ports[0] if ports else 5001
@@ -178,12 +213,7 @@ def _arguments(text: str, known: Mapping[str, str]) -> Iterator[str]:
     calls = [node for node in nodes if isinstance(node, ast.Call) and node.args]
     for call in sorted(calls, key=lambda call: call.lineno):
         if getattr(call.func, "attr", "") == "add_argument":
-            name = ast.unparse(call.args[-1]).strip("'")
-            options = {kw.arg: ast.unparse(kw.value) for kw in call.keywords}
-            if name[0] == "-" and options.get("required") == "True":
-                yield from (name, _value(name, known))
-            elif name[0] != "-" and options.get("nargs") not in ("'?'", "'*'"):
-                yield _value(name, known)
+            yield from _required_argparse_words(call, known)
         elif ast.unparse(call.func).endswith("getopt"):
             for name in re.findall(r"'([\w-]+)='", ast.unparse(call)):
                 if (value := _value(name, known)) != name.upper():
@@ -191,6 +221,15 @@ def _arguments(text: str, known: Mapping[str, str]) -> Iterator[str]:
     taken = {int(at): name for name, at in re.findall(r"(\w+) *=[^=\n]*?argv\[([1-9])\]", text)}
     for position in range(1, 1 + max(taken, default=0)):
         yield _value(taken.get(position, "argument"), known)
+
+
+def _required_argparse_words(call: ast.Call, known: Mapping[str, str]) -> list[str]:
+    """Return the words to pass for a call of `add_argument`, or [] if the argument is optional."""
+    name = ast.unparse(call.args[-1]).strip("'")
+    options = {keyword.arg: ast.unparse(keyword.value) for keyword in call.keywords}
+    if name[0] == "-":
+        return [name, _value(name, known)] if options.get("required") == "True" else []
+    return [] if options.get("nargs") in ("'?'", "'*'") else [_value(name, known)]
 
 
 def _value(name: str, known: Mapping[str, str]) -> str:

@@ -51,11 +51,13 @@ class Packet(NodeMessage):
         return self._text(shorten(self._data(60)))
 
     def _text(self, content: str) -> str:
-        parts = content, self.place and f"sent by {self.place}"
-        return f"{self.kind}({', '.join(filter(None, parts))})"
+        parts = [content] if content else []
+        if self.place:
+            parts.append(f"sent by {self.place}")
+        return f"{self.kind}({', '.join(parts)})"
 
     def _data(self, max_bytes: int) -> str:
         text = " ".join(self.body[:max_bytes].decode(errors="replace").split())
         if not text.isprintable() or "\ufffd" in text[:-1]:
             return f"{len(self.body):,} bytes"
-        return text + "…" * (len(self.body) > max_bytes)
+        return f"{text}…" if len(self.body) > max_bytes else text

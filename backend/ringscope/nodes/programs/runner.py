@@ -65,7 +65,7 @@ class ProgramRunner(NodeRunner):
     def leave(self, now: int, deadline: int) -> None:
         """Ask the program to leave the group in its next turn."""
         says_goodbye = any(self._program.members.get(name) for name in ("leave", "leaves"))
-        self._leaves_until = now + self._program.ticks(_LEAVE_SECONDS * says_goodbye)
+        self._leaves_until = now + self._program.ticks(_LEAVE_SECONDS if says_goodbye else 0)
         self._request("leave")
 
     def kill(self) -> None:
@@ -97,7 +97,8 @@ class ProgramRunner(NodeRunner):
         packets = [(source, packet.raw) for source, _, packet in inbox]
         wake, steps = self._life.turn(now, self.node.now - now, packets, asked)
         for step in steps:
-            self._take_step(step, inbox[step[1]] if step[0] == "packet" else None, asked)
+            cause, number, _, _ = step
+            self._take_step(step, inbox[number] if cause == "packet" else None, asked)
         self._wake = NEVER if wake is None else wake
         if self._is_killed:
             return self._wake
@@ -115,15 +116,21 @@ class ProgramRunner(NodeRunner):
         `handled` is the incoming packet that caused this `step`, if any. Returns the packets sent.
         """
         cause, number, _, records = step
-        host, now, peer, sent = self._environment, self._now, self._peer, []
-        transaction = handled[2].transaction if handled else number if cause == "client" else 0
+        host = self._environment
+        sent: list[Envelope[Packet]] = []
+        if handled:
+            transaction = handled[2].transaction
+        elif cause == "client":
+            transaction = number
+        else:
+            transaction = 0
         self._transaction = transaction if transaction in host.clients.recent else 0
         for record in records:
             match record:
                 case "sent", target, raw, place if target in host.peers:
                     # After a kill, `place` is only the line that opened the connection.
                     line = "" if self._is_killed else place
-                    sent.append((peer, target, Packet(raw, line, self._transaction)))
+                    sent.append((self._peer, target, Packet(raw, line, self._transaction)))
                     host.post(sent[-1])
                     host.bytes_sent += len(raw[3])
                 case "printed", text if host.reports_prints:
@@ -134,7 +141,8 @@ class ProgramRunner(NodeRunner):
                     listed = lists.get(self._program.pace.member_list, ((), ()))
                     members, suspects = ({*ids} & {*host.peers} for ids in listed)
                     self.node.members = members
-                    vars(self.node).update({"suspects": suspects} if lists else {})
+                    if lists:
+                        vars(self.node)["suspects"] = suspects
                 case "answer", client, is_done, value:
                     self.answer(client, "success" if is_done else "failure", value)
                 case "unknown", client, place, error if host.reports_prints:
@@ -142,16 +150,22 @@ class ProgramRunner(NodeRunner):
                 case "observed", kind, place, sentence:
                     self._observe(kind, place, sentence)
                 case "error", place, thread, error, goes_on:
-                    file, _, line = place.rpartition(":")
-                    where = file or self._program.name, int(line or 0)
-                    failed = NodeFailed(now, peer, *where, thread, "", error, peer_goes_on=goes_on)
-                    host.emit(failed)
+                    self._report_error(place, thread, error, goes_on=goes_on)
                 case ("ended",):
-                    self._has_ended = True
-                    if self._leaves_until is None:
-                        self._observe("ended", "", "The program has ended.")
-                        host.on_end(peer)
+                    self._on_end()
         return sent
+
+    def _report_error(self, place: str, thread: str, error: str, *, goes_on: bool) -> None:
+        file, _, line = place.rpartition(":")
+        where = file or self._program.name, int(line or 0)
+        failed = NodeFailed(self._now, self._peer, *where, thread, "", error, peer_goes_on=goes_on)
+        self._environment.emit(failed)
+
+    def _on_end(self) -> None:
+        self._has_ended = True
+        if self._leaves_until is None:
+            self._observe("ended", "", "The program has ended.")
+            self._environment.on_end(self._peer)
 
     def _show(self, view: dict[Any, Any]) -> None:
         """Store a result of `Program.view` as the node's attributes, replacing the last one."""

@@ -61,37 +61,18 @@ def settings_of(file: str, members: Mapping[str, Any]) -> Settings:
 
 def _settings(members: Mapping[str, Any]) -> Settings:
     _check_names(members)
-    variables = members.get("environment", {})
-    _expect(isinstance(variables, Mapping), "environment", '{"NODE_ID": "{n}"}')
-    texts = {name: members.get(name, "") for name in ("command", "types", "leaves")}
-    for name, text in (*texts.items(), *(("environment", str(x)) for x in variables.values())):
-        if not isfunction(text):
-            _filled(name, text, "server.py {ip}", n=1, host="", ip="", port=1)
-    libraries = members.get("libraries", ())
-    _expect(_is_path(libraries) or isinstance(libraries, list | tuple), "libraries", '["lib"]')
-    folders = [members.get("folder", "."), *([libraries] if _is_path(libraries) else libraries)]
-    _expect(all(map(_is_path, folders)), "folder" if len(folders) == 1 else "libraries", '"mp2"')
-    tick_ms, name = members.get("tick_ms"), members.get("member_list", "")
+    _check_templates(members)
+    folders = _folders(members)
+    tick_ms = members.get("tick_ms")
     _expect(tick_ms is None or (type(tick_ms) is int and 0 < tick_ms <= 1000), "tick_ms", "10")
-    _expect(isinstance(name, str), "member_list", '"membership_list"')
-    _expect(_is_path(python := members.get("python", sys.executable)), "python", '"python3.12"')
+    member_list = members.get("member_list", "")
+    _expect(isinstance(member_list, str), "member_list", '"membership_list"')
+    python = members.get("python", sys.executable)
+    _expect(_is_path(python), "python", '"python3.12"')
     ports = _ports(members.get("ports", ()))
-    hosts, ips = _by_peer(members, "hosts", "vm{n}"), _by_peer(members, "ips", "10.0.0.{n}")
-    _expect(
-        all(map(_ADDRESS.fullmatch, ips)),
-        "ips",
-        '"10.0.0.{n}"; for localhost, use the setting `ports` instead',
-    )
-    if ports:
-        if "hosts" in members or "ips" in members:
-            raise ValueError(
-                "with the setting `ports`, all peers run on localhost; remove `ports`, or remove "
-                "`hosts` and `ips`"
-            )
-        hosts, ips = ["localhost"] * len(ports), ["127.0.0.1"] * len(ports)
-    size, command = min(len(hosts), len(ips), MAX_PEERS), members["command"]
-    words = command.__code__.co_consts if isfunction(command) else [command]
-    scripts = re.findall(r"[\w./-]+\.py\b", " ".join(x for x in words if isinstance(x, str)))
+    hosts, ips = _hosts_and_ips(members, ports)
+    size = min(len(hosts), len(ips), MAX_PEERS)
+    scripts = _scripts(members["command"])
     # Release 0.10 had no `detects_within`.  Its stored runs have to open, so nothing is raised.
     bounds = None
     bounds_errors = {name: error for name, meant, error in _misspelt(members) if meant == _BOUNDS}
@@ -100,16 +81,71 @@ def _settings(members: Mapping[str, Any]) -> Settings:
     except ValueError as error:
         bounds_errors[_BOUNDS] = str(error)
     return Settings(
-        [*map(os.fspath, folders)], hosts[:size], ips[:size], ports[:size], name,
-        os.path.expanduser(python), tick_ms, scripts, bounds, bounds_errors,
-    )  # fmt: skip
+        folders=[os.fspath(folder) for folder in folders],
+        hosts=hosts[:size],
+        ips=ips[:size],
+        ports=ports[:size],
+        member_list=member_list,
+        python=os.path.expanduser(python),
+        tick_ms=tick_ms,
+        scripts=scripts,
+        detects_within=bounds,
+        bounds_errors=bounds_errors,
+    )
+
+
+def _check_templates(members: Mapping[str, Any]) -> None:
+    """Check the settings that may contain placeholders such as `{ip}`."""
+    variables = members.get("environment", {})
+    _expect(isinstance(variables, Mapping), "environment", '{"NODE_ID": "{n}"}')
+    templates = [(name, members.get(name, "")) for name in ("command", "types", "leaves")]
+    templates += (("environment", str(value)) for value in variables.values())
+    for name, template in templates:
+        if not isfunction(template):
+            _filled(name, template, "server.py {ip}", n=1, host="", ip="", port=1)
+
+
+def _folders(members: Mapping[str, Any]) -> list[Any]:
+    libraries = members.get("libraries", ())
+    if _is_path(libraries):
+        libraries = [libraries]
+    _expect(isinstance(libraries, list | tuple), "libraries", '["lib"]')
+    folders = [members.get("folder", "."), *libraries]
+    _expect(all(map(_is_path, folders)), "libraries" if libraries else "folder", '"mp2"')
+    return folders
+
+
+def _hosts_and_ips(
+    members: Mapping[str, Any], ports: list[list[int]]
+) -> tuple[list[str], list[str]]:
+    hosts = _by_peer(members, "hosts", "vm{n}")
+    ips = _by_peer(members, "ips", "10.0.0.{n}")
+    example = '"10.0.0.{n}"; for localhost, use the setting `ports` instead'
+    _expect(all(map(_ADDRESS.fullmatch, ips)), "ips", example)
+    if not ports:
+        return hosts, ips
+    if "hosts" in members or "ips" in members:
+        raise ValueError(
+            "with the setting `ports`, all peers run on localhost; remove `ports`, or remove "
+            "`hosts` and `ips`"
+        )
+    return ["localhost"] * len(ports), ["127.0.0.1"] * len(ports)
+
+
+def _scripts(command: Any) -> list[str]:
+    """Return the Python files named in `command`, or in its string constants if it is a method."""
+    constants = command.__code__.co_consts if isfunction(command) else [command]
+    text = " ".join(constant for constant in constants if isinstance(constant, str))
+    return re.findall(r"[\w./-]+\.py\b", text)
 
 
 def _misspelt(members: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
     """Yield (attribute, intended setting, error message) for each misspelt setting."""
     known = {*_NAMES, "properties", "tolerates", "workload", "view", "prepare", "leave"}
-    for name in (key for key in members if key not in known and not isfunction(members[key])):
-        meant = name.islower() and suggest(name, _NAMES, _MEANT)
+    for name, member in members.items():
+        if name in known or isfunction(member) or not name.islower():
+            continue
+        meant = suggest(name, _NAMES, _MEANT)
         if meant and meant not in members:
             yield name, meant, f"a Program has no setting {name}; did you mean {meant}?"
 

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, suppress
 from itertools import filterfalse
 from math import ceil
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
 
@@ -106,16 +106,26 @@ def _measure(
     with new_trial(given or USUAL_TICK) as trial:
         pace = trial.play(kills)
         trial.repeat()
-    if given is None and (version.operations or pace.member_list) and not _goes_well(pace):
+    has_job = version.operations or pace.member_list
+    if given is None and has_job and not _goes_well(pace):
         with new_trial(SHORT_TICK) as quicker:
-            if _goes_well(other := quicker.play(kills, gives_up=True)):
-                return other
+            quicker_pace = quicker.play(kills, gives_up=True)
+            if _goes_well(quicker_pace):
+                return quicker_pace
     trial.check_operations()
     return msgspec.structs.replace(pace, refusal=trial.find_harmful_limit(pace))
 
 
 def _goes_well(pace: Pace) -> bool:
     return pace.settled is not None and pace.is_steady
+
+
+class _Client(NamedTuple):
+    """A client that sent an operation of this `kind` to `peer` in `tick`."""
+
+    tick: int
+    peer: int
+    kind: str
 
 
 class _Trial:
@@ -154,7 +164,7 @@ class _Trial:
         self._losses = Counter[str]()
         self._growing: set[str] = set()  # Variables that grew, and so are not constants.
         self._grown = 0  # The last tick in which an incomplete list gained a member.
-        self._clients: list[tuple[int, int, str]] = []  # (tick, peer, operation) per client.
+        self._clients: list[_Client] = []  # The first client has the number 1.
         self._waited: dict[int, int] = {}  # The ticks that each answered client waited.
         self._mistakes: dict[str, str] = {}  # Exceptions in the user's class, by operation.
         self._error, self._has_connections = "", False
@@ -175,31 +185,58 @@ class _Trial:
             kills: Kill the peer's process instead of cutting its power.
             gives_up: Stop early if a program without clients forms no complete, stable member list.
         """
-        started = self._ticks(starts_at(self._version, len(self._peers)))
-        quiet, limit = self._ticks(_QUIET_SECONDS), started + self._ticks(_SETTLE_SECONDS)
-        while self._now < limit and not self._has_settled(started, quiet):
-            self._step([*self._requests()])
+        self._run_until_settled()
         self._check_start()
         settled, answered = self._answer_times()
         names = sorted(filterfalse(self._is_copy, self._lists), key=self._rank)
-        if gives_up and not self._has_clients and not {*self._complete} - self._unsteady:
+        has_steady_list = any(var not in self._unsteady for var in self._complete)
+        if gives_up and not self._has_clients and not has_steady_list:
             return Pace(self._tick_ms)
-        size, complete = len(self._peers), [var for var in names if var in self._complete]
-        detected = self._crash(complete, size // 2 + 1, kills)
-        likely = [var for var in names if var in detected or self._is_named(var)]
-        likely += (var for var in names if var in self._growing and var in self._complete)
-        name = next((var for var in likely if var in detected), likely[0] if likely else "")
+        complete = [var for var in names if var in self._complete]
+        detected = self._crash(complete, len(self._peers) // 2 + 1, kills)
+        name = self._choose_member_list(names, detected)
         if name and not self._has_clients:
             settled = self._complete.get(name)
         pace = Pace(
-            self._tick_ms, settled, detected.get(name), answered, name,
-            name not in self._unsteady, [*self._kinds], self._error if self._unanswered() else "",
-            self._has_connections,
-        )  # fmt: skip
-        is_kept = name in complete and name not in detected and not kills
-        if is_kept and self._has_connections and size > 2 and self._crash([name], size, kills=True):
+            self._tick_ms,
+            settled=settled,
+            detected=detected.get(name),
+            answered=answered,
+            member_list=name,
+            is_steady=name not in self._unsteady,
+            kinds=list(self._kinds),
+            error=self._error if self._unanswered() else "",
+            has_connections=self._has_connections,
+        )
+        has_missed_power_cut = not kills and name in complete and name not in detected
+        if has_missed_power_cut and self._detects_kill(name):
             return msgspec.structs.replace(pace, needs_kill=True)
         return pace
+
+    def _run_until_settled(self) -> None:
+        started = self._ticks(starts_at(self._version, len(self._peers)))
+        quiet = self._ticks(_QUIET_SECONDS)
+        limit = started + self._ticks(_SETTLE_SECONDS)
+        while self._now < limit and not self._has_settled(started, quiet):
+            self._step(list(self._requests()))
+
+    def _choose_member_list(self, names: list[str], detected: dict[str, int]) -> str:
+        """Return the variable that most likely holds the member list, or "" if none is likely.
+
+        `names` has the candidates, the best first. `detected` has those that dropped a crashed
+        peer.
+        """
+        likely = [var for var in names if var in detected]
+        likely += (var for var in names if self._is_named(var))
+        likely += (var for var in names if var in self._growing and var in self._complete)
+        return likely[0] if likely else ""
+
+    def _detects_kill(self, name: str) -> bool:
+        """Kill the last peer if that could be noticed. Return whether the list `name` drops it."""
+        size = len(self._peers)
+        if not self._has_connections or size <= 2:
+            return False
+        return bool(self._crash([name], size, kills=True))
 
     def find_harmful_limit(self, pace: Pace) -> str:
         """Return a message if an unsupported call, such as multicast, seems to break the program.
@@ -222,16 +259,17 @@ class _Trial:
                 self._incarnations[peer].repeat(machine)
 
     def _has_settled(self, started: int, quiet: int) -> bool:
-        if self._now < started + quiet or not self._wakes:
-            return not self._wakes
+        if not self._wakes:  # The program has ended on all peers.
+            return True
+        if self._now < started + quiet:
+            return False
         if self._has_clients:
             settled, _ = self._answer_times()
             return settled is not None and not self._unanswered() and self._now > settled + quiet
         named = [*filter(self._is_named, self._lists)]
         is_formed = any(var in self._complete for var in named or self._lists)
-        # No member list is expected.
-        is_formed |= not (self._lists or self._member_list or self._view_error)
-        return is_formed and self._now > self._grown + quiet
+        expects_list = self._lists or self._member_list or self._view_error
+        return (is_formed or not expects_list) and self._now > self._grown + quiet
 
     def _is_named(self, name: str) -> bool:
         """Return whether the user chose the member list explicitly, or `name` contains "member"."""
@@ -246,8 +284,15 @@ class _Trial:
         return name.endswith(LOCAL) and (has_better or is_doubtful)
 
     def _rank(self, name: str) -> tuple[int, ...]:
-        doubts = name.endswith(LOCAL), not self._is_named(name), name in self._unsteady
-        return name != "view", name not in self._complete, *doubts, self._losses[name]
+        """Return a sort key that puts the variable first which is most likely the member list."""
+        return (
+            name != "view",
+            name not in self._complete,
+            name.endswith(LOCAL),
+            not self._is_named(name),
+            name in self._unsteady,
+            self._losses[name],
+        )
 
     def _crash(self, names: list[str], victim: int, kills: bool) -> dict[str, int]:
         """Crash the peer `victim`. Return the ticks until the others removed it, for each variable.
@@ -255,15 +300,18 @@ class _Trial:
         `names` lists the program's variables to watch. The measurement ends once the first of them
         has dropped `victim`. `kills` kills the process instead of cutting the power.
         """
-        since, detected, requests = self._now, dict[str, int](), [(victim, KILL)] * kills
-        if not kills:
+        since = self._now
+        detected: dict[str, int] = {}
+        requests = []
+        if kills:
+            requests.append((victim, KILL))
+        else:
             self._wakes.pop(victim, None)
         names = [var for var in names if var not in self._unsteady or self._is_named(var)]
         unsteady = {*self._unsteady}
         # Wait less for other variables, because they may be constants.
-        end = since + self._ticks(
-            _DETECT_SECONDS if any(map(self._is_named, names)) else _SETTLE_SECONDS
-        )
+        seconds = _DETECT_SECONDS if any(map(self._is_named, names)) else _SETTLE_SECONDS
+        end = since + self._ticks(seconds)
         while names and names[0] not in detected and self._now < end:
             self._step(requests if self._now == since else [])
             for name in names:
@@ -280,9 +328,11 @@ class _Trial:
 
         If the program serves clients, each running peer gets one request per simulated second.
         """
-        for peer in self._wakes if self._has_clients and self._now % self._ticks(1) == 0 else ():
+        if not self._has_clients or self._now % self._ticks(1) != 0:
+            return
+        for peer in self._wakes:
             kind, arguments = next(self._calls)
-            self._clients.append((self._now, peer, kind))
+            self._clients.append(_Client(self._now, peer, kind))
             yield peer, (len(self._clients), kind, arguments)
 
     def _answer_times(self) -> tuple[int | None, int | None]:
@@ -297,16 +347,16 @@ class _Trial:
             first.setdefault(peer, tick + waited)
         since = max(first.values(), default=0)
         later = [
-            wait for client, wait in self._waited.items() if self._clients[client - 1][0] >= since
+            wait for client, wait in self._waited.items() if self._clients[client - 1].tick >= since
         ]
         longest = max(later or self._waited.values(), default=None)
-        return since if len(first) == len(self._peers) else None, longest
+        settled = since if len(first) == len(self._peers) else None
+        return settled, longest
 
     def _unanswered(self) -> set[str]:
         """Return the kinds of operation that have never been answered."""
-        return {*self._version.operations} - {
-            self._clients[client - 1][2] for client in self._waited
-        }
+        answered = {self._clients[client - 1].kind for client in self._waited}
+        return set(self._version.operations) - answered
 
     def check_operations(self) -> None:
         """Raise `ScenarioError` if an operation method of the user's class seems to be broken.
@@ -321,13 +371,13 @@ class _Trial:
                 )
 
     def _check_start(self) -> None:
-        file, ended = self._version.files.main, [*({*self._peers} - {*self._wakes})]
+        ended = set(self._peers) - set(self._wakes)
         if 2 * len(ended) > len(self._peers) and not self._kinds:
             words = " ".join(self._last_output[min(ended)].split())[-300:]
+            output = f"Peer {min(ended)} has printed: {words}" if words else "It prints nothing."
             raise ScenarioError(
-                f"{file}: the program ends before it has sent anything; check the settings "
-                "`command` and `types`. "
-                + (f"Peer {min(ended)} has printed: {words}" if words else "It prints nothing.")
+                f"{self._version.files.main}: the program ends before it has sent anything; check "
+                f"the settings `command` and `types`. {output}"
             )
         if self._view_error:
             raise ScenarioError(
@@ -363,7 +413,8 @@ class _Trial:
                 if kind == LIMIT and not self._limit:
                     clause = f"{sentence[0].lower()}{sentence[1:-1]}"
                     self._limit = f"{where}: {clause}" if where else clause
-                self._last_output[peer] += f" ({where}: {sentence})" if where else ""
+                if where:
+                    self._last_output[peer] += f" ({where}: {sentence})"
             case "lists", lists:
                 for name, (members, _) in lists.items():
                     self._take_list(name, peer, {peer, *members} & {*self._peers})
@@ -372,10 +423,10 @@ class _Trial:
             case "no view", error if self._view_error is not None:
                 self._view_error = error
             case "answer", client, _, _:
-                self._waited[client] = self._now - self._clients[client - 1][0]
+                self._waited[client] = self._now - self._clients[client - 1].tick
             case "unknown", client, where, error:
                 if where.startswith(self._version.files.main.rpartition("/")[2] + ":"):
-                    self._mistakes[self._clients[client - 1][2]] = f"{where}: {error}"
+                    self._mistakes[self._clients[client - 1].kind] = f"{where}: {error}"
             case "error", where, _, error, _:
                 self._error = self._error or f"{where}: {error}"
             case ("ended",):
@@ -387,7 +438,8 @@ class _Trial:
         has_begun = self._now > self._ticks(starts_at(self._version, len(self._peers)) + 1)
         if before - members:
             self._losses[name] += 1
-            self._unsteady.update([name] * has_begun)
+            if has_begun:
+                self._unsteady.add(name)
         if before and members - before:
             self._growing.add(name)
         if members - before and name not in self._complete and name not in self._unsteady:
