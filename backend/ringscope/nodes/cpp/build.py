@@ -146,31 +146,14 @@ class _Build:
             self._unit(unit, [unit], flags[unit])
             for unit in sorted(flags, key=lambda unit: -len(texts[unit]))
         ]
-        store = join(dirname(self._sources.main), "MP2Node.cpp")
-        headers = [path for path in texts if basename(path) in ("MP1Node.h", "MP2Node.h")]
-        default_flags = flags.get(store) or next(iter(flags.values()), [])
-        more = "-fno-access-control", f"-DRINGSCOPE_STORE={store in texts:d}"
-        has_mp1 = f"-DRINGSCOPE_MP1={self._sources.main != store:d}"
-        objects.append(self._unit(DRIVER / "glue.cpp", headers, default_flags, *more, has_mp1))
-        driver_texts = [self._driver_texts[name] for name in _DRIVER_FILES]
-        driver = Job(
-            self._entry(driver_texts, bool(self._home)) / "driver.o",
-            [*command, *_LINE_INFO_FLAGS, *self._debugging, *self._compiler.flags, "-O1",
-             "-std=c++11", "-c", DRIVER / "driver.cpp"],
-        )  # fmt: skip
+        objects.append(self._glue_job(flags))
+        driver = self._driver_job()
         run_jobs([*self._headers.values(), driver], folder)
-        try:
-            printed = run_jobs(objects, folder)
-        except CompilerError as error:
-            if not (self._headers and _STALE_HEADER.search(str(error))):
-                raise
-            for header in self._headers.values():
-                header.made.unlink(missing_ok=True)
-            run_jobs([*self._headers.values()], folder)
-            printed = run_jobs(objects, folder)
-        object_files, fixed = (job.made for job in (driver, *objects)), TOOLCHAIN.link_flags
+        printed = self._compile(objects, folder)
+        object_files = [job.made for job in (driver, *objects)]
+        linked = folder / "linked"
         run_jobs(
-            [Job(linked := folder / "linked", [*command, *object_files, "-pthread", *fixed])],
+            [Job(linked, [*command, *object_files, "-pthread", *TOOLCHAIN.link_flags])],
             folder,
         )
         # Extract the debug information, because the cache may delete the object files later.
@@ -179,6 +162,37 @@ class _Build:
         note = msgspec.json.encode([flags, printed]).decode()
         cache.keep(Path(shutil.copy(linked, cache.draft_of(program))), program, note)
         return note
+
+    def _glue_job(self, flags: dict[str, list[str]]) -> Job:
+        """Return the job for `glue.cpp`, which connects the student's classes to the driver."""
+        texts = self._sources.modules
+        store = join(dirname(self._sources.main), "MP2Node.cpp")
+        headers = [path for path in texts if basename(path) in ("MP1Node.h", "MP2Node.h")]
+        student_flags = flags.get(store) or next(iter(flags.values()), [])
+        has_store = store in texts
+        has_mp1 = self._sources.main != store
+        macros = f"-DRINGSCOPE_STORE={has_store:d}", f"-DRINGSCOPE_MP1={has_mp1:d}"
+        return self._unit(
+            DRIVER / "glue.cpp", headers, student_flags, "-fno-access-control", *macros
+        )
+
+    def _driver_job(self) -> Job:
+        texts = [self._driver_texts[name] for name in _DRIVER_FILES]
+        made = self._entry(texts, bool(self._home)) / "driver.o"
+        flags = [*_LINE_INFO_FLAGS, *self._debugging, *self._compiler.flags, "-O1", "-std=c++11"]
+        return Job(made, [*self._compiler.command, *flags, "-c", DRIVER / "driver.cpp"])
+
+    def _compile(self, jobs: Sequence[Job], folder: Path) -> str:
+        """Run `jobs`, and return their output. Renew the precompiled headers if they are stale."""
+        try:
+            return run_jobs(jobs, folder)
+        except CompilerError as error:
+            if not (self._headers and _STALE_HEADER.search(str(error))):
+                raise
+            for header in self._headers.values():
+                header.made.unlink(missing_ok=True)
+            run_jobs(list(self._headers.values()), folder)
+            return run_jobs(jobs, folder)
 
     def _unit(self, unit: str | Path, roots: Sequence[str], flags: list[str], *more: str) -> Job:
         """Return the job that compiles the source file `unit`, with `more` as extra flags.
@@ -192,11 +206,10 @@ class _Build:
         inputs = {
             path: texts[path] for root in roots for path in included(root, texts, texts.__getitem__)
         }
-        inputs |= {} if unit in texts else {name: self._driver_texts[name] for name in _GLUE_FILES}
-        made = (
-            self._entry(prelude, basename(unit), more, sorted(inputs.items()), self._home)
-            / "unit.o"
-        )
+        if unit not in texts:
+            inputs |= {name: self._driver_texts[name] for name in _GLUE_FILES}
+        entry = self._entry(prelude, basename(unit), more, sorted(inputs.items()), self._home)
+        made = entry / "unit.o"
         includes = include_flags(self._sources)
         command += self._debugging
         return Job(made, [*command, *more, *includes, "-include", prelude, *tolerance, "-c", unit])
@@ -209,7 +222,8 @@ class _Build:
         text = self._driver_texts["prelude.h"]
         prelude = self._entry(command, text) / "prelude.h"
         if cache.read_note(prelude) is None:
-            (draft := cache.draft_of(prelude)).write_text(text, "utf-8")
+            draft = cache.draft_of(prelude)
+            draft.write_text(text, "utf-8")
             # Use a fixed time, because clang rejects a header that seems to have changed.
             os.utime(draft, (1e9, 1e9))
             cache.keep(draft, prelude)
@@ -225,7 +239,10 @@ def variable_flags(compiler: Compiler) -> list[str]:
 
     They do not change the generated code.
     """
-    return ["-gdwarf-4", "-g2", *(["-fstandalone-debug"] if "clang" in compiler.name else [])]
+    flags = ["-gdwarf-4", "-g2"]
+    if "clang" in compiler.name:
+        flags.append("-fstandalone-debug")
+    return flags
 
 
 def include_flags(sources: NodeSources) -> list[str]:

@@ -52,7 +52,8 @@ class Compiler(NamedTuple):
         if (found := _VERSION.search(self.version)) is None:
             return shlex.join(self.command)
         library = " with libc++" if "-stdlib=libc++" in self.command else ""
-        return f"{found[1] or ''}{found[2] or 'g++'} {found[3]}{library}"
+        vendor, family, version, _ = found.groups()
+        return f"{vendor or ''}{family or 'g++'} {version}{library}"
 
     @property
     def flags(self) -> list[str]:
@@ -61,10 +62,16 @@ class Compiler(NamedTuple):
         They also enable useful warnings. Put them last, so that they take precedence.
         """
         found = _VERSION.search(self.version)
-        family, major = (found[2] or "g++", int(found[4])) if found else ("", 0)
-        rows = (*_TOLERANCES, *WARNING_FLAGS)
-        fitting = (flags for of, since, flags in rows if of in ("", family) and major >= since)
-        return " ".join(fitting).split()
+        family = ""
+        major = 0
+        if found:
+            family = found[2] or "g++"
+            major = int(found[4])
+        fitting = []
+        for for_family, since, flags in (*_TOLERANCES, *WARNING_FLAGS):
+            if for_family in ("", family) and major >= since:
+                fitting += flags.split()
+        return fitting
 
 
 def compiler_commands() -> list[list[str]]:
@@ -105,4 +112,7 @@ def tool_environment(temporary: Path | None = None) -> dict[str, str]:
 
     If `temporary` is given, the tool writes its temporary files into that folder.
     """
-    return {**os.environ, "LC_ALL": "C", **({"TMPDIR": str(temporary)} if temporary else {})}
+    environment = {**os.environ, "LC_ALL": "C"}
+    if temporary:
+        environment["TMPDIR"] = str(temporary)
+    return environment

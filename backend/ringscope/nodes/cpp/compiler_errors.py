@@ -62,41 +62,51 @@ class BuildError(ScenarioError):
 def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
     """Parse the compiler output `printed` into at most one error per line of student code."""
     files = {basename(path): path for path in sources.modules}
-    errors, found = [*_ERROR.finditer(printed)], dict[_Place, Diagnostic]()
-    for number, error in enumerate(errors):
+    found: dict[_Place, Diagnostic] = {}
+    previous_end = 0
+    for error in _ERROR.finditer(printed):
         # For an error inside a library template, the student's line is printed before or after it.
-        before = printed[errors[number - 1].end() if number else 0 : error.start()]
+        before = printed[previous_end : error.start()]
         after = printed[error.end() :].partition("error: ")[0]
+        previous_end = error.end()
         required = "\n".join(re.findall(r".*required from here", before)[-1:])
         near = required + after + ("" if found else before)
         if where := _place(error[0], files) or _place(near, files):
-            hint = re.search(r"#include <[\w./]+>(?='|$)", after, re.MULTILINE)
-            advice = f"; add {hint[0]}" if hint and "did you forget" in after else ""
-            advice += "".join(
-                cure for words, cure in _SUGGESTED_FIXES.items() if error[3].startswith(words)
-            )
-            found.setdefault(where, _error_at(where, _quote(error[3]) + advice, sources))
-    return [*found.values()]
+            message = error[3]
+            text = _quote(message) + _advice(message, after)
+            found.setdefault(where, _error_at(where, text, sources))
+    return list(found.values())
+
+
+def _advice(message: str, notes: str) -> str:
+    """Return the fixes to append to the compiler's error `message`, which `notes` follow."""
+    advice = ""
+    include = re.search(r"#include <[\w./]+>(?='|$)", notes, re.MULTILINE)
+    if include and "did you forget" in notes:
+        advice = f"; add {include[0]}"
+    for beginning, fix in _SUGGESTED_FIXES.items():
+        if message.startswith(beginning):
+            advice += fix
+    return advice
 
 
 def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     """Return a `BuildError` that explains the compiler or linker output `printed`."""
     student_output, glue_output = _split_glue_output(printed)
     errors = errors_in(student_output, sources) or _outdated_log_errors(glue_output, sources)
-    if not errors and (first := _ERROR.search(student_output) or _ERROR.search(glue_output)):
-        is_student_error = _ERROR.search(student_output)
-        return BuildError(
-            f"{name}: {_quote(first[3])}"
-            if is_student_error
-            else _changed_framework_message(name, first[3])
-        )
     if not errors:
+        if first := _ERROR.search(student_output):
+            return BuildError(f"{name}: {_quote(first[3])}")
+        if first := _ERROR.search(glue_output):
+            return BuildError(_changed_framework_message(name, first[3]))
         where, text = _explain_linker(name, printed, sources)
         if where is None:
             return BuildError(text)
         errors = [_error_at(where, text, sources)]
-    more = [f"… and {len(errors) - _MAX_ERRORS} more"] if len(errors) > _MAX_ERRORS else []
-    error = BuildError("\n".join([*map(str, errors[:_MAX_ERRORS]), *more]))
+    lines = [str(diagnostic) for diagnostic in errors[:_MAX_ERRORS]]
+    if len(errors) > _MAX_ERRORS:
+        lines.append(f"… and {len(errors) - _MAX_ERRORS} more")
+    error = BuildError("\n".join(lines))
     error.name, error.errors = name, errors
     return error
 
@@ -111,7 +121,8 @@ def _outdated_log_errors(glue_output: str, sources: NodeSources) -> list[Diagnos
         return []
     function = found[1] or found[2]
     declared = _find_mention(f"Log::{function}", sources, r"void\s+{}\b")
-    if not (where := declared or _find_mention("Log::Log", sources, r"class\s+{}\s*\{{")):
+    where = declared or _find_mention("Log::Log", sources, r"class\s+{}\s*\{{")
+    if not where:
         return []
     text = (
         "This Log class differs from the current MP2 template: it "
@@ -168,10 +179,10 @@ def _changed_framework_message(name: str, sign: str) -> str:
 
 def _place(text: str, files: Mapping[str, str]) -> _Place | None:
     """Return the first `file:line` in `text` whose file name is a key of `files`, or None."""
-    return next(
-        (_Place(files[file], int(line)) for file, line in _PLACE.findall(text) if file in files),
-        None,
-    )
+    for file, line in _PLACE.findall(text):
+        if file in files:
+            return _Place(files[file], int(line))
+    return None
 
 
 def _find_mention(

@@ -96,7 +96,10 @@ def debugger_command(name: str) -> list[str]:
 
 def installed_debugger() -> str | None:
     """Return "gdb" or "lldb", preferring the platform's default, or None if both are missing."""
-    return next(filter(shutil.which, (TOOLCHAIN.debugger, *SCRIPTS)), None)
+    for name in (TOOLCHAIN.debugger, *SCRIPTS):
+        if shutil.which(name):
+            return name
+    return None
 
 
 def _launch(folder: Path, breakpoints: Mapping[str, list[str]]) -> str:

@@ -43,13 +43,9 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
     try:
         while waiting or running:
             while waiting and len(running) < (os.cpu_count() or 1):
-                draft = draft_of((job := waiting.popleft()).made)
-                process = subprocess.Popen(
-                    [*job.command, "-o", draft], cwd=folder, env=tool_environment(folder),
-                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                    start_new_session=True,
-                )  # fmt: skip
-                running.append((job, draft, process))
+                job = waiting.popleft()
+                draft = draft_of(job.made)
+                running.append((job, draft, _start(job, draft, folder)))
             job, draft, process = running[0]
             printed = outputs[job.made] = _output_of(process)
             if not process.returncode:
@@ -70,6 +66,18 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
     if errors:
         raise CompilerError(errors)
     return "".join(filter(None, outputs.values()))
+
+
+def _start(job: Job, draft: Path, folder: Path) -> "subprocess.Popen[bytes]":
+    return subprocess.Popen(
+        [*job.command, "-o", draft],
+        cwd=folder,
+        env=tool_environment(folder),
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        start_new_session=True,
+    )
 
 
 def _output_of(process: "subprocess.Popen[bytes]") -> str:

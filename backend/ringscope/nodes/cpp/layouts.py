@@ -80,15 +80,15 @@ def message_layouts(
     """
     compiler, texts = find_compiler(), sources.modules
     source_files = sorted((path, texts[path]) for path in included(unit, texts, texts.__getitem__))
-    if known := cache.recall(
-        *(inputs := ("layouts", compiler, flags, source_files, sorted(kinds)))
-    ):
+    inputs = "layouts", compiler, flags, source_files, sorted(kinds)
+    if known := cache.recall(*inputs):
         return _decode_layouts(known)
     words = [*flags, *variable_flags(compiler), "-fno-eliminate-unused-debug-types"]
     words += [*include_flags(sources), "-include", str(DRIVER / "prelude.h"), *compiler.flags]
     with suppress(OSError, CompilerError), ScratchFolder() as folder:
         sources.write(folder)
-        run_jobs([Job(made := folder / "types.o", [*compiler.command, *words, "-c", unit])], folder)
+        made = folder / "types.o"
+        run_jobs([Job(made, [*compiler.command, *words, "-c", unit])], folder)
         if found := _layouts_in(made, kinds):
             cache.remember(msgspec.json.encode(found).decode(), *inputs)
         return found
@@ -118,20 +118,24 @@ def read_message(payload: bytes, layouts: Collection[Layout], sender: str) -> di
     `sender` is the source code that sent the message. If several layouts have the right size, the
     struct that this code mentions is used.
     """
-    fitting = [struct_type for struct_type in layouts if struct_type.size == len(payload)]
+    layout = _choose_layout(len(payload), layouts, sender)
+    fields = {name: _value(part, payload[at:]) for name, at, part in layout.parts}
+    if layout.size < len(payload):
+        fields["bytes"] = _hex(payload[layout.size :])
+    return fields
+
+
+def _choose_layout(size: int, layouts: Collection[Layout], sender: str) -> Layout:
+    fitting = [layout for layout in layouts if layout.size == size]
     if len(fitting) > 1:
         fitting = [
-            struct_type
-            for struct_type in fitting
-            if re.search(rf"\b{re.escape(struct_type.name)}\b", sender)
+            layout for layout in fitting if re.search(rf"\b{re.escape(layout.name)}\b", sender)
         ]
-    if len(fitting) != 1:
-        header = min(layouts, key=lambda struct_type: struct_type.size, default=Layout("unknown"))
-        is_shared = header.name == "MessageHdr" or len(layouts) == 1
-        fitting = [header if is_shared and header.size <= len(payload) else Layout("unknown")]
-    [layout] = fitting
-    fields = {name: _value(part, payload[at:]) for name, at, part in layout.parts}
-    return fields | ({"bytes": _hex(payload[layout.size :])} if layout.size < len(payload) else {})
+    if len(fitting) == 1:
+        return fitting[0]
+    header = min(layouts, key=lambda layout: layout.size, default=Layout("unknown"))
+    is_shared = header.name == "MessageHdr" or len(layouts) == 1
+    return header if is_shared and header.size <= size else Layout("unknown")
 
 
 def _value(layout: Layout, data: bytes) -> str:
@@ -143,14 +147,13 @@ def _value(layout: Layout, data: bytes) -> str:
         case "record":
             parts = (f"{name}={_value(part, data[at:])}" for name, at, part in layout.parts)
             return f"{{{', '.join(parts)}}}"
-        case "array" if (element := layout.parts[0][2]).size > 1:
-            starts = range(0, len(data), element.size)
-            shown = [_value(element, data[at:]) for at in starts[:_ELEMENTS]]
-            return f"[{', '.join(shown)}{', …' if len(starts) > _ELEMENTS else ''}]"
+        case "array" if _element_of(layout).size > 1:
+            return _array_value(_element_of(layout), data)
         case "signed" | "unsigned" | "enum":
             return layout.constants.get(number, str(number))
         case "float" if len(data) in (4, 8):
-            return f"{struct.unpack('<f' if len(data) == 4 else '<d', data)[0]:g}"
+            [real] = struct.unpack("<f" if len(data) == 4 else "<d", data)
+            return f"{real:g}"
         case "pointer":
             return "a pointer" if number else "null"
         case "unknown" if layout.name:
@@ -159,12 +162,28 @@ def _value(layout: Layout, data: bytes) -> str:
             return _hex(data)
 
 
+def _element_of(array: Layout) -> Layout:
+    _, _, element = array.parts[0]
+    return element
+
+
+def _array_value(element: Layout, data: bytes) -> str:
+    starts = range(0, len(data), element.size)
+    shown = [_value(element, data[at:]) for at in starts[:_ELEMENTS]]
+    if len(starts) > _ELEMENTS:
+        shown.append("…")
+    return f"[{', '.join(shown)}]"
+
+
 def _hex(data: bytes) -> str:
     return data[:_BYTES].hex(" ") + (" …" if len(data) > _BYTES else "")
 
 
 def _first(layout: Layout) -> Layout:
-    return _first(layout.parts[0][2]) if layout.kind == "record" and layout.parts else layout
+    """Return the first field of a struct, descending into nested structs."""
+    while layout.kind == "record" and layout.parts:
+        _, _, layout = layout.parts[0]
+    return layout
 
 
 def _layout(entries: dict[int, _Entry], at: int | None, name: str = "") -> Layout:
@@ -217,9 +236,15 @@ def _entries(compiled: Path) -> dict[int, _Entry]:
     parents: list[_Entry] = []
     for line in _dump(compiled).splitlines():
         if found := _ENTRY.match(line):
-            del parents[int(found[1]) if found[1] else len(found[5]) // 2 :]
-            is_global = all(parent.name != "std" for parent in parents)
-            entry = entries[int(found[2] or found[4], 16)] = _Entry(found[3] or found[6], is_global)
+            if found[1]:  # The line is from `readelf`.
+                level, offset, tag = found.group(1, 2, 3)
+                depth = int(level)
+            else:
+                offset, indentation, tag = found.group(4, 5, 6)
+                depth = len(indentation) // 2
+            del parents[depth:]
+            is_outside_std = all(parent.name != "std" for parent in parents)
+            entry = entries[int(offset, 16)] = _Entry(tag, is_outside_std)
             if parents:
                 parents[-1].children.append(entry)
             parents.append(entry)

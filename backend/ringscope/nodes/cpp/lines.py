@@ -119,9 +119,9 @@ class Lines:
         return found or (stacks[0][0] if stacks else None)
 
     def _look_up(self, addresses: Iterable[int]) -> None:
-        if not (
-            new := [*dict.fromkeys(address for address in addresses if address not in self._known)]
-        ):
+        unknown = (address for address in addresses if address not in self._known)
+        new = list(dict.fromkeys(unknown))
+        if not new:
             return
         found = dict[int, Place | None].fromkeys(new)
         with suppress(OSError):
@@ -130,14 +130,21 @@ class Lines:
             for address, (function, where) in zip(new, answers, strict=False):
                 if _ADVANCES.fullmatch(function):
                     self._advancing.add(address)
-                file, _, line = where.partition(" (")[0].rpartition(":")
-                if line.isdecimal() and (place := self.own(file, int(line))):
-                    name = re.sub(r"[(\[<].*", "", function).rpartition("::")[2].rpartition(" ")[2]
-                    # Skip compiler-generated methods, whose location is the first line of their
-                    # class.
-                    if not _HEAD_OF_CLASS.fullmatch(without_comments(self.text(file, place.line))):
-                        found[address] = place._replace(function=name)
+                found[address] = self._find_place(function, where)
         self._known |= found
+
+    def _find_place(self, function: str, where: str) -> Place | None:
+        """Convert a result of `_symbols`. Return None if the student did not write that code."""
+        file, _, line = where.partition(" (")[0].rpartition(":")
+        place = self.own(file, int(line)) if line.isdecimal() else None
+        if place is None:
+            return None
+        # Skip compiler-generated methods, whose location is the first line of their class.
+        if _HEAD_OF_CLASS.fullmatch(without_comments(self.text(file, place.line))):
+            return None
+        qualified_name = re.sub(r"[(\[<].*", "", function)
+        name = qualified_name.rpartition("::")[2].rpartition(" ")[2]
+        return place._replace(function=name)
 
 
 def _symbols(program: Path, addresses: Sequence[int]) -> Iterator[tuple[str, str]]:
@@ -145,7 +152,8 @@ def _symbols(program: Path, addresses: Sequence[int]) -> Iterator[tuple[str, str
     if TOOLCHAIN.has_dwarf_file:
         words = [hex(_MAC_BASE + address) for address in addresses]
         for line in _output("atos", "-o", program.with_suffix(".dwarf"), *words):
-            yield (found[1], found[2]) if (found := _MAC_LINE.fullmatch(line)) else ("", "")
+            found = _MAC_LINE.fullmatch(line)
+            yield (found[1], found[2]) if found else ("", "")
     else:
         lines = _output("addr2line", "-f", "-C", "-e", program, *map(hex, addresses))
         yield from zip(lines[::2], lines[1::2], strict=False)

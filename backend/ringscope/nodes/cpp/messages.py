@@ -25,9 +25,12 @@ _FIELDS |= {"4": ("success",), "5": ("value",)}
 def named_parts(text: str) -> dict[str, str]:
     """Split the output of the course's `Message::toString` into fields, or return {}."""
     parts = text.split("::")
-    names = "transID", "fromAddr", "type", *_FIELDS.get("".join(parts[2:3]), ())
-    is_usual = len(names) == len(parts) > 3 and _COURSE_TEXT.match(text.encode())
-    return dict(zip(names, parts, strict=True)) if is_usual else {}
+    if len(parts) <= 3:
+        return {}
+    names = "transID", "fromAddr", "type", *_FIELDS.get(parts[2], ())
+    if len(names) != len(parts) or not _COURSE_TEXT.match(text.encode()):
+        return {}
+    return dict(zip(names, parts, strict=True))
 
 
 class CppMessage:
@@ -57,9 +60,11 @@ class CppMessage:
         payload, names = self.payload, self.code.names[self.channel]
         if self.channel == MP2 and (found := _COURSE_TEXT.match(payload)):
             number = int(found[2])
-        elif (number := int.from_bytes(payload[:4], "little")) not in names:
-            digits = None if self.channel == MP2 else _FIRST_NUMBER.match(payload)
-            number = int(digits[0]) if digits else -1
+        else:
+            number = int.from_bytes(payload[:4], "little")
+            if number not in names:  # An MP1 solution may send its messages as text.
+                digits = None if self.channel == MP2 else _FIRST_NUMBER.match(payload)
+                number = int(digits[0]) if digits else -1
         return names.get(number) or UNNAMED[self.channel]
 
     @property

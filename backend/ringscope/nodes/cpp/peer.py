@@ -175,26 +175,32 @@ class CppPeer(StoreWatcher):
     ) -> None:  # fmt: skip
         kind, key, logged = wire.KINDS[number], text_of(raw_key), text_of(raw_value)
         has_value = kind in ("create", "update") or bool(ok and kind == "read")
-        self._log(
-            address,
-            f"{'coordinator' if is_coordinator else 'server'}: {kind} {'success' if ok else 'fail'}"
-            f" at time {self._host.clock(self._peer)}, transID={student_id}, key={key}"
-            + (f", value={logged}" if has_value else ""),
-        )
+        role = "coordinator" if is_coordinator else "server"
+        outcome = "success" if ok else "fail"
+        time = self._host.clock(self._peer)
+        text = f"{role}: {kind} {outcome} at time {time}, transID={student_id}, key={key}"
+        if has_value:
+            text += f", value={logged}"
+        self._log(address, text)
         clients = self._host.clients
         value = clients.value_in(key, logged) if has_value else None
         answer = ReplicaAnswered(self.now, self.transaction, kind, key, value, self._peer, bool(ok))
-        (clients.on_coordinator if is_coordinator else clients.on_replica)(answer, student_id)
+        if is_coordinator:
+            clients.on_coordinator(answer, student_id)
+        else:
+            clients.on_replica(answer, student_id)
 
     def _on_stored(self, raw_key: bytes, entry: bytes | None = None) -> None:
         key, clients = text_of(raw_key), self._host.clients
         clients.sees_copies = True
         if entry is None:
             self.table.pop(key, None)
+            value = None
         else:
             self.table[key] = text_of(entry)
-        value = None if entry is None else clients.value_in(key, text_of(entry))
-        if value == (self.copies[key].value if key in self.copies else None):
+            value = clients.value_in(key, self.table[key])
+        old_value = self.copies[key].value if key in self.copies else None
+        if value == old_value:
             return
         writer = clients.writes.get((key, value))
         number = writer.started.transaction if writer else -1
@@ -207,19 +213,22 @@ class CppPeer(StoreWatcher):
         if not self._host.is_watched or stack in self._refused:
             return
         self._refused.add(stack)
-        why = (
-            f"has {size:,} bytes, but the course's network accepts at most {wire.MAX_PAYLOAD:,} "
-            "bytes"
-        )
         if 0 <= size <= wire.MAX_PAYLOAD:
             why = "was sent to an address that does not belong to any peer"
-        where = "".join(f" sent at {place}" for place in self._host.code.lines.of(stack)[:1])
+        else:
+            why = (
+                f"has {size:,} bytes, but the course's network accepts at most "
+                f"{wire.MAX_PAYLOAD:,} bytes"
+            )
+        places = self._host.code.lines.of(stack)
+        where = f" sent at {places[0]}" if places else ""
         self._emit(NodeSaid(self.now, self._peer, f"The message{where} is lost: it {why}."))
 
     def _task(self) -> str:
         """Describe the message or operation that the current call handles, or return "" if none."""
         if self.handled is not None:
-            return f"{self.handled[2].text()} from peer {self.handled[0]}"
+            sender, _, message = self.handled
+            return f"{message.text()} from peer {sender}"
         if call := self._clients.recent.get(self.transaction):
             return f"operation {self.transaction}, a {call.started.kind} of {call.started.key}"
         return ""
@@ -228,14 +237,16 @@ class CppPeer(StoreWatcher):
         lines = self._host.code.lines
         places = lines.of(stacks[-1]) if stacks else []
         if reason:
-            place, error = next(iter(places), None), text_of(reason)
+            place = places[0] if places else None
+            problem = text_of(reason)
             if stacks and lines.is_advancing_iterator(stacks[-1]):
-                error = ADVANCES_INVALID_ITERATOR
+                problem = ADVANCES_INVALID_ITERATOR
         else:
-            place, error = lines.endless_loop(stacks), "never ends, or takes far too long"
-        function = wire.FUNCTIONS[self.step]
-        file, line, function = place or (self._host.code.name, 0, function)
-        error = f"{lines.quote(place) if place else function} {error}"
+            place = lines.endless_loop(stacks)
+            problem = "never ends, or takes far too long"
+        file, line, function = place or (self._host.code.name, 0, wire.FUNCTIONS[self.step])
+        subject = lines.quote(place) if place else function
+        error = f"{subject} {problem}"
         self.end_line()
         outer = dropwhile(lambda frame: frame.function != function, places)
         callers = [Caller(*frame) for frame in dict.fromkeys(outer)][1:]

@@ -139,11 +139,8 @@ class Process:
         # On a timeout, the process is alive but sent an invalid reply.
         with suppress(subprocess.TimeoutExpired):
             code = self._processes[0].wait(1)
-            if (
-                why := "it did not get enough memory"
-                if code == _NO_MEMORY
-                else fault_of_machine(code)
-            ):
+            why = "it did not get enough memory" if code == _NO_MEMORY else fault_of_machine(code)
+            if why:
                 self.close()
                 raise ScenarioError(
                     "the process that runs all peers has ended, but the peers' code is not the "

@@ -91,7 +91,10 @@ def restore_framework(sources: NodeSources) -> Restored:
             undone.append(Edit(path, 1, can_change_runs=path in units))
         else:
             restored, edits = _restore_file(path, text, originals[path])
-            (remaining if restored is None else undone).extend(edits)
+            if restored is None:
+                remaining += edits
+            else:
+                undone += edits
             kept[name] = restored or with_course_includes(sources).modules[path]
     if not (undone or remaining):
         return Restored(sources)
@@ -114,19 +117,24 @@ def _choose_originals(texts: Mapping[str, str]) -> dict[str, Original]:
         expected = Counter(original.marks if original else ())
         return (marks[path] - expected).total() + (expected - marks[path]).total()
 
-    editions, chosen = list_editions(), {}
-    differences = [{path: count_differences(e, path) for path in marks} for e in editions]
+    editions = list_editions()
+    differences = []  # For each edition, the number of differences by path.
+    for edition in editions:
+        differences.append({path: count_differences(edition, path) for path in marks})
+    chosen = {}
     for path in marks:
         # Students mix editions, for example by copying MP2 over MP1. So each class is matched
         # separately, and the rest of the folder only breaks a tie.
         name = basename(path)
         of_class = [other for other in marks if splitext(basename(other))[0] == splitext(name)[0]]
-        if ranks := [
-            (sum(counts[other] for other in of_class), sum(counts.values()), index)
-            for index, counts in enumerate(differences)
-            if name in editions[index]
-        ]:
-            chosen[path] = editions[min(ranks)[-1]][name]
+        ranks = []
+        for index, counts in enumerate(differences):
+            if name in editions[index]:
+                in_class = sum(counts[other] for other in of_class)
+                ranks.append((in_class, sum(counts.values()), index))
+        if ranks:
+            _, _, best = min(ranks)
+            chosen[path] = editions[best][name]
     return chosen
 
 
@@ -141,9 +149,7 @@ def _restore_file(path: str, text: str, original: Original) -> tuple[str | None,
     if (marks := _list_marks(text)) == original.marks:
         return text, []
     pieces = split_pieces(text)
-    constants = (Piece(f"{m[0]} 0") for piece in pieces if (m := _BEFORE_VALUE.match(piece.text)))
-    candidates = *split_comments(text), *constants, *map(Piece, _COMMON_PIECES), *pieces
-    available = {piece.mark.checksum: piece for piece in candidates}
+    available = _available_pieces(text, pieces)
     known = {mark.checksum for mark in original.marks}
     added = [piece for checksum, piece in available.items() if checksum not in known]
     lines, edits = list[str](), list[Edit]()
@@ -162,6 +168,16 @@ def _restore_file(path: str, text: str, original: Original) -> tuple[str | None,
                 return None, [Edit(path, line)]
         edits.append(Edit(path, line, any(map(_can_change_runs, changed))))
     return "\n".join([*lines, ""]), edits
+
+
+def _available_pieces(text: str, pieces: Sequence[Piece]) -> dict[str, Piece]:
+    """Return the pieces from which the file `text` can be rebuilt, by checksum."""
+    constants = []
+    for piece in pieces:
+        if beginning := _BEFORE_VALUE.match(piece.text):
+            constants.append(Piece(f"{beginning[0]} 0"))
+    candidates = *split_comments(text), *constants, *map(Piece, _COMMON_PIECES), *pieces
+    return {piece.mark.checksum: piece for piece in candidates}
 
 
 def _find_renamed(mark: Mark, pieces: Sequence[Piece]) -> Piece | None:

@@ -69,24 +69,13 @@ class Review(NamedTuple):
     @property
     def obstacles(self) -> list[str]:
         """Messages on why the solution may not build, or may behave differently, once handed in."""
-        return [
-            *(
-                f"Your code runs in Ringscope, but `make` fails, so it would earn 0 points. {issue}"
-                for issue in self.errors
-            ),
-            *(
-                f"Your code runs in Ringscope, but {'does' if issue.kind == 'error' else 'may'} "
-                f"not build after you submit it. {issue}"
-                for issue in self.hand_in
-            ),
-            *(
-                (
-                    "Your code runs in Ringscope, but may behave differently after you submit it. "
-                    f"{issue}"
-                )
-                for issue in self.changes
-            ),
-        ]
+        problems = [f"`make` fails, so it would earn 0 points. {issue}" for issue in self.errors]
+        for issue in self.hand_in:
+            verb = "does" if issue.kind == "error" else "may"
+            problems.append(f"{verb} not build after you submit it. {issue}")
+        for issue in self.changes:
+            problems.append(f"may behave differently after you submit it. {issue}")
+        return [f"Your code runs in Ringscope, but {problem}" for problem in problems]
 
 
 def review(sources: NodeSources, built: Built) -> Review:
@@ -94,7 +83,8 @@ def review(sources: NodeSources, built: Built) -> Review:
     restored = restore_framework(sources)
     errors, hand_in = _errors(restored.sources), list[Diagnostic]()
     changes = describe_untested_edits(restored.remaining)
-    if errors and not (certain := _errors(restored.sources, has_stdint=True)):
+    certain = _errors(restored.sources, has_stdint=True) if errors else []
+    if errors and not certain:
         # A failure must not depend on the library of this machine.
         advice = (
             "`make` fails on this machine, because the code needs #include <stdint.h>. Only older "
@@ -128,15 +118,15 @@ def describe_needed_edits(error: Diagnostic, edits: Sequence[Edit]) -> Diagnosti
 
 def describe_untested_edits(edits: Sequence[Edit]) -> list[Diagnostic]:
     """Return one suspected obstacle for all `edits`, or none if there are no edits."""
-    files = (
-        join_words(dict.fromkeys(edit.file for edit in edits), _MAX_NAMED_EDITS) if edits else ""
-    )
+    if not edits:
+        return []
+    files = join_words(dict.fromkeys(edit.file for edit in edits), _MAX_NAMED_EDITS)
     text = (
         f"Your folder differs in {files} from every edition of the course that Ringscope knows. "
         f"{_SUBMITS}, and Ringscope could not test them without this difference. Copy them into "
         "a fresh template, and grade that folder."
     )
-    return [Diagnostic(edit.file, edit.line, "hand-in", text) for edit in edits[:1]]
+    return [Diagnostic(edits[0].file, edits[0].line, "hand-in", text)]
 
 
 def name_edits(edits: Sequence[Edit]) -> str:

@@ -53,18 +53,23 @@ class RunawayWatch:
         if wire.TEXT in kinds or wire.RESULT in kinds:
             texts = (record[-2] for record in records if record[0] in (wire.TEXT, wire.RESULT))
             logged.room -= sum(1 + len(text) // LINE_BYTES for text in texts)
-        exceeded = records[-1][1] if kinds[-1] == wire.STOPPED else None
+        last = records[-1]
+        exceeded = last[1] if last[0] == wire.STOPPED else None
         if exceeded in (wire.NO_TIME, wire.NO_MEMORY):
             number = next(record[1] for record in reversed(records) if record[0] == wire.CALL)
-            return self._exhausted(now, calls[number], *records[-1][1:])
-        for allowance, counted, is_full, excess in (
-            (sent, _SENDS, exceeded == wire.NETWORK_FULL, _NETWORK_FULL),
-            (logged, _LOGS, exceeded == wire.LOG_FULL, ""),
+            return self._exhausted(now, calls[number], *last[1:])
+        for allowance, counted, full_code, full_text in (
+            (sent, _SENDS, wire.NETWORK_FULL, _NETWORK_FULL),
+            (logged, _LOGS, wire.LOG_FULL, ""),
         ):
-            if is_full or allowance.room < 0:
-                allowance.deeds += self._deeds(now, calls, inboxes, records, counted)
-                if allowance.is_spent or (is_full and allowance.deeds):
-                    return allowance.failure(now, self._code, excess if is_full else "")
+            is_full = exceeded == full_code
+            if not is_full and allowance.room >= 0:
+                continue
+            allowance.deeds += self._deeds(now, calls, inboxes, records, counted)
+            if is_full and allowance.deeds:
+                return allowance.failure(now, self._code, full_text)
+            if allowance.is_spent:
+                return allowance.failure(now, self._code)
         return None
 
     def _deeds(
@@ -75,17 +80,27 @@ class RunawayWatch:
         records: Sequence[wire.Record],
         counted: Sequence[int],
     ) -> Iterator[ExcessOutput]:
-        code, peer, call, handled = self._code, 0, (0, 0, 0), ""
+        """Yield the records whose kind is in `counted`, each with the call that produced it."""
+        code = self._code
         places = cache(lambda stack: _callers(code.lines.of(stack)))
+        peer = 0
+        call_id = (0, 0, 0)
+        handled = ""
         for record in records:
             if record[0] == wire.CALL:
                 _, number, index = record
-                peer, call = calls[number][1], (now, calls[number][0], index)
-                handled = (_named(inboxes[peer][-1 - index][2]) or "messages") if index >= 0 else ""
+                function, peer = calls[number][:2]
+                call_id = now, function, index
+                handled = ""
+                if index >= 0:
+                    _, _, message = inboxes[peer][-1 - index]
+                    handled = _named(message) or "messages"
             elif record[0] in counted:
-                is_sent = record[0] == wire.SENT
-                kind = _named(CppMessage(code, record[2], record[3], b"", 0)) if is_sent else ""
-                yield ExcessOutput(peer, kind, places(record[-1]), call, handled)
+                kind = ""
+                if record[0] == wire.SENT:
+                    channel, payload = record[2:4]
+                    kind = _named(CppMessage(code, channel, payload, b"", 0))
+                yield ExcessOutput(peer, kind, places(record[-1]), call_id, handled)
 
     def _exhausted(
         self, now: int, call: wire.Call, exceeded: int, megabytes: int, stacks: Sequence[bytes]

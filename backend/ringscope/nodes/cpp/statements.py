@@ -26,6 +26,13 @@ _FUNCTION_HEAD = re.compile(
 )
 _SCOPE_HEAD = re.compile(r"(?!.*\benum\b)[^(=]*\b(?:class|struct|namespace)\b[^(=]*", re.DOTALL)
 _JUMPS = ("break", "continue", "return", "goto", "throw")
+_DEPTH_CHANGES = dict.fromkeys("([{", 1) | dict.fromkeys(")]}", -1)
+_CONTROL_KINDS: dict[str, StatementKind] = {
+    "if": "if",
+    "for": "loop",
+    "while": "loop",
+    "switch": "switch",
+}
 
 
 class Span(NamedTuple):
@@ -121,7 +128,7 @@ def find_closing(code: str, start: int) -> int:
     """Return the offset after the bracket that matches `code[start]`, or `len(code)` if none."""
     depth = 0
     for token in _BRACKET_OR_END.finditer(code, start):
-        depth += (token[0] in "([{") - (token[0] in ")]}")
+        depth += _DEPTH_CHANGES.get(token[0], 0)
         if depth <= 0:
             return token.end()
     return len(code)
@@ -131,7 +138,7 @@ def _split_list(code: str, opening: int) -> list[str]:
     """Split the text in the brackets that open at `code[opening]` at its outermost commas."""
     items, depth = [""], 0
     for character in code[opening + 1 : find_closing(code, opening) - 1]:
-        depth += (character in "([{") - (character in ")]}")
+        depth += _DEPTH_CHANGES.get(character, 0)
         if character == "," and not depth:
             items.append("")
         else:
@@ -174,13 +181,14 @@ class _Parser:
         self._counted_to, self._line = 0, 1
 
     def parse(self, position: int) -> Statement:
-        code, (word, start) = self._code, self._word_at(position)
+        code = self._code
+        word, start = self._word_at(position)
         self._line += code.count("\n", self._counted_to, start)
         self._counted_to = start
         statement = Statement("simple", self._file, self._function, self._line, Span(start, start))
         if code.startswith("{", start):
             end = self._parse_block(statement)
-        elif word in ("if", "for", "while", "switch"):
+        elif word in _CONTROL_KINDS:
             end = self._parse_control(statement, word)
         elif word == "do":
             statement.kind = "loop"
@@ -191,7 +199,8 @@ class _Parser:
             statement.kind, statement.code, end = "label", label[0], label.end()
         else:
             end = max(self._find_end(start), start + 1)
-            statement.kind, statement.code = "jump" if word in _JUMPS else "simple", code[start:end]
+            statement.kind = "jump" if word in _JUMPS else "simple"
+            statement.code = code[start:end]
         statement.span = Span(start, end)
         return statement
 
@@ -207,18 +216,27 @@ class _Parser:
         code, start = self._code, statement.span.start
         opening = max(code.find("(", start), start)
         closing = find_closing(code, opening)
-        statement.kind = "if" if keyword == "if" else "switch" if keyword == "switch" else "loop"
+        statement.kind = _CONTROL_KINDS[keyword]
         statement.code = code[start:closing]
-        parts = code[opening + 1 : closing - 1].split(";")
-        if len(parts) == (3 if keyword == "for" else 1):
-            first = opening + 1 + (len(parts[0]) + 1 if keyword == "for" else 0)
-            tested = parts[len(parts) // 2]
-            statement.condition = Span(first, first + len(tested)) if tested.strip() else None
+        statement.condition = self._find_condition(keyword, Span(opening + 1, closing - 1))
         end = self._add_child(statement, closing)
         word, after = self._word_at(end)
         if keyword == "if" and word == "else":
             end = self._add_child(statement, after + len(word))
         return end
+
+    def _find_condition(self, keyword: str, head: Span) -> Span | None:
+        """Return the tested expression in `head`, the text in the parentheses after `keyword`."""
+        parts = self._code[head.start : head.end].split(";")
+        if keyword == "for" and len(parts) == 3:
+            initializer, tested, _ = parts
+            start = head.start + len(initializer) + 1
+        elif keyword != "for" and len(parts) == 1:
+            [tested] = parts
+            start = head.start
+        else:
+            return None
+        return Span(start, start + len(tested)) if tested.strip() else None
 
     def _parse_try(self, statement: Statement) -> int:
         end = self._add_child(statement, statement.span.start + len("try"))

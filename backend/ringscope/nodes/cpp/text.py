@@ -49,7 +49,8 @@ def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
             names = found.setdefault(name or alias, {})
             value: int | None = 0
             for constant, expression in _ENUMERATOR.findall(body):
-                value = _evaluate(expression.strip(), known) if expression else value
+                if expression:
+                    value = _evaluate(expression.strip(), known)
                 if value is not None:
                     names.setdefault(value, constant)
                     known[constant] = value
@@ -79,7 +80,11 @@ def methods(text: str) -> Iterator[tuple[str, int, str]]:
     """
     code, depth, start = without_comments(text), 0, 0
     for token in _BOUNDARY.finditer(code):
-        if depth := depth + (token[0] == "{") - (token[0] == "}"):
+        if token[0] == "{":
+            depth += 1
+        elif token[0] == "}":
+            depth -= 1
+        if depth:
             continue
         if token[0] == "}" and (name := _METHOD.search(code, start, token.end())):
             line = code.count("\n", 0, name.start()) + 1
@@ -100,7 +105,10 @@ def _loops(code: str) -> Iterator[tuple[int, int]]:
     for loop in _LOOP.finditer(code):
         depth = 0
         for token in _TOKEN.finditer(code, loop.end()):
-            depth += (token[0] in "({") - (token[0] in ")}")
+            if token[0] in "({":
+                depth += 1
+            elif token[0] in ")}":
+                depth -= 1
             ends_body = token[0] == ";" or (token[0] == "}" and loop[0] != "do")
             if depth < 0 or (depth == 0 and ends_body):
                 yield code.count("\n", 0, loop.start()) + 1, code.count("\n", 0, token.end()) + 1
