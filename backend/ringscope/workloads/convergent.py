@@ -6,7 +6,6 @@ writes that were confirmed earlier, unless the confirming peer has lost its stat
 
 from collections import Counter, defaultdict
 from copy import deepcopy
-from itertools import islice
 from typing import Any
 
 from ringscope.phrasing import capitalize, join_words
@@ -80,12 +79,15 @@ class Converges(Checker):
             mistake = self._check_upper_bound(operation) or self._check_duplicates(operation)
             if is_calm and not mistake:
                 mistake = self._check_lower_bound(operation, conditions)
-            if mistake := mistake or self._check_sum(operation, is_calm):
+            if not mistake:
+                mistake = self._check_sum(operation, is_calm)
+            if mistake:
                 return mistake
             first = self._read(self._first, operation)
             self.has_shown_write |= _value(operation) != first
             self.has_missed_write |= _value(operation) == first and bool(self._writes)
-            self.checked += is_calm and self._depends_on_other_peer(operation, first, conditions)
+            if is_calm and self._depends_on_other_peer(operation, first, conditions):
+                self.checked += 1
         if operation.outcome == "success":
             self._successes.append(operation)
         return None
@@ -198,10 +200,8 @@ class Converges(Checker):
             return None  # The model is not a sum. It may keep a maximum, for example.
         due = self._tally(self._due_amounts, self._due_writes, read) if is_calm else Counter()
         least, others = first + _total(due), others - due
-        if (
-            any(type(amount) is not int or amount < 0 for amount in others)
-            or type(least) is not int
-        ):
+        has_odd_amount = any(type(amount) is not int or amount < 0 for amount in others)
+        if has_odd_amount or type(least) is not int:
             return None
         if got < first:
             return Mistake(f"The value was already {first} before any addition.")
@@ -237,8 +237,12 @@ class Converges(Checker):
 
     def _check_lower_bound(self, read: Operation, conditions: Conditions) -> Mistake | None:
         horizon = read.started - conditions.patience
-        overtaken = self._looked_at and (self._successes[self._looked_at - 1].ended or 0) > horizon
-        if conditions.calm_since != self._calm_since or overtaken:
+        # A slow read may have an earlier horizon than the read that was checked before it.
+        is_overtaken = False
+        if self._looked_at:
+            last_seen = self._successes[self._looked_at - 1]
+            is_overtaken = (last_seen.ended or 0) > horizon
+        if conditions.calm_since != self._calm_since or is_overtaken:
             self._begin_calm(conditions.calm_since)
         self._collect_due(read, horizon, conditions)
         least, got = self._read(self._least, read), _value(read)
@@ -247,21 +251,14 @@ class Converges(Checker):
         if isinstance(got, set):
             if not (missing := (least | seen) - got):
                 return None
+            for other in self._due:
+                if self._shows(other, read) & missing:
+                    though = f"though {describe_result(other, self._workload)}"
+                    return Mistake(
+                        f"The answer lacks {_names(missing)}, {though}, {calm}.", [other]
+                    )
             # The model may begin with an element, or need several writes for one.
-            others = [
-                *islice(
-                    (
-                        operation
-                        for operation in self._due
-                        if self._shows(operation, read) & missing
-                    ),
-                    1,
-                )
-            ]
-            though = "".join(
-                f", though {describe_result(other, self._workload)}" for other in others
-            )
-            return Mistake(f"The answer lacks {_names(missing)}{though}, {calm}.", others)
+            return Mistake(f"The answer lacks {_names(missing)}, {calm}.", [])
         if got < least:
             writes = self._due_writes
             others = [write for write in writes if write.peer != read.peer] or writes

@@ -57,7 +57,11 @@ class Argument(NamedTuple):
     def of(cls, parameter: Parameter, names: dict[str, Any]) -> "Argument":
         """Create an `Argument` from a parameter. A string annotation is evaluated in `names`."""
         hint = parameter.annotation
-        least = -_MAX_EXACT_INT if hint in (int, "int") else 0 if hint == Natural else None
+        least = None
+        if hint in (int, "int"):
+            least = -_MAX_EXACT_INT
+        elif hint == Natural:
+            least = 0
         return cls(parameter.name, least, hint in (str, "str"), _choices(hint, names))
 
     @property
@@ -74,7 +78,8 @@ class Argument(NamedTuple):
             return self._as_choice(word)
         if self.least is None:
             return line.take_text(f"its {self.name}")
-        expected = f"a whole number{' (0 or more)' * (self.least == 0)} as its {self.name}"
+        number = "a whole number (0 or more)" if self.least == 0 else "a whole number"
+        expected = f"{number} as its {self.name}"
         word = line.take_token(expected).text
         if not self.takes(word):
             raise line.error(expected, word)
@@ -84,12 +89,11 @@ class Argument(NamedTuple):
         """Return the choice that matches `word` in any case, or else warn and return `word`."""
         if not self.choices or word in self.choices:
             return word
-        alike = next(
-            (choice for choice in self.choices if choice.casefold() == word.casefold()), None
-        )
-        if alike is None:
-            _warn_of_other_word(self.name, self.choices, word)
-        return alike or word
+        for choice in self.choices:
+            if choice.casefold() == word.casefold():
+                return choice
+        _warn_of_other_word(self.name, self.choices, word)
+        return word
 
     def takes(self, word: str) -> bool:
         """Return whether `word` has the right type and range. A `Literal` does not restrict it."""
@@ -170,17 +174,12 @@ class DeclaredWorkload:
 
     def __init__(self, cls: type[Workload], handlers: Collection[str]) -> None:
         self.cls, self.has_keys = cls, bool(cls.has_keys)
-        self.name = next(
-            (name for name, shipped in WORKLOADS.items() if shipped is cls), cls.__name__
-        )
-        subjects = (word for shipped, word in SUBJECTS.items() if issubclass(cls, shipped))
-        self.subject = next(subjects, re.sub("(?<=[a-z])(?=[A-Z])", "-", cls.__name__).lower())
+        self.name = _name_of(cls)
+        self.subject = _subject_of(cls)
         bases = [
             base for base in reversed(cls.__mro__) if base not in (object, Workload, Convergent)
         ]
-        stated = next((base.__doc__ for base in reversed(bases) if base.__doc__), None)
-        self.rule = _first_paragraph(stated or f"The model {self.name} allows all answers.")
-        self.rule += "" if self.rule.endswith((".", "!", "?")) else "."
+        self.rule = _rule_of(self.name, bases)
         self.members = {name: member for base in bases for name, member in vars(base).items()}
         self._state = own_copies(own_members(cls, Workload))
         self.operations = {
@@ -199,13 +198,15 @@ class DeclaredWorkload:
 
         If there is one, store its description and a suggested fix in `judge_cure`.
         """
-        idle = (
-            "can never find a mistake; for a wrong answer, return a sentence that says what is "
-            "wrong"
-        )
-        if self.cls.judge is not Workload.judge and (
-            flaw := source.describe_always_true(self.cls.judge) or idle * self.has_idle_judge
-        ):
+        if self.cls.judge is Workload.judge:
+            return
+        flaw = source.describe_always_true(self.cls.judge)
+        if not flaw and self.has_idle_judge:
+            flaw = (
+                "can never find a mistake; for a wrong answer, return a sentence that says what "
+                "is wrong"
+            )
+        if flaw:
             self.judge_cure = f"The function judge() {flaw}."
 
     def _may_wait(self, kind: str) -> bool:
@@ -218,8 +219,25 @@ class DeclaredWorkload:
         return self.operations[kind].may_refuse
 
     def _signature(self, kind: str, method: Callable[..., object]) -> Signature:
-        found, where = signature(method), f"{self.name}.{kind}"
+        found = signature(method)
         parameters = [*found.parameters.values()][1:]
+        self._check_operation(kind, parameters)
+        reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
+        has_answer = found.return_annotation not in (None, "None")
+        meaning = _first_paragraph(getdoc(method) or "")
+        helpers = {name for name, member in self.members.items() if isfunction(member)}
+        may_refuse = not {"refuse", *helpers}.isdisjoint(method.__code__.co_names)
+        arguments = [Argument.of(parameter, method.__globals__) for parameter in parameters]
+        # A line may omit only the last arguments, if each has choices and a default.
+        for index in reversed(range(len(arguments))):
+            default = parameters[index].default
+            if not arguments[index].choices or default is Parameter.empty:
+                break
+            arguments[index] = arguments[index]._replace(is_optional=True, default=default)
+        return Signature(kind, arguments, kind in reads, has_answer, meaning, may_refuse)
+
+    def _check_operation(self, kind: str, parameters: Sequence[Parameter]) -> None:
+        where = f"{self.name}.{kind}"
         if not re.fullmatch(r"[a-z][a-z0-9_]*", kind):
             raise ScenarioError(
                 f"{where}: an operation's name must use only lower-case letters, digits and "
@@ -233,18 +251,6 @@ class DeclaredWorkload:
             raise ScenarioError(
                 f"{where}: with has_keys, each key has its own model; remove the parameter `key`"
             )
-        reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
-        has_answer = found.return_annotation not in (None, "None")
-        meaning = _first_paragraph(getdoc(method) or "")
-        helpers = {name for name, member in self.members.items() if isfunction(member)}
-        may_refuse = not {"refuse", *helpers}.isdisjoint(method.__code__.co_names)
-        arguments = [Argument.of(parameter, method.__globals__) for parameter in parameters]
-        for index in reversed(range(len(arguments))):
-            default = parameters[index].default
-            if not arguments[index].choices or default is Parameter.empty:
-                break
-            arguments[index] = arguments[index]._replace(is_optional=True, default=default)
-        return Signature(kind, arguments, kind in reads, has_answer, meaning, may_refuse)
 
     @cached_property
     def without_choices(self) -> "DeclaredWorkload":
@@ -263,13 +269,14 @@ class DeclaredWorkload:
     def usage(self, kind: str) -> str:
         """Return the syntax of the scenario line for an operation, such as `WRITE key value`."""
         words = [argument.usage for argument in self.operations[kind.lower()].arguments]
-        return " ".join([kind.upper(), *["key"] * self.has_keys, *words])
+        if self.has_keys:
+            words.insert(0, "key")
+        return " ".join([kind.upper(), *words])
 
     def parameters(self, kind: str) -> list[str]:
         """Return the parameter names of a node's handler for `kind`, after `self, client`."""
-        return ["key"] * self.has_keys + [
-            argument.name for argument in self.operations[kind].arguments
-        ]
+        names = [argument.name for argument in self.operations[kind].arguments]
+        return ["key", *names] if self.has_keys else names
 
     def parse(self, line: LineParser) -> Request:
         """Parse a scenario line whose verb is an operation of this workload.
@@ -385,6 +392,27 @@ class DeclaredWorkload:
             ) from None
 
 
+def _name_of(cls: type[Workload]) -> str:
+    for name, shipped in WORKLOADS.items():
+        if shipped is cls:
+            return name
+    return cls.__name__
+
+
+def _subject_of(cls: type[Workload]) -> str:
+    for shipped, subject in SUBJECTS.items():
+        if issubclass(cls, shipped):
+            return subject
+    return re.sub("(?<=[a-z])(?=[A-Z])", "-", cls.__name__).lower()
+
+
+def _rule_of(name: str, bases: Sequence[type]) -> str:
+    """Return the first paragraph of the last docstring among `bases`, as a sentence."""
+    stated = next((base.__doc__ for base in reversed(bases) if base.__doc__), None)
+    rule = _first_paragraph(stated or f"The model {name} allows all answers.")
+    return rule if rule.endswith((".", "!", "?")) else f"{rule}."
+
+
 def declared_workload(
     node: str, members: Mapping[str, object], reserved: Collection[str]
 ) -> DeclaredWorkload | None:
@@ -408,15 +436,9 @@ def declared_workload(
         return None
     if isinstance(cls, str):
         if cls not in WORKLOADS:
-            meant = suggest(cls, WORKLOADS, _SYNONYMS)
-            known = f"use one of {', '.join(WORKLOADS)}, or your own class (without quotes)"
-            advice = f"did you mean {meant!r}?" if meant else known
-            if re.fullmatch(r"pn[-_ ]?counter", cls, re.IGNORECASE):
-                advice = (
-                    "the built-in g-counter can only grow, so write your own workload class with "
-                    "a method judge()"
-                )
-            raise ScenarioError(f"{node}: there is no workload {shown(cls)}; {advice}")
+            raise ScenarioError(
+                f"{node}: there is no workload {shown(cls)}; {_advise_on_name(cls)}"
+            )
         cls = WORKLOADS[cls]
     if not isinstance(cls, type) or cls is WORKLOADS["store"]:
         return None
@@ -426,11 +448,30 @@ def declared_workload(
             f"{cls.__name__}(rs.Workload)"
         )
     workload = DeclaredWorkload(cls, handlers)
-    if taken := [kind for kind in workload.operations if kind in reserved or kind[:3] == "on_"]:
-        raise ScenarioError(
-            f"{workload.name}.{taken[0]}: this name already has a meaning in node classes; rename "
-            "the operation"
+    for kind in workload.operations:
+        if kind in reserved or kind.startswith("on_"):
+            raise ScenarioError(
+                f"{workload.name}.{kind}: this name already has a meaning in node classes; rename "
+                "the operation"
+            )
+    _check_handlers(node, workload, handlers)
+    return workload
+
+
+def _advise_on_name(unknown: str) -> str:
+    if re.fullmatch(r"pn[-_ ]?counter", unknown, re.IGNORECASE):
+        return (
+            "the built-in g-counter can only grow, so write your own workload class with "
+            "a method judge()"
         )
+    if meant := suggest(unknown, WORKLOADS, _SYNONYMS):
+        return f"did you mean {meant!r}?"
+    return f"use one of {', '.join(WORKLOADS)}, or your own class (without quotes)"
+
+
+def _check_handlers(
+    node: str, workload: DeclaredWorkload, handlers: Mapping[str, Callable[..., object]]
+) -> None:
     if not workload.handled:
         wanted = join_words(workload.operations) or "none"
         raise ScenarioError(
@@ -446,7 +487,6 @@ def declared_workload(
                 f"{node}: this handler has the wrong parameters for the workload {workload.name}; "
                 f"write def {kind}({', '.join(names)})"
             ) from None
-    return workload
 
 
 def _is_declaration(value: object, methods: Mapping[str, Callable[..., object]]) -> bool:
@@ -457,13 +497,8 @@ def _is_declaration(value: object, methods: Mapping[str, Callable[..., object]])
     """
     if isinstance(value, type) and issubclass(value, Workload):
         return True
-    of_store = vars(WORKLOADS["store"])
     is_store = any(kind in methods for kind in ("create", "update", "delete"))
-    signatures = {name: [*signature(method).parameters] for name, method in methods.items()}
-    signatures = {
-        name: parameters for name, parameters in signatures.items() if name not in of_store
-    }
-    for_clients = [name for name, parameters in signatures.items() if parameters[1:2] == ["client"]]
+    for_clients = _other_client_handlers(methods)
     if isinstance(value, type):
         return any(hasattr(value, name) for name in for_clients)
     if not isinstance(value, str):
@@ -472,6 +507,17 @@ def _is_declaration(value: object, methods: Mapping[str, Callable[..., object]])
     if is_store:
         return bool(meant) and any(hasattr(meant, name) for name in for_clients)
     return bool(meant or for_clients)
+
+
+def _other_client_handlers(methods: Mapping[str, Callable[..., object]]) -> list[str]:
+    """Return the names of the methods that take a `client`, except the store's operations."""
+    of_store = vars(WORKLOADS["store"])
+    names = []
+    for name, method in methods.items():
+        parameters = list(signature(method).parameters)
+        if name not in of_store and parameters[1:2] == ["client"]:
+            names.append(name)
+    return names
 
 
 def _first_paragraph(text: str) -> str:

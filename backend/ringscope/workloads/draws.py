@@ -6,7 +6,7 @@ from random import Random
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.actions.request import Request
-from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
+from ringscope.workloads.declared import DeclaredWorkload, Signature, WorkloadError
 from ringscope.workloads.workload import Convergent, Workload
 
 #: The default key of generated operations.
@@ -49,19 +49,11 @@ class Draws:
     def _words(self, drawn: object) -> list[str]:
         workload = self._workload
         if drawn is None:
-            kind = self._random.choice(workload.handled)
-            choices = [argument.choices for argument in workload.operations[kind].arguments]
-            number = str(self._count)
-            return [kind, *(self._random.choice(words) if words else number for words in choices)]
+            return self._default_words()
         kind, *values = drawn if isinstance(drawn, tuple | list) and drawn else (drawn,)
         known = workload.operations.get(kind) if isinstance(kind, str) else None
         if known is None or not known.needed <= len(values) <= len(known.arguments):
-            forms = [
-                ", ".join(
-                    [repr(operation.kind), *(argument.name for argument in operation.arguments)]
-                )
-                for operation in workload.operations.values()
-            ]
+            forms = [_tuple_form(operation) for operation in workload.operations.values()]
             raise WorkloadError(
                 f"{workload.name}.draw returned {drawn!r}; return ({') or ('.join(forms)})"
             )
@@ -74,6 +66,23 @@ class Draws:
         pairs = zip(known.arguments, values, strict=False)
         return [kind, *(argument._as_choice(str(value)) for argument, value in pairs)]
 
+    def _default_words(self) -> list[str]:
+        """Draw an operation for a workload whose `draw` method returns None."""
+        kind = self._random.choice(self._workload.handled)
+        words = [kind]
+        for argument in self._workload.operations[kind].arguments:
+            if argument.choices:
+                words.append(self._random.choice(argument.choices))
+            else:
+                words.append(str(self._count))
+        return words
+
+
+def _tuple_form(operation: Signature) -> str:
+    """Return what `draw` has to return for `operation`, such as `'write', value`."""
+    names = [argument.name for argument in operation.arguments]
+    return ", ".join([repr(operation.kind), *names])
+
 
 def translated(actions: Iterable[Action], workload: DeclaredWorkload) -> Iterator[Action]:
     """Yield `actions`, with each store operation replaced by an operation of `workload`.
@@ -82,14 +91,20 @@ def translated(actions: Iterable[Action], workload: DeclaredWorkload) -> Iterato
     """
     draws = Draws(workload, 1)
     for action in actions:
-        if isinstance(action, ClientOperation):
-            tick, key, via = action.tick, action.key, action.via
-            read = None if action.writes else workload.final_read(tick, key, via)
-            writes = (
-                drawn for _ in range(_ATTEMPTS) if (drawn := draws.draw(tick, via, key)).writes
-            )
-            action = read or next(writes, None) or draws.draw(tick, via, key)
-        yield action
+        if not isinstance(action, ClientOperation):
+            yield action
+            continue
+        read = None if action.writes else workload.final_read(action.tick, action.key, action.via)
+        yield read or _draw_write(draws, action)
+
+
+def _draw_write(draws: Draws, replaced: ClientOperation) -> Request:
+    """Draw a write in place of `replaced`, or any operation if the workload yields no write."""
+    for _ in range(_ATTEMPTS):
+        drawn = draws.draw(replaced.tick, replaced.via, replaced.key)
+        if drawn.writes:
+            return drawn
+    return draws.draw(replaced.tick, replaced.via, replaced.key)
 
 
 def with_workload(

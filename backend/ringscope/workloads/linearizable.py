@@ -162,16 +162,19 @@ class Linearizable(Checker):
         """
         kind = self._workload.operations[operation.kind]
         has_value = operation.outcome == "success" and kind.has_answer and operation.text != "null"
-        is_refused_write = operation.outcome == "failure" and not kind.reads
+        is_refused = operation.outcome == "failure"
         if self._is_written:
-            self.has_shown_write |= has_value or is_refused_write
-            self.checked += (
-                has_value or kind.may_refuse or kind.reads or operation.outcome == "failure"
-            )
+            if has_value or (is_refused and not kind.reads):
+                self.has_shown_write = True
+            if has_value or is_refused or kind.may_refuse or kind.reads:
+                self.checked += 1
         else:
-            self.checked += has_value and not kind.reads
-            self.has_shown_write |= self.checked > 0
-        self._is_written |= operation.outcome == "success" and not kind.reads
+            if has_value and not kind.reads:
+                self.checked += 1
+            if self.checked > 0:
+                self.has_shown_write = True
+        if operation.outcome == "success" and not kind.reads:
+            self._is_written = True
 
     # --- keeping the order ------------------------------------------------------------------------
 
@@ -219,7 +222,9 @@ class Linearizable(Checker):
             return entry.effect[states[self._indexes[entry]]] != IMPOSSIBLE
         index = len(order)
         while entry.effect[states[index]] == IMPOSSIBLE:
-            if not (entry.is_read and index and order[index - 1].ended >= entry.started):
+            # Only a read can move back, and only past operations that overlap with it.
+            can_move_back = entry.is_read and index > 0 and order[index - 1].ended >= entry.started
+            if not can_move_back:
                 return False
             index -= 1
         self._replace_end(index, [entry, *order[index:]])

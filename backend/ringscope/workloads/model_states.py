@@ -80,7 +80,8 @@ class ModelStates:
                 raise
         after = self._numbers.setdefault(key, len(self._origins))
         if after == len(self._origins):
-            self._origins.append((state, operation, self._origins[state][2] + 1))
+            _, _, distance = self._origins[state]
+            self._origins.append((state, operation, distance + 1))
         if small is not None:
             self._small[after] = small
         elif after not in self._kept:
@@ -90,10 +91,13 @@ class ModelStates:
                 f"{workload.name}.{kind.kind} changes the model, but the attribute `reads` lists "
                 "it as read-only; set reads = () in the class"
             )
-        return None if kind.reads and answer is None else text, after
+        if kind.reads and answer is None:  # A read of a missing value counts as refused.
+            return None, after
+        return text, after
 
     def _keep(self, state: int, model: Workload) -> None:
-        if not _is_large(model) or self._origins[state][2] % _KEPT_EVERY == 0:
+        _, _, distance = self._origins[state]
+        if not _is_large(model) or distance % _KEPT_EVERY == 0:
             self._kept[state] = model
             return
         self._recent[state] = model
@@ -137,7 +141,9 @@ class Effect(dict[int, int]):
 
     def __missing__(self, state: int) -> int:
         answer, after = self._states.apply(state, self._operation)
-        self[state] = after = after if self.answer in (answer, _ANY_ANSWER) else IMPOSSIBLE
+        if self.answer not in (answer, _ANY_ANSWER):
+            after = IMPOSSIBLE
+        self[state] = after
         return after
 
 
@@ -198,9 +204,10 @@ def identity_of(value: Any) -> Hashable:
     if isinstance(value, list | tuple | deque):
         if not _is_flat(value):
             return type(value), *map(identity_of, value)
+        if len(value) <= _LARGE:
+            return type(value), tuple(value)
         # `marshal` is much faster than `repr`, and its version 2 gives equal values equal bytes.
-        is_long = len(value) > _LARGE
-        return type(value), _digest(marshal.dumps([*value], 2)) if is_long else tuple(value)
+        return type(value), _digest(marshal.dumps(list(value), 2))
     if isinstance(value, set | frozenset):
         return set, *sorted(map(identity_of, value), key=repr)
     if isinstance(value, Workload) and not hasattr(value, "__slots__"):

@@ -86,7 +86,8 @@ class Guesses:
             shown = [self._writers[v] for v in values if v in self._writers]
             entry.sources = [write for write in shown if write is not entry] or entry.sources
         earlier: dict[Entry, Hint] = {}
-        not_before = self._latest_shown[bisect_left(self._latest_shown, (entry.started,)) - 1][1]
+        last_before_start = bisect_left(self._latest_shown, (entry.started,)) - 1
+        _, not_before = self._latest_shown[last_before_start]
         for index, write in enumerate(entry.sources):
             not_before = max(not_before, write.started)
             for depth in range(_MAX_CHAIN):
@@ -95,16 +96,17 @@ class Guesses:
                     position = entry.ended, entry.operation.number, index, -depth
                     # Concurrent operations that remove values, such as `pop`, may be swapped.
                     ahead = position if entry.is_read or index else (entry.started,)
-                    write.hint = Hint(
-                        position, ahead, not_before if not depth else 0, entry.started
-                    )
+                    earliest = not_before if depth == 0 else 0
+                    write.hint = Hint(position, ahead, earliest, entry.started)
                     self._unseen_texts.pop(write.operation.arguments[-1], None)  # type: ignore[arg-type]
                 elif hint.wanted_until < entry.started:
-                    write.hint = Hint(*hint[:3], entry.started)
+                    write.hint = Hint(hint.shown, hint.ahead, hint.not_before, entry.started)
+                # A write such as `cas 1 2` has one source, which the reply reveals as well.
                 if len(write.sources) != 1 or len(write.operation.arguments) < 2:
                     break
                 write = write.sources[0]
-        if not_before > self._latest_shown[-1][1]:
+        _, latest = self._latest_shown[-1]
+        if not_before > latest:
             self._latest_shown.append((entry.ended, not_before))
         return earlier
 
@@ -119,7 +121,8 @@ class Guesses:
         if best := self._find_needed(writes, due, state):
             for _ in range(2):  # The earlier write may itself have to follow another write.
                 earlier = (e for e in writes if self._precedes(e, best, due, state))
-                if not (first := next(earlier, None)):
+                first = next(earlier, None)
+                if first is None:
                     break
                 best = first
             yield best
