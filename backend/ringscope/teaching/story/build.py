@@ -10,7 +10,7 @@ Captions are derived from what happened in the run, and not from the name of the
 """
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import accumulate
 from typing import TYPE_CHECKING
 
@@ -23,6 +23,7 @@ from ringscope.history.properties.answers import AnswerTracker
 from ringscope.history.properties.store import Consistency
 from ringscope.phrasing import OUTCOME_WORDS, join_words, name_peers, quote_names, verb
 from ringscope.protocol.ring import Placement
+from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.teaching.lessons.lesson_file import (
     Choice,
@@ -47,7 +48,7 @@ from ringscope.teaching.story.facts import GroupChange, StoryFacts
 from ringscope.teaching.story.grade_scene import checks_of, log_to_grade, with_grade
 from ringscope.teaching.story.group_scenes import closing_scene, group_scenes, opening_scene
 from ringscope.teaching.story.node_scenes import node_scenes
-from ringscope.teaching.story.scene import MINOR, NORMAL, Scene, StoryContext
+from ringscope.teaching.story.scene import MINOR, NORMAL, OMITTED, Scene, StoryContext
 from ringscope.teaching.story.suggestion import with_suggestion
 from ringscope.teaching.story.workload_scenes import WorkloadScenes, describe_mistakes
 from ringscope.teaching.story.wrong_scenes import (
@@ -95,60 +96,125 @@ def build_story(
     """
     scenario = rerun.scenario
     is_explained = scenario.peers <= _MAX_EXPLAINED_PEERS
-    run = StoryFacts(scenario.placement, (monitor or scenario) if is_explained else None, scenario)
-    traces: dict[int, OperationTrace] = {}
-
-    def trace(operation: OperationView) -> OperationTrace:
-        return traces.get(operation.transaction) or trace_logged_operation(operation)
+    judged = (monitor or scenario) if is_explained else None
+    run = StoryFacts(scenario.placement, judged, scenario)
+    tracer = _Tracer(rerun)
 
     def lesson(scenes: Sequence[Scene]) -> Lesson:
-        return _to_lesson(scenario.name, scenario.text, scenes, trace)
+        return _to_lesson(scenario.name, scenario.text, scenes, tracer.trace)
 
-    first, log = None, log_to_grade(scenario)
+    log = log_to_grade(scenario)
     answers = AnswerTracker(scenario) if scenario.workload else None
-    for tick in rerun.ticks() if ticks is None else ticks:
+    if ticks is None:
+        ticks = rerun.ticks()
+    opening = None
+    for tick in ticks:
         for event in tick.events:
             run.on_event(event)
             if log is not None:
                 log.on_event(event)
             if answers is not None:
                 answers.on_event(event)
-        if first is None and (first := opening_scene(run)):
-            yield lesson([first])
-    wrong = find_wrong_answers(run.operations) if Consistency in properties_of(scenario) else {}
-    if answers is not None and any(kind.name == "consistency" for kind in properties_of(scenario)):
-        wrong = describe_mistakes(answers, run.operations)
-    story = StoryContext(run, 0 if scenario.membership == "NODE" else scenario.t_fail, wrong)
-    shown = [o for o in story.operations if story.is_followed(o) or o.transaction in story.wrong]
+        if opening is None:
+            opening = opening_scene(run)
+            if opening:
+                yield lesson([opening])
 
+    wrong = _describe_wrong_answers(scenario, run, answers)
+    t_fail = 0 if scenario.membership == "NODE" else scenario.t_fail
+    candidates = _narratable_operations(StoryContext(run, t_fail, wrong))
     claims = find_violations(rerun, run)
 
     def make_scenes() -> list[Scene]:
-        fresh = StoryContext(run, story.t_fail, wrong)
-        return with_suggestion(fresh, _make_scenes(fresh, first, trace, claims=claims))
+        # A context remembers which topics were mentioned, so each attempt needs a new one.
+        story = StoryContext(run, t_fail, wrong)
+        return with_suggestion(story, _make_scenes(story, opening, tracer.trace, claims=claims))
 
-    def untraced(scenes: Sequence[Scene]) -> list[OperationView]:
-        return [o for scene in scenes for o in scene.operations if o.transaction not in traces]
-
-    # Tracing thousands of operations is slow. So we build the scenes without traces first, and
-    # trace only the operations that got a scene. The traces may give other operations a scene, so
-    # we repeat this.
-    wanted = shown if len(shown) <= _MAX_TRACED_AT_ONCE else untraced(make_scenes())
-    for attempt in range(3):
-        traces |= trace_operations(rerun, (rerun.cache.operations[o.transaction] for o in wanted))
-        scenes = make_scenes()
-        if not untraced(scenes):
-            break
-        wanted = shown if attempt else untraced(scenes)
+    scenes = tracer.make_traced_scenes(make_scenes, candidates)
     scenes = with_grade(scenes, checks_of(scenario, log, run.tick), "run")
     yield lesson(scenes)
-    bad = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
-    if is_explained and (bad or claims):
-        for index, roots in violation_causes(scenes, claims).items():
-            notes = [scenes[index].note, *_describe_root_causes(roots)]
-            scenes[index] = scenes[index]._replace(note=" ".join(notes).strip())
-        causes = outcome_causes(rerun, bad) if bad else {}
-        yield lesson([_with_reason(scene, causes) for scene in scenes])
+    if is_explained and (claims or any(map(_ends_badly, scenes))):
+        yield lesson(_with_reasons(rerun, scenes, claims))
+
+
+class _Tracer:
+    """Finds the messages and answers (the *trace*) of the operations that a story shows."""
+
+    def __init__(self, rerun: Rerun) -> None:
+        self._rerun = rerun
+        self._traces: dict[int, OperationTrace] = {}  # Keyed by transaction number.
+
+    def trace(self, operation: OperationView) -> OperationTrace:
+        """Return the operation's trace. It lacks the messages if it has not been traced yet."""
+        return self._traces.get(operation.transaction) or trace_logged_operation(operation)
+
+    def make_traced_scenes(
+        self, make_scenes: Callable[[], list[Scene]], candidates: Sequence[OperationView]
+    ) -> list[Scene]:
+        """Return the result of `make_scenes`, once the operations in these scenes are traced.
+
+        Tracing thousands of operations is slow. So we build the scenes without traces first, and
+        trace only the operations that got a scene. The traces may give other operations a scene, so
+        we repeat this. The last attempt traces all `candidates`, which could get a scene.
+        """
+        if len(candidates) <= _MAX_TRACED_AT_ONCE:
+            wanted = candidates
+        else:
+            wanted = self._untraced(make_scenes())
+        for attempt in range(3):
+            cache = self._rerun.cache
+            operations = (cache.operations[operation.transaction] for operation in wanted)
+            self._traces |= trace_operations(self._rerun, operations)
+            scenes = make_scenes()
+            untraced = self._untraced(scenes)
+            if not untraced:
+                break
+            wanted = untraced if attempt == 0 else candidates
+        return scenes
+
+    def _untraced(self, scenes: Sequence[Scene]) -> list[OperationView]:
+        return [
+            operation
+            for scene in scenes
+            for operation in scene.operations
+            if operation.transaction not in self._traces
+        ]
+
+
+def _describe_wrong_answers(
+    scenario: Scenario, run: StoryFacts, answers: AnswerTracker | None
+) -> dict[int, str]:
+    """Return a description of each wrong answer, by transaction number.
+
+    `answers` has observed the run if the scenario has a workload, and is None otherwise.
+    """
+    properties = properties_of(scenario)
+    if answers is not None and any(kind.name == "consistency" for kind in properties):
+        return describe_mistakes(answers, run.operations)
+    if Consistency in properties:
+        return find_wrong_answers(run.operations)
+    return {}
+
+
+def _narratable_operations(story: StoryContext) -> list[OperationView]:
+    return [
+        operation
+        for operation in story.operations
+        if story.is_followed(operation) or operation.transaction in story.wrong
+    ]
+
+
+def _with_reasons(
+    rerun: Rerun, scenes: Sequence[Scene], claims: Mapping[str, "ExplainedViolation"]
+) -> list[Scene]:
+    """Return `scenes` with the causes of violations and of bad outcomes added to their notes."""
+    explained = list(scenes)
+    for index, roots in violation_causes(scenes, claims).items():
+        notes = [scenes[index].note, *_describe_root_causes(roots)]
+        explained[index] = scenes[index]._replace(note=" ".join(notes).strip())
+    transactions = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
+    causes = outcome_causes(rerun, transactions) if transactions else {}
+    return [_with_reason(scene, causes) for scene in explained]
 
 
 def build_log_story(
@@ -179,22 +245,26 @@ def _make_scenes(
     checks: Sequence[Check] = (),
     claims: Mapping[str, "ExplainedViolation"] | None = None,
 ) -> list[Scene]:
-    clients = (WorkloadScenes if story.run.offered.workload else ClientScenes)(
-        story, trace, failure
-    )
+    builder = WorkloadScenes if story.run.offered.workload else ClientScenes
+    clients = builder(story, trace, failure)
     scenes = [
         *group_scenes(story),
         *node_scenes(story),
         *with_wrong_scenes(story, clients.scenes(), checks),
     ]
     scenes = with_counterexamples(scenes, claims or {})
-    scenes = [*sorted(scenes, key=lambda scene: scene.order), closing_scene(story)]
-    return [
-        scene._replace(values=(*story.values(scene.tick).items(),))
-        if ("key", story.key) in scene.highlights
-        else scene
-        for scene in _select_scenes(scenes if first is None else [first, *scenes])
-    ]
+    scenes.sort(key=lambda scene: scene.order)
+    scenes.append(closing_scene(story))
+    if first is not None:
+        scenes.insert(0, first)
+    return [_with_values(story, scene) for scene in _select_scenes(scenes)]
+
+
+def _with_values(story: StoryContext, scene: Scene) -> Scene:
+    """Return `scene` with the copies of the story's key, if it highlights that key."""
+    if ("key", story.key) not in scene.highlights:
+        return scene
+    return scene._replace(values=tuple(story.values(scene.tick).items()))
 
 
 def _select_scenes(found: Sequence[Scene]) -> list[Scene]:
@@ -203,28 +273,51 @@ def _select_scenes(found: Sequence[Scene]) -> list[Scene]:
     If the scene of a crash, leave or join is dropped, the next remaining scene mentions the change.
     Times and chapter titles are adjusted to fit the remaining scenes.
     """
-    kept = [scene for scene in found if scene.weight]
-    for weight, limit in _MAX_SCENES.items():
-        light = [i for i, scene in enumerate(kept) if scene.weight == weight]
-        dropped = {*light[::-1][: max(0, sum(not scene.is_said for scene in kept) - limit)]}
-        kept = [scene for i, scene in enumerate(kept) if i not in dropped]
+    kept = _drop_least_important(found)
     left_out = [scene.change for scene in found if scene.change and scene not in kept]
     kept = _cut_short(kept)
-    mentioned: dict[int, list[GroupChange]] = {}  # Keyed by the index of the mentioning scene.
-    for change in left_out:
-        i = next(i for i, later in enumerate(kept) if later.tick > change.tick)
-        mentioned.setdefault(i, []).append(change)
-    for i, changes in mentioned.items():
-        notes = [kept[i].note, _describe_skipped_changes(changes)]
+    kept = _mention_changes(kept, left_out)
+    return list(_start_after_previous(_mark_continued_chapters(kept)))
+
+
+def _drop_least_important(scenes: Sequence[Scene]) -> list[Scene]:
+    """Drop scenes until `_MAX_SCENES` is met. Among scenes of equal weight, the latest go first."""
+    kept = [scene for scene in scenes if scene.weight != OMITTED]
+    for weight, limit in _MAX_SCENES.items():
+        counted = sum(not scene.is_said for scene in kept)
+        excess = max(0, counted - limit)
+        latest_first = [i for i in reversed(range(len(kept))) if kept[i].weight == weight]
+        dropped = set(latest_first[:excess])
+        kept = [scene for i, scene in enumerate(kept) if i not in dropped]
+    return kept
+
+
+def _mention_changes(scenes: Sequence[Scene], changes: Iterable[GroupChange]) -> list[Scene]:
+    """Return `scenes`, with each of `changes` mentioned in the first scene that ends after it."""
+    changes_by_index: dict[int, list[GroupChange]] = {}
+    for change in changes:
+        index = next(i for i, scene in enumerate(scenes) if scene.tick > change.tick)
+        changes_by_index.setdefault(index, []).append(change)
+    result = list(scenes)
+    for index, skipped in changes_by_index.items():
+        scene = scenes[index]
+        notes = [scene.note, _describe_skipped_changes(skipped)]
         # The note of the last scene sums up the run, so there the mention goes before it.
-        notes = notes[::-1] if kept[i] is kept[-1] else notes
-        kept[i] = kept[i]._replace(note=" ".join(filter(None, notes)))
-    ends = [0, *(scene.tick for scene in kept)]
-    kept = [*_mark_continued_chapters(kept)]
-    return [
-        scene if scene.operations else scene._replace(since=min(scene.tick, max(scene.since, end)))
-        for scene, end in zip(kept, ends, strict=False)
-    ]
+        if scene is scenes[-1]:
+            notes.reverse()
+        result[index] = scene._replace(note=" ".join(filter(None, notes)))
+    return result
+
+
+def _start_after_previous(scenes: Iterable[Scene]) -> Iterator[Scene]:
+    """Yield the scenes, so that those without operations do not replay the scene before them."""
+    previous_end = 0
+    for scene in scenes:
+        if scene.operations:
+            yield scene
+        else:
+            yield scene._replace(since=min(scene.tick, max(scene.since, previous_end)))
+        previous_end = scene.tick
 
 
 def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
@@ -232,7 +325,8 @@ def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
 
     A shortened scene loses the second part of its caption (`note`), which describes the old end.
     """
-    ends = [*accumulate((scene.tick for scene in reversed(scenes)), min)][::-1]
+    ends = list(accumulate((scene.tick for scene in reversed(scenes)), min))
+    ends.reverse()
     return [
         scene if scene.tick == end else scene._replace(tick=end, note="")
         for scene, end in zip(scenes, ends, strict=True)
@@ -265,8 +359,9 @@ def _describe_skipped_changes(changes: Iterable[GroupChange]) -> str:
 
 
 def _ends_badly(scene: Scene) -> bool:
-    ends = [operation.outcome for operation in scene.operations]
-    return scene.reveals_outcome and len(ends) == 1 and (ends[0] != "success" or scene.is_wrong)
+    if not scene.reveals_outcome or len(scene.operations) != 1:
+        return False
+    return scene.operations[0].outcome != "success" or scene.is_wrong
 
 
 def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
@@ -274,28 +369,34 @@ def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
 
     `causes` maps the number of an operation to the causes of its outcome.
     """
-    if not _ends_badly(scene) or not (found := causes.get(scene.operations[0].transaction)):
+    if not _ends_badly(scene):
         return scene
-    return scene._replace(
-        note=" ".join([scene.note, *_describe_causes(found, scene.is_wrong)]).strip()
-    )
+    found = causes.get(scene.operations[0].transaction)
+    if not found:
+        return scene
+    notes = [scene.note, *_describe_causes(found, scene.is_wrong)]
+    return scene._replace(note=" ".join(notes).strip())
 
 
 def _describe_root_causes(roots: Iterable[Incident]) -> Iterator[str]:
-    causes, peers = [], dict[str, list[int]]()
+    fault_clauses = []
+    peers_by_verb: dict[str, list[int]] = {}
     for cause in roots:
         if fault := cause.fault:
-            causes.append(fault.format_sentence(fault.says))
+            fault_clauses.append(fault.format_sentence(fault.says))
         elif cause.peer is not None:
             did = {"leaving": "left", "returned": "came back"}.get(cause.kind, cause.kind)
-            peers.setdefault(did, []).append(cause.peer)
+            peers_by_verb.setdefault(did, []).append(cause.peer)
     verbs_by_peers: dict[str, list[str]] = {}  # Keyed by a phrase that names the peers.
-    for did, group in peers.items():
-        verbs_by_peers.setdefault(name_peers(sorted({*group})), []).append(did)
-    causes = [f"{who} {join_words(did)}" for who, did in verbs_by_peers.items()] + causes
-    if causes:
-        has_lists = len(causes) > 1 and any(len(did) > 1 for did in verbs_by_peers.values())
-        yield f"The reason: {'; '.join(causes) if has_lists else join_words(causes)}."
+    for did, peers in peers_by_verb.items():
+        verbs_by_peers.setdefault(name_peers(sorted(set(peers))), []).append(did)
+    peer_clauses = [f"{who} {join_words(verbs)}" for who, verbs in verbs_by_peers.items()]
+    clauses = peer_clauses + fault_clauses
+    if clauses:
+        # Semicolons keep the clauses apart if a clause contains "and" itself.
+        has_lists = len(clauses) > 1 and any(len(verbs) > 1 for verbs in verbs_by_peers.values())
+        reason = "; ".join(clauses) if has_lists else join_words(clauses)
+        yield f"The reason: {reason}."
 
 
 def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
@@ -353,7 +454,7 @@ def story_to_toml(lesson: Lesson) -> str:
             ]
             question = QuestionSource(step.question.ask, choices)
         highlights = [f"{highlight.kind} {highlight.what}" for highlight in step.highlights]
-        span = step.tick - (step.tick if step.since is None else step.since)
+        span = 0 if step.since is None else step.tick - step.since
         # A lesson file would read braces as placeholders, and rejects hard-coded tick numbers.
         text = re.sub(r" at tick \d+", "", step.text).translate({ord("{"): "(", ord("}"): ")"})
         wait = f"tick {step.tick}"
@@ -401,12 +502,12 @@ def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
     if operation not in scene.operations:
         when = "Next" if operation.started >= scene.tick else "Meanwhile"
         ask = f"{when}, a client {describe_request(operation)}. {ask}"
-    success = (
-        "The operation succeeded"
-        if operation.writes
-        else f"The value of {quote_names(operation.key)}"
-    )
-    success = "A result" if operation.request and not operation.writes else success
+    if operation.writes:
+        success = "The operation succeeded"
+    elif operation.request:
+        success = "A result"
+    else:
+        success = f"The value of {quote_names(operation.key)}"
     answers = [success, "The operation failed", "No answer in time"]
     choices = [
         Choice(text, end == operation.outcome, following.title)

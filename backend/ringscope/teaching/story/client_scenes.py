@@ -67,6 +67,104 @@ def _verb(operation: OperationView) -> str:
     return OPERATIONS[operation.kind].phrase.partition(" {")[0]
 
 
+def _describe_write(operation: OperationView) -> str:
+    phrase = _fill_template(OPERATIONS[operation.kind].phrase, operation)
+    third_person = phrase.replace(" ", "s ", 1)  # The first word is the verb.
+    return f"A client {third_person}."
+
+
+def _explain_read(operation: OperationView, replicas: Sequence[int]) -> str:
+    """Return sentences on which `replicas` the coordinator has asked, and how many must answer."""
+    others = [peer for peer in replicas if peer != operation.coordinator]
+    steps = []
+    if others:
+        steps.append(f"asked {name_peers(others)}")
+    if operation.coordinator in replicas:
+        steps.append("looked at its own copy")
+    why = ", because a single answer could be out of date" if operation.quorum > 1 else ""
+    return (
+        f"Peer {operation.coordinator} has {', and '.join(steps)}. "
+        f"It needs {count(operation.quorum, 'answer', 'equal answers')}{why}."
+    )
+
+
+def _describe_few_replies(trace: OperationTrace, replies: int) -> str:
+    """Return a clause such as `Only one of three peers confirms it`."""
+    does = "confirm" if trace.writes else "answer"
+    it = " it" if trace.writes else ""
+    if not replies:
+        return f"No peer {does}s{it}"
+    if replies < len(trace.replicas):
+        few = f"{number_word(replies)} of {count(len(trace.replicas), 'peer')}"
+    else:
+        few = count(replies, "peer")
+    return f"Only {few} {verb(replies, f'{does}s', does)}{it}"
+
+
+def _explain_needed_replies(operation: OperationView, trace: OperationTrace) -> str:
+    replies = count(operation.quorum, "confirmation" if trace.writes else "answer")
+    needs = f"Peer {operation.coordinator} needs {replies}"
+    if operation.quorum <= 1:
+        return f"{needs}."
+    risk = "crash" if trace.writes else "be out of date"
+    return f"{needs}, because a single peer could {risk}."
+
+
+def _has_counted_all_replies(operation: OperationView, trace: OperationTrace) -> bool:
+    """Return whether each replica that the coordinator heard from has an answer in `trace`.
+
+    A replica may have replied to a read with a message that did not count as an answer. In that
+    case we must not say that too few replicas replied.
+    """
+    if trace.writes:
+        return True
+    coordinator = operation.coordinator
+    heard = {
+        message.source
+        for message in trace.messages
+        if message.arrives and message.target == coordinator
+    }
+    if coordinator in operation.replicas or coordinator in trace.replicas:
+        heard.add(coordinator)
+    return heard <= {answer.peer for answer in trace.answers}
+
+
+class _Narrated:
+    """What the scenes so far have shown, so that a later scene does not repeat it.
+
+    Attributes:
+        covered: The transaction numbers of operations that share an earlier operation's scene.
+        values: The last known value of each key.
+        unanswered: Each key's last unanswered operation.
+        timeouts: The number of timeouts, without those of repeated requests.
+    """
+
+    def __init__(self) -> None:
+        self.covered: set[int] = set()
+        self.values: dict[str, str | None] = {}
+        self.unanswered: dict[str, OperationView] = {}
+        self.timeouts = 0
+
+    def is_repeated(self, operation: OperationView) -> bool:
+        """Return whether `operation` repeats an earlier request that got no answer."""
+        before = self.unanswered.get(operation.key)
+        if before is None:
+            return False
+        return before.kind == operation.kind and (before.ended or 0) < operation.started
+
+
+def _simultaneous_requests(operations: Sequence[OperationView], index: int) -> list[OperationView]:
+    """Return the operations that start just after `operations[index]`, with its kind and key."""
+    first = operations[index]
+    last_tick = first.started + _SIMULTANEOUS_TICKS
+    end = bisect_right(operations, last_tick, key=lambda other: other.started)
+    return [
+        other
+        for other in operations[index + 1 : end]
+        if other.key == first.key and other.kind == first.kind
+    ]
+
+
 class ClientScenes:
     """Builds the captioned steps (scenes) that narrate the client operations of a run.
 
@@ -91,64 +189,62 @@ class ClientScenes:
     def scenes(self) -> Iterator[Scene]:
         """Yield captioned steps for the client operations. The caller must sort them by time."""
         yield from self._crowd_scenes()
-        followed = [*filter(self._story.is_followed, self._story.operations)]
-        covered: set[int] = set()  # Operations that an earlier scene has covered.
-        timeouts = 0
-        values: dict[str, str | None] = {}  # The last known value of each key.
-        unanswered: dict[str, OperationView] = {}  # Each key's last unanswered operation.
-        for i, operation in enumerate(followed):
-            if operation.transaction in covered:
+        followed = list(filter(self._story.is_followed, self._story.operations))
+        narrated = _Narrated()
+        for index, operation in enumerate(followed):
+            if operation.transaction in narrated.covered:
                 continue
-            last = operation.started + _SIMULTANEOUS_TICKS
-            end = bisect_right(followed, last, key=lambda other: other.started)
             simultaneous = [
-                other for other in followed[i + 1 : end]
-                if other.transaction not in covered
-                and (other.key, other.kind) == (operation.key, operation.kind)
-            ]  # fmt: skip
-            if scene := self._partition_scene([operation, *simultaneous]):
-                covered.update(other.transaction for other in simultaneous)
-                yield scene
-                values.pop(operation.key, None)
-                continue
-            same = [
-                o
-                for o in simultaneous
-                if (o.outcome, o.value) == (operation.outcome, operation.value)
+                other
+                for other in _simultaneous_requests(followed, index)
+                if other.transaction not in narrated.covered
             ]
-            covered.update(other.transaction for other in same)
-            before = unanswered.get(operation.key)
-            is_repeated = (
-                before is not None
-                and before.kind == operation.kind
-                and (before.ended or 0) < operation.started
-            )
+            if scene := self._partition_scene([operation, *simultaneous]):
+                narrated.covered.update(other.transaction for other in simultaneous)
+                narrated.values.pop(operation.key, None)
+                yield scene
+                continue
+            for other in simultaneous:
+                if other.outcome == operation.outcome and other.value == operation.value:
+                    narrated.covered.add(other.transaction)
             if operation.outcome == "success":
-                kind = OPERATIONS[operation.kind]
-                scene = (
-                    self._write_scene(operation)
-                    if kind.writes
-                    else self._read_scene(operation, is_repeated)
-                )
-                value = None if kind.deletes else operation.value
-                is_new = operation.key in unanswered or values.get(operation.key) != value
-                weight = (
-                    NORMAL
-                    if operation.key == self._story.key
-                    else OMITTED
-                    if kind.writes
-                    else MINOR
-                )
-                yield scene._replace(weight=max(scene.weight, weight if is_new else OMITTED))
-                unanswered.pop(operation.key, None)
-                values[operation.key] = value
+                yield self._narrate_success(operation, narrated)
             elif operation.outcome is not None:
-                timeouts += operation.outcome == "timeout" and not is_repeated
-                if operation.outcome != "timeout" or timeouts <= _MAX_TIMEOUTS:
-                    yield from self._unsuccessful(operation, is_repeated)
-                if operation.outcome != "failure":
-                    unanswered[operation.key] = operation
+                yield from self._narrate_no_success(operation, narrated)
         yield from self._crowd_results()
+
+    def _narrate_success(self, operation: OperationView, narrated: _Narrated) -> Scene:
+        """Return the scene of a successful operation, and record it in `narrated`."""
+        kind = OPERATIONS[operation.kind]
+        if kind.writes:
+            scene = self._write_scene(operation)
+        else:
+            scene = self._read_scene(operation, narrated.is_repeated(operation))
+
+        key = operation.key
+        value = None if kind.deletes else operation.value
+        is_new = key in narrated.unanswered or narrated.values.get(key) != value
+        narrated.unanswered.pop(key, None)
+        narrated.values[key] = value
+
+        if is_new and key == self._story.key:
+            least_weight = NORMAL
+        elif is_new and not kind.writes:
+            least_weight = MINOR
+        else:
+            least_weight = OMITTED
+        return scene._replace(weight=max(scene.weight, least_weight))
+
+    def _narrate_no_success(self, operation: OperationView, narrated: _Narrated) -> Iterator[Scene]:
+        """Yield the scenes of a refused or unanswered operation, and record it in `narrated`."""
+        is_repeated = narrated.is_repeated(operation)
+        is_timeout = operation.outcome == "timeout"
+        if is_timeout and not is_repeated:
+            narrated.timeouts += 1
+        if not is_timeout or narrated.timeouts <= _MAX_TIMEOUTS:
+            yield from self._unsuccessful(operation, is_repeated)
+        if operation.outcome != "failure":
+            narrated.unanswered[operation.key] = operation
 
     # --- many clients ----------------------------------------------------------------------------
 
@@ -192,30 +288,20 @@ class ClientScenes:
     # --- successful operations -------------------------------------------------------------------
 
     def _write_scene(self, operation: OperationView) -> Scene:
-        story, end = self._story, (operation.ended or 0) + 1
+        story = self._story
+        end = (operation.ended or 0) + 1
         kind = OPERATIONS[operation.kind]
-        does = _fill_template(kind.phrase, operation).replace(" ", "s ", 1)
-        title, note, weight, chapter = f"A client {does}.", "", OMITTED, ""
+        title = _describe_write(operation)
+        note = ""
+        weight = OMITTED
+        chapter = ""
         if operation.key == story.key:
             stored = None if kind.deletes else operation.value
             holders = [peer for peer, copy in story.stored(end).items() if copy.value == stored]
-            peers = capitalize(name_peers(holders)) if holders else ""
-            if holders and kind.deletes and self._run.offered.has_versions:
-                store = verb(len(holders), "stores", "store")
-                note = (
-                    f"{peers} {store} a record that the key was deleted, so that no old copy "
-                    "comes back."
-                )
-            elif holders and kind.stores:
-                title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
-            elif not self._run.offered.has_versions:
-                # A user's node, such as a counter, may store a different value than the one sent.
-                title = (
-                    f"A client {describe_request(operation)}. The client is told that the request "
-                    "succeeded."
-                )
+            title, note = self._caption_with_holders(operation, holders)
             if not kind.needs_key and story.is_new("create"):
-                weight, chapter = MAJOR, "A key"
+                weight = MAJOR
+                chapter = "A key"
                 note = self._explain_replicas(operation, holders) if self._run.has_ring else ""
         if operation.started in story.crowds:
             keys = count(self._starts[operation.started, operation.kind] - 1, "other key")
@@ -224,6 +310,31 @@ class ClientScenes:
         return Scene(
             start, end, title, note, weight, chapter, highlights, (operation,), reveals_outcome=True
         )
+
+    def _caption_with_holders(
+        self, operation: OperationView, holders: Sequence[int]
+    ) -> tuple[str, str]:
+        """Return the title and note for a write whose result is now on the peers `holders`."""
+        kind = OPERATIONS[operation.kind]
+        has_versions = self._run.offered.has_versions
+        title = _describe_write(operation)
+        peers = capitalize(name_peers(holders)) if holders else ""
+        if holders and kind.deletes and has_versions:
+            store = verb(len(holders), "stores", "store")
+            note = (
+                f"{peers} {store} a record that the key was deleted, so that no old copy "
+                "comes back."
+            )
+            return title, note
+        if holders and kind.stores:
+            title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
+        elif not has_versions:
+            # A user's node, such as a counter, may store a different value than the one sent.
+            title = (
+                f"A client {describe_request(operation)}. The client is told that the request "
+                "succeeded."
+            )
+        return title, ""
 
     def _explain_replicas(self, operation: OperationView, holders: Sequence[int]) -> str:
         """Return sentences that explain how the ring placed a new key on the peers `holders`.
@@ -239,7 +350,8 @@ class ClientScenes:
             for peer in change.peers
         }
         crashed -= {*self._run.members(operation.started + 1)}
-        if len(replicas) < 2 or {*replicas} != {*operation.replicas} or not missing <= crashed:
+        follows_ring = set(replicas) == set(operation.replicas) and missing <= crashed
+        if len(replicas) < 2 or not follows_ring:
             return ""
         keep = "each keep a copy"
         if missing:
@@ -272,15 +384,11 @@ class ClientScenes:
                 f"{capitalize(number_word(len(answered)))} of {count(len(trace.replicas), 'peer')}"
             )
             note = f"{subject} have answered, and {quorum} enough."
-            weight = NORMAL if story.is_new("silent") else weight
+            if story.is_new("silent"):
+                weight = NORMAL
         else:
             title = f"A client asks peer {operation.coordinator} for {key}. It gets {value}."
-            others = [peer for peer in trace.replicas if peer != operation.coordinator]
-            has = [f"asked {name_peers(others)}"] if others else []
-            has += ["looked at its own copy"] if len(others) < len(trace.replicas) else []
-            why = ", because a single answer could be out of date" if operation.quorum > 1 else ""
-            note = f"Peer {operation.coordinator} has {', and '.join(has)}. "
-            note += f"It needs {count(operation.quorum, 'answer', 'equal answers')}{why}."
+            note = _explain_read(operation, trace.replicas)
         start, highlights = operation.started + 1, story.highlights()
         return Scene(
             start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
@@ -298,9 +406,8 @@ class ClientScenes:
         if operation.outcome == "failure":
             title = f"{title} {self._failure}"
             # In a log a timeout looks like a failure.
-            if (
-                answers := len(self._trace(operation).answers)
-            ) < operation.quorum and self._run.offered.shows_rounds:
+            answers = len(self._trace(operation).answers)
+            if answers < operation.quorum and self._run.offered.shows_rounds:
                 subject = (
                     f"Only {count(answers, 'peer has', 'peers have')}" if answers else "No peer has"
                 )
@@ -325,32 +432,15 @@ class ClientScenes:
         trace = self._trace(operation)
         replied = min(trace.since + 3, end)
         replies = sum(answer.tick <= replied for answer in trace.answers)
-        # A replica with no answer in the trace may still have sent a reply that did not count. In
-        # that case we must not say that too few replicas replied.
-        heard = {
-            m.source for m in trace.messages if m.arrives and m.target == operation.coordinator
-        }
-        heard |= {operation.coordinator} & {*operation.replicas, *trace.replicas}
-        is_counted = trace.writes or heard <= {answer.peer for answer in trace.answers}
+        shows_rounds = self._run.offered.shows_rounds
         is_few = (
             replies == len(trace.answers) < operation.quorum
-            and is_counted
-            and self._run.offered.shows_rounds
+            and _has_counted_all_replies(operation, trace)
+            and shows_rounds
         )
-        does = "confirm" if trace.writes else "answer"
-        clause = f"No peer {does}s"
-        if replies:
-            few = count(replies, "peer")
-            if replies < len(trace.replicas):
-                few = f"{number_word(replies)} of {count(len(trace.replicas), 'peer')}"
-            clause = f"Only {few} {verb(replies, f'{does}s', does)}"
-        clause += " it" if trace.writes else ""
+        clause = _describe_few_replies(trace, replies)
         after = f"After {count(end - start, 'tick')}"
-        needs = count(operation.quorum, "confirmation" if trace.writes else "answer")
-        note = f"Peer {operation.coordinator} needs {needs}"
-        if operation.quorum > 1:
-            note += f", because a single peer could {'crash' if trace.writes else 'be out of date'}"
-        note = f"{note}." if self._run.offered.shows_rounds else ""
+        note = _explain_needed_replies(operation, trace) if shows_rounds else ""
         if replied < end - 1 and is_few:
             yield Scene(
                 start, replied, f"{request} {clause}.", note, MAJOR, "", highlights, (operation,)
@@ -377,17 +467,19 @@ class ClientScenes:
         changes = [time for time, _ in story.key_history if end < time <= end + 2 * AFTERMATH_TICKS]
         time = max([end + 1, *changes])
         holders = [peer for peer, value in story.values(time).items() if value == operation.value]
-        writes = [
-            o for o in story.operations if o.key == operation.key and OPERATIONS[o.kind].writes
-        ]
-        if holders and sum(o.value == operation.value for o in writes) == 1:
+        writes_of_value = sum(
+            other.key == operation.key
+            and OPERATIONS[other.kind].writes
+            and other.value == operation.value
+            for other in story.operations
+        )
+        if holders and writes_of_value == 1:
             peers = f"{name_peers(holders)} {verb(len(holders))}"
             title = f"But {quote_names(story.key)} was saved anyway: {peers} it."
             note = (
                 "A timeout does not mean that the request failed. The client cannot know whether "
-                "it was "
+                "it was carried out."
             )
-            note += "carried out."
             self._followed_until[operation.started] = time
             yield Scene(time - 1, time, title, note, MAJOR, "", story.highlights())
 
@@ -400,32 +492,32 @@ class ClientScenes:
         one of its sides has no finished operation among them.
         """
         first = operations[0]
-        splits = [c for c in self._run.changes if c.tick <= first.started and c.sides]
-        if not splits or splits[-1].what == "ended":
+        sides = self._sides_at(first.started)
+        if not sides:
             return None
-        sides = splits[-1].sides
-        found = [next((o for o in operations if o.coordinator in side), None) for side in sides]
-        asked = [op for op in found if op is not None and op.outcome is not None]
-        if len(asked) < len(sides):
+        asked = _first_on_each_side(operations, sides)
+        if not asked:
             return None
-        kind, two = OPERATIONS[first.kind], len(sides) == 2
-        title = f"Clients on {'both' if two else f'all {number_word(len(sides))}'} sides "
-        title += f"{_verb(first)} {quote_names(first.key)}"
-        if kind.stores and kind.needs_key:
-            title += f", {join_words([f'to {quote_names(op.value)}' for op in asked])}"
-        values = {op.value for op in asked if op.outcome == "success"}
+        title = f"{_describe_requests(asked)}. {_describe_outcomes(asked)}."
         note = self._count_on_sides(first, sides) if self._run.offered.shows_rounds else ""
-        if not kind.writes and len(values) > 1 and _all_succeeded(asked):
-            note = "No side can know what the others have done."
-            if two:
+        if _are_conflicting_reads(asked):
+            if len(sides) == 2:
                 note = "Neither side can know what the other has done."
-        title = f"{title}. {_describe_outcomes(asked)}."
+            else:
+                note = "No side can know what the others have done."
         start = min(op.started for op in asked) + 1
         end = max(op.ended or 0 for op in asked) + 1
         highlights = self._story.highlights()
         return Scene(
             start, end, title, note, MAJOR, "", highlights, tuple(asked), reveals_outcome=True
         )
+
+    def _sides_at(self, tick: int) -> Sequence[Sequence[int]]:
+        """Return the peers on each side of the partition in `tick`, or () if there is none."""
+        splits = [change for change in self._run.changes if change.tick <= tick and change.sides]
+        if not splits or splits[-1].what == "ended":
+            return ()
+        return splits[-1].sides
 
     def _count_on_sides(self, operation: OperationView, sides: Sequence[Sequence[int]]) -> str:
         """Describe how many answers are needed, and how many copies each side of a split has."""
@@ -435,31 +527,64 @@ class ClientScenes:
         needs = f"Each request needs {count(operation.quorum, 'answer')}"
         if len({*numbers}) == 1 and numbers[0]:
             return f"{needs}, and each side has {copies[0]}."
-        have = [f"{name_span(side)} {'have ' * (not i)}{copies[i]}" for i, side in enumerate(sides)]
+        have = [f"{name_span(sides[0])} have {copies[0]}"]
+        for side, number in zip(sides[1:], copies[1:], strict=True):
+            have.append(f"{name_span(side)} {number}")
         return f"{needs}. {capitalize(join_words(have))}."
 
 
-def _all_succeeded(operations: Sequence[OperationView]) -> bool:
-    return all(operation.outcome == "success" for operation in operations)
+def _first_on_each_side(
+    operations: Sequence[OperationView], sides: Sequence[Sequence[int]]
+) -> list[OperationView]:
+    """Return each side's first operation, or [] if that is missing or unfinished on some side."""
+    firsts = []
+    for side in sides:
+        on_side = [operation for operation in operations if operation.coordinator in side]
+        if not on_side or on_side[0].outcome is None:
+            return []
+        firsts.append(on_side[0])
+    return firsts
+
+
+def _are_conflicting_reads(operations: Sequence[OperationView]) -> bool:
+    if OPERATIONS[operations[0].kind].writes:
+        return False
+    have_succeeded = all(operation.outcome == "success" for operation in operations)
+    return have_succeeded and len({operation.value for operation in operations}) > 1
+
+
+def _describe_requests(operations: Sequence[OperationView]) -> str:
+    """Describe the same request on each side of a partition, without a full stop."""
+    first = operations[0]
+    kind = OPERATIONS[first.kind]
+    all_ = "both" if len(operations) == 2 else f"all {number_word(len(operations))}"
+    text = f"Clients on {all_} sides {_verb(first)} {quote_names(first.key)}"
+    if kind.stores and kind.needs_key:
+        new_values = [f"to {quote_names(operation.value)}" for operation in operations]
+        text += f", {join_words(new_values)}"
+    return text
 
 
 def _describe_outcomes(operations: Sequence[OperationView]) -> str:
     """Describe the outcomes of one request on each side of a partition, without a full stop."""
-    kind, two = OPERATIONS[operations[0].kind], len(operations) == 2
-    successes = [operation for operation in operations if operation.outcome == "success"]
-    all_ = "Both" if two else f"All {number_word(len(operations))}"
-    if len(successes) < len(operations):
-        subject = "Neither" if two else "None"
+    kind = OPERATIONS[operations[0].kind]
+    is_pair = len(operations) == 2
+    successes = sum(operation.outcome == "success" for operation in operations)
+    if successes < len(operations):
         if successes:
-            subject = f"Only {number_word(len(successes))}"
+            subject = f"Only {number_word(successes)}"
+        else:
+            subject = "Neither" if is_pair else "None"
         if not kind.writes:
-            return f"{subject} {'get' if len(successes) > 1 else 'gets'} an answer"
-        return f"{subject} {'succeed' if len(successes) > 1 else 'succeeds'}"
+            return f"{subject} {'get' if successes > 1 else 'gets'} an answer"
+        return f"{subject} {'succeed' if successes > 1 else 'succeeds'}"
+
+    subject = "Both" if is_pair else f"All {number_word(len(operations))}"
     if kind.writes:
-        return f"{all_} are told that it is {'done' if kind.deletes else 'saved'}"
-    values = [*dict.fromkeys(quote_names(op.value) for op in successes)]
+        return f"{subject} are told that it is {'done' if kind.deletes else 'saved'}"
+    values = list(dict.fromkeys(quote_names(operation.value) for operation in operations))
     if len(values) == 1:
-        return f"{all_} get {values[0]}"
-    return (
-        f"One gets {values[0]}, the other {values[1]}" if two else f"They get {join_words(values)}"
-    )
+        return f"{subject} get {values[0]}"
+    if is_pair:
+        return f"One gets {values[0]}, the other {values[1]}"
+    return f"They get {join_words(values)}"

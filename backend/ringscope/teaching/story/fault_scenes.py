@@ -1,7 +1,7 @@
 """Build the scenes of faults and partitions, and of the false suspicions that they cause."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ringscope.faults.fault import LastingFault, NetworkFault
 from ringscope.faults.network import Split
@@ -19,7 +19,13 @@ from ringscope.phrasing import (
     verb,
 )
 from ringscope.protocol.store.messages import is_repair_version
-from ringscope.teaching.story.facts import GroupChange, StoredCopy, StoryFacts
+from ringscope.teaching.story.facts import (
+    CrossSplitCounts,
+    GroupChange,
+    ListingCounts,
+    StoredCopy,
+    StoryFacts,
+)
 from ringscope.teaching.story.reactions import Reactions, chapter_title, ticks_after
 from ringscope.teaching.story.scene import (
     AFTERMATH_TICKS,
@@ -62,8 +68,10 @@ class FaultScenes:
         """Yield captions on the live peers that get suspected after `change` starts a fault."""
         assert change.fault is not None
         live = {*self._run.members(change.tick + 1)}
+        live_targets = [peer for peer in change.fault.peers if peer in live]
+        # Maps the times of the suspicion and of the removal (0 for never) to the peers.
         found: dict[tuple[int, int], list[int]] = {}
-        for peer in [peer for peer in change.fault.peers if peer in live][:NAMED]:
+        for peer in live_targets[:NAMED]:
             suspected, removed = self._reactions.detection_times(change._replace(peers=(peer,)))
             if suspected:
                 found.setdefault((suspected, removed or 0), []).append(peer)
@@ -98,7 +106,8 @@ class FaultScenes:
             )
         note += self._reactions.explain_suspicion()
         is_new = self._story.is_new("unfounded")
-        title = f"{capitalize(peers) if is_new else f'Again {peers}'} suspected."
+        subject = capitalize(peers) if is_new else f"Again {peers}"
+        title = f"{subject} suspected."
         yield Scene(time - 4, time, title, note, NORMAL, "", (("view", "members"),))
 
     def _suspected_by_some(self, change: GroupChange) -> Iterator[Scene]:
@@ -106,25 +115,32 @@ class FaultScenes:
 
         It shows the peak of suspicion against a peer that is the target of `change.fault`.
         """
-        assert change.fault is not None
-        found = [
-            (counts.suspected, -counts.snapshot, peer, counts.others)
-            for peer in change.fault.peers[:NAMED]
-            if peer in self._run.members(change.tick + 1)
-            for counts in self._run.listing_counts(peer, change.tick + 1)
-            if counts.snapshot
-            <= min(
-                self._next_fault_tick(change),
-                self._reactions.end_of(change._replace(peers=(peer,))),
-            )
-        ]
-        number, time, peer, others = max(found, default=(0, 0, 0, 0))
-        if number:
-            subject = f"{capitalize(number_word(number))} of {count(others, 'other peer')}"
-            suspect = verb(number, "suspects", "suspect")
+        suspicions = list(self._listings_of_targets(change))
+        if not suspicions:
+            return
+        # We show the earliest moment with the most suspicions.
+        peer, peak = max(suspicions, key=_rank_suspicion)
+        if peak.suspected:
+            number = capitalize(number_word(peak.suspected))
+            subject = f"{number} of {count(peak.others, 'other peer')}"
+            suspect = verb(peak.suspected, "suspects", "suspect")
             title = f"{subject} {suspect} peer {peer}, although it is alive."
             note = "To the other peers, silence looks just like a crash."
-            yield Scene(-time - 3, -time, title, note, NORMAL, "", (("peer", peer),))
+            time = peak.snapshot
+            yield Scene(time - 3, time, title, note, NORMAL, "", (("peer", peer),))
+
+    def _listings_of_targets(self, change: GroupChange) -> Iterator[tuple[int, ListingCounts]]:
+        """Yield how the others list each live target of `change.fault`, until the next change."""
+        assert change.fault is not None
+        live = self._run.members(change.tick + 1)
+        for peer in change.fault.peers[:NAMED]:
+            if peer not in live:
+                continue
+            end = self._reactions.end_of(change._replace(peers=(peer,)))
+            until = min(self._next_fault_tick(change), end)
+            for counts in self._run.listing_counts(peer, change.tick + 1):
+                if counts.snapshot <= until:
+                    yield peer, counts
 
     def _next_fault_tick(self, change: GroupChange) -> int:
         """Return the next tick in which any fault begins or ends, or else the end of the run."""
@@ -134,52 +150,55 @@ class FaultScenes:
     # --- partitions ------------------------------------------------------------------------------
 
     def _partition_scenes(self, change: GroupChange) -> Iterator[Scene]:
-        sides, tick = change.sides, change.tick
-        two = len(sides) == 2
-        if two:
-            title = (
-                f"The network splits: {name_span(sides[0])} on one side, {name_span(sides[1])} on "
-                "the other."
-            )
-            link = "one side to the other"
-        else:
-            parts = join_words([name_span(side) for side in sides])
-            title = f"The network splits into {number_word(len(sides))} parts"
-            title += f": {parts}." if len(sides) <= NAMED else "."
-            link = "one part to another"
-        note = "This is not a crash: all peers keep running, but no message gets from "
-        yield Scene(tick, tick + 1, title, f"{note}{link}.", MAJOR, "The network splits")
+        sides = change.sides
+        tick = change.tick
+        yield _split_scene(change)
         until = self._next_fault_tick(change)
         across = [counts for counts in self._run.across if tick < counts.snapshot <= until]
-        size = sum(map(len, sides))
-        pairs = sum(len(side) * (size - len(side)) for side in sides)
-        suspected = next((a.snapshot for a in across if a.listed == a.suspected == pairs), None)
-        # A peer that started after the split is unknown to the other side, so it is not suspected.
-        if suspected and {*self._run.members(suspected)} <= {p for side in sides for p in side}:
-            title = "Each part suspects all peers in the other parts."
-            if two:
+        if suspected := self._find_mutual_suspicion(sides, across):
+            if len(sides) == 2:
                 title = "Each side suspects all peers on the other side."
+            else:
+                title = "Each part suspects all peers in the other parts."
             note = "To the peers, a broken network looks just like a crash."
             yield Scene(suspected - 3, suspected, title, note, MAJOR)
+
         removed = next((counts.snapshot for counts in across if counts.listed == 0), None)
         if removed is None:
             return
-        lists = "neither side lists the other" if two else "no part lists the others"
+        lists = "neither side lists the other" if len(sides) == 2 else "no part lists the others"
         title = f"{ticks_after(tick + 1, removed)} after the split, {lists} any more."
         rings = "rings" if self._run.has_ring else "groups"
         note = f"Now there are {number_word(len(sides))} separate {rings}, with no peer in common."
         yield Scene(removed - 3, removed, title, note, MAJOR, "", self._story.highlights())
         for scene in self._reactions.copied(tick, min(until, removed + AFTERMATH_TICKS)):
-            holders = self._story.values(scene.tick).keys()
-            [fewest, *more] = sorted({len(holders & {*side}) for side in sides})
-            if not more:
-                copies = count(fewest, "copy", "copies")
-                text = f"Each {'side' if two else 'part'} has {copies} now."
-                scene = scene._replace(
-                    title=text,
-                    note=f"{scene.title} The peers did this without a request from a client.",
-                )
-            yield scene
+            yield self._with_copies_per_side(scene, sides)
+
+    def _find_mutual_suspicion(
+        self, sides: Sequence[Sequence[int]], across: Sequence[CrossSplitCounts]
+    ) -> int | None:
+        """Return the first time in `across` at which each side suspects all others, or None."""
+        peers = {peer for side in sides for peer in side}
+        pairs = sum(len(side) * (len(peers) - len(side)) for side in sides)
+        for counts in across:
+            if counts.listed == counts.suspected == pairs:
+                # A peer that started after the split is unknown to the other side, so it is not
+                # suspected.
+                has_no_newcomer = peers.issuperset(self._run.members(counts.snapshot))
+                return counts.snapshot if has_no_newcomer else None
+        return None
+
+    def _with_copies_per_side(self, scene: Scene, sides: Sequence[Sequence[int]]) -> Scene:
+        """Return a `scene` about new copies, with a new title if all sides have equally many."""
+        holders = self._story.values(scene.tick).keys()
+        numbers = {len(holders & set(side)) for side in sides}
+        if len(numbers) > 1:
+            return scene
+        side = "side" if len(sides) == 2 else "part"
+        return scene._replace(
+            title=f"Each {side} has {count(numbers.pop(), 'copy', 'copies')} now.",
+            note=f"{scene.title} The peers did this without a request from a client.",
+        )
 
     def ended(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes that show the end of a fault, unless a similar fault is still active."""
@@ -190,12 +209,7 @@ class FaultScenes:
             return  # Another partition has replaced this one.
         if not fault.peers and any(type(other) is type(fault) for other in others):
             return  # Another fault of the same kind is still active.
-        complete = next(
-            (time for time, is_complete in self._run.complete_since if is_complete and time > tick),
-            None,
-        )
-        if complete and complete > min(self._next_fault_tick(change), tick + 2 * AFTERMATH_TICKS):
-            complete = None
+        complete = self._find_complete_soon_after(change)
         note = ""
         if complete:
             peers = count(len(self._run.members(complete)), "peer")
@@ -205,6 +219,14 @@ class FaultScenes:
         else:
             title = fault.format_sentence(fault.ended)
             yield Scene(tick, complete or tick + 1, title, note, NORMAL if complete else MINOR)
+
+    def _find_complete_soon_after(self, change: GroupChange) -> int | None:
+        """Return when all peers list each other again if that is soon after `change`, or None."""
+        latest = min(self._next_fault_tick(change), change.tick + 2 * AFTERMATH_TICKS)
+        for time, is_complete in self._run.complete_since:
+            if is_complete and change.tick < time <= latest:
+                return time
+        return None
 
     def _merge_scenes(self, tick: int, complete: int | None, note: str) -> Iterator[Scene]:
         """Yield captioned steps that narrate the end of a network partition in `tick`.
@@ -218,13 +240,11 @@ class FaultScenes:
         copies = story.values(time)
         values = sorted({*copies.values()})
         if len(values) > 1:
-            holders = {
-                wanted: [p for p, value in copies.items() if value == wanted] for wanted in values
-            }
-            on = [
-                f"{quote_names(value)} on {name_peers(group)}" for value, group in holders.items()
-            ]
-            note = f"But {key} has {number_word(len(values))} values: {', and '.join(on)}."
+            clauses = []
+            for value in values:
+                holders = [peer for peer, held in copies.items() if held == value]
+                clauses.append(f"{quote_names(value)} on {name_peers(holders)}")
+            note = f"But {key} has {number_word(len(values))} values: {', and '.join(clauses)}."
         elif time != complete:
             note = ""
         # Start after the scenes of operations that began during the partition and have ended.
@@ -253,7 +273,8 @@ class FaultScenes:
         losers = [copy for copy in copies if copy.value not in (None, winner.value)]
         writers = [*map(self._writer, losers)]
         last = max(writers, key=lambda writer: writer.started)
-        won, lost = quote_names(winner.value), quote_names(*dict.fromkeys(o.value for o in losers))
+        won = quote_names(winner.value)
+        lost = quote_names(*dict.fromkeys(copy.value for copy in losers))
         title, note = f"The newest value wins: {won} replaces {lost}.", ""
         if losers[-1].version > winner.version:
             title = f"Only {won} is left: all copies of {quote_names(losers[-1].value)} are gone."
@@ -275,26 +296,23 @@ class FaultScenes:
             and stored.value == copy.value
             and stored.version <= copy.version
         ]
-        return self._run.operation(max(versions, default=copy.version)[1])
+        _, transaction, _ = max(versions, default=copy.version)
+        return self._run.operation(transaction)
 
     def _explain_version(self, winner: StoredCopy, loser: OperationView) -> str:
         """Return a sentence on why `winner` has a higher version than the later write `loser`."""
         if is_repair_version(winner.version):
             return "Since then, a repair has given the winning value a new version."
-        source = self._run.operation(winner.version[1])
+        _, transaction, _ = winner.version
+        source = self._run.operation(transaction)
         if source.started >= loser.started:
             return (
                 f"Since then, peer {source.coordinator} has repaired the copies of the winning "
                 "value, with a new version."
             )
-        clocks = [
-            fault
-            for operation, sign in ((source, 1), (loser, -1))
-            for fault in active_faults(self._run, operation.started)
-            if isinstance(fault, Skew)
-            and fault.peer == operation.coordinator
-            and sign * fault.by > 0
-        ]
+        ahead = [skew for skew in self._skews_of_coordinator(source) if skew.by > 0]
+        behind = [skew for skew in self._skews_of_coordinator(loser) if skew.by < 0]
+        clocks = ahead + behind
         if sum(abs(clock.by) for clock in clocks) > loser.started - source.started:
             wrong = join_words(clock.format_sentence(clock.says) for clock in clocks)
             return f"Each value gets its time from a peer's clock, and {wrong}."
@@ -303,13 +321,45 @@ class FaultScenes:
             "above the version of another write."
         )
 
+    def _skews_of_coordinator(self, operation: OperationView) -> list[Skew]:
+        return [
+            fault
+            for fault in active_faults(self._run, operation.started)
+            if isinstance(fault, Skew) and fault.peer == operation.coordinator
+        ]
+
     def _settled_since(self, tick: int) -> int | None:
         """Return the first time after `tick` at which the copies of the story's key become equal.
 
         Returns None if that never happens.
         """
-        later = [time for time, _ in self._story.key_history if time > tick]
-        return next((t for t in later if len({*self._story.values(t).values()}) == 1), None)
+        for time, _ in self._story.key_history:
+            if time > tick and len(set(self._story.values(time).values())) == 1:
+                return time
+        return None
+
+
+def _split_scene(change: GroupChange) -> Scene:
+    """Return the scene in which a partition begins."""
+    sides = change.sides
+    if len(sides) == 2:
+        title = (
+            f"The network splits: {name_span(sides[0])} on one side, {name_span(sides[1])} on "
+            "the other."
+        )
+        link = "one side to the other"
+    else:
+        parts = join_words([name_span(side) for side in sides])
+        title = f"The network splits into {number_word(len(sides))} parts"
+        title += f": {parts}." if len(sides) <= NAMED else "."
+        link = "one part to another"
+    note = f"This is not a crash: all peers keep running, but no message gets from {link}."
+    return Scene(change.tick, change.tick + 1, title, note, MAJOR, "The network splits")
+
+
+def _rank_suspicion(listing: tuple[int, ListingCounts]) -> tuple[int, ...]:
+    peer, counts = listing
+    return counts.suspected, -counts.snapshot, peer, counts.others
 
 
 def active_faults(run: StoryFacts, tick: int) -> list[LastingFault]:

@@ -32,10 +32,14 @@ def with_grade(scenes: Sequence[Scene], checks: Sequence[Check], subject: str) -
     if not checks:
         return [*scenes]
     *before, last = scenes
-    points = f"{sum(c.points for c in checks)} of {sum(c.max for c in checks)} points"
+    earned = sum(check.points for check in checks)
+    possible = sum(check.max for check in checks)
+    points = f"{earned} of {possible} points"
     title, notes = f"The {subject} gets {points}.", []
     if lost := [check for check in checks if check.passed is False]:
-        costs = (f"{pluralize(c.max - c.points, 'point')} in “{c.title}”" for c in lost)
+        costs = (
+            f"{pluralize(check.max - check.points, 'point')} in “{check.title}”" for check in lost
+        )
         notes.append(f"The {subject} loses {join_words(costs)}.")
     if pending := sum(check.passed is None for check in checks):
         title = f"So far the {subject} has {points}."

@@ -22,14 +22,12 @@ def opening_scene(run: StoryFacts) -> Scene | None:
     time = run.tick
     members = len(run.members(time))
     peers = capitalize(count(members, "peer"))
-    if run.complete_since[-1][1] and members >= run.initial_peers:
+    _, is_complete = run.complete_since[-1]
+    have_all_started = members >= run.initial_peers
+    has_anything_happened = run.changes or run.operations or run.nodes.violations
+    if is_complete and have_all_started:
         title = f"{peers} have found each other." if members > 1 else "One peer is running alone."
-    elif (
-        run.changes
-        or run.operations
-        or run.nodes.violations
-        or (members >= run.initial_peers and not run.has_lists)
-    ):
+    elif has_anything_happened or (have_all_started and not run.has_lists):
         title = f"{peers} {verb(members, 'is', 'are')} in the group."
     else:
         return None
@@ -85,53 +83,93 @@ def closing_scene(story: StoryContext) -> Scene:
     """Return the last scene, which sums up the final state of the group, keys and requests."""
     run = story.run
     time = run.tick
-    members = len(run.members(time))
-    is_complete, complete = run.complete_since[-1][1], run.complete or 0
-    title = f"At the end, {count(members, 'peer')} {verb(members, 'is', 'are')} in the group"
-    title += ", and each peer lists all the others." if is_complete and members > 1 else "."
-    if not members:
-        title = "At the end, no peer is left in the group."
-    copies, missing, lost = run.counts
-    notes = [*describe_states(run, run.members(time), time), *describe_failures(run)]
-    if run.keeps_lists and (down := run.listed_while_down()):
-        are = verb(len(down), "is", "are")
-        notes.insert(0, f"{capitalize(name_peers(down))} {are} down, but still in a member list.")
-    if wait := describe_final_wait(run):
-        notes.append(wait)
-    elif lost:
-        keys = capitalize(count(lost, "key is", "keys are"))
-        notes.append(f"{keys} missing: no running peer has a copy any more.")
-    elif copies:
-        subject = capitalize(count(missing, "copy is", "copies are")) if missing else "No copy is"
-        notes.append(f"{subject} missing.")
-    ended = [operation for operation in story.operations if operation.outcome]
-    if unanswered := sum(operation.outcome in ("timeout", "lost") for operation in ended):
-        subject = f"{number_word(unanswered)} of {number_word(len(ended))} requests"
-        subject = capitalize(subject) if len(ended) > 1 else "The only request"
-        notes.append(f"{subject} got no answer.")
-    elif len(ended) > 1 and not lost and not story.wrong:
-        all_ = "Both" if len(ended) == 2 else f"All {number_word(len(ended))}"
-        notes.append(f"{all_} requests got an answer.")
-    if wrong := sum(operation.transaction in story.wrong for operation in ended):
-        subject = count(wrong, "answer was", "answers were")
-        notes.append(
-            f"{capitalize(subject) if wrong < MAX_WRONG_ANSWERS else f'At least {subject}'} wrong."
-        )
-    if (
-        (open_ := len(story.operations) - len(ended))
-        and not story.t_fail
-        and run.offered.shows_rounds
-    ):
-        notes.append(f"The log does not show how {count(open_, 'request')} ended.")
-    notes += _describe_unchecked(story)
-    # A peer that leaves keeps its own member list until the end, so this test is unreliable then.
-    has_left = any(change.what == "left" for change in run.changes)
-    if run.complete_since[-1][0] <= complete < run.false_suspicions[-1][0] and not has_left:
+    notes = [
+        *_describe_listed_while_down(run),
+        *describe_states(run, run.members(time), time),
+        *describe_failures(run),
+        *_describe_final_copies(run),
+        *_describe_answers(story),
+        *_describe_unfinished_requests(story),
+        *_describe_unchecked(story),
+    ]
+    if _has_only_suspected_live_peers(run):
         notes.append("No live peer was ever removed from a list.")
-    if active := active_faults(run, run.changes[-1].tick) if run.changes else []:
-        notes.append(f"Until the end of the run, {active[-1].format_sentence(active[-1].says)}.")
-    if not story.operations and not run.changes and not run.offered.may_crash:
+    active = active_faults(run, run.changes[-1].tick) if run.changes else []
+    if active:
+        fault = active[-1]
+        notes.append(f"Until the end of the run, {fault.format_sentence(fault.says)}.")
+    is_uneventful = not story.operations and not run.changes and not run.offered.may_crash
+    if is_uneventful:
         notes = [
             "Nothing has happened to the peers. You can add faults and requests in the workbench."
         ]
-    return Scene(time, time, title, " ".join(notes), MAJOR, "The end")
+    return Scene(time, time, _describe_final_group(run), " ".join(notes), MAJOR, "The end")
+
+
+def _describe_final_group(run: StoryFacts) -> str:
+    members = len(run.members(run.tick))
+    if not members:
+        return "At the end, no peer is left in the group."
+    group = f"At the end, {count(members, 'peer')} {verb(members, 'is', 'are')} in the group"
+    _, is_complete = run.complete_since[-1]
+    if is_complete and members > 1:
+        return f"{group}, and each peer lists all the others."
+    return f"{group}."
+
+
+def _describe_listed_while_down(run: StoryFacts) -> Iterator[str]:
+    if not run.keeps_lists:
+        return
+    if down := run.listed_while_down():
+        are = verb(len(down), "is", "are")
+        yield f"{capitalize(name_peers(down))} {are} down, but still in a member list."
+
+
+def _describe_final_copies(run: StoryFacts) -> Iterator[str]:
+    copies, missing, lost = run.counts
+    if wait := describe_final_wait(run):
+        yield wait
+    elif lost:
+        keys = capitalize(count(lost, "key is", "keys are"))
+        yield f"{keys} missing: no running peer has a copy any more."
+    elif copies:
+        subject = capitalize(count(missing, "copy is", "copies are")) if missing else "No copy is"
+        yield f"{subject} missing."
+
+
+def _describe_answers(story: StoryContext) -> Iterator[str]:
+    """Yield sentences on how many requests got no answer, and how many got a wrong answer."""
+    _, _, lost_keys = story.run.counts
+    ended = [operation for operation in story.operations if operation.outcome]
+    unanswered = sum(operation.outcome in ("timeout", "lost") for operation in ended)
+    if unanswered:
+        subject = f"{number_word(unanswered)} of {number_word(len(ended))} requests"
+        subject = capitalize(subject) if len(ended) > 1 else "The only request"
+        yield f"{subject} got no answer."
+    elif len(ended) > 1 and not lost_keys and not story.wrong:
+        subject = "Both" if len(ended) == 2 else f"All {number_word(len(ended))}"
+        yield f"{subject} requests got an answer."
+
+    wrong = sum(operation.transaction in story.wrong for operation in ended)
+    if wrong:
+        answers = count(wrong, "answer was", "answers were")
+        subject = capitalize(answers) if wrong < MAX_WRONG_ANSWERS else f"At least {answers}"
+        yield f"{subject} wrong."
+
+
+def _describe_unfinished_requests(story: StoryContext) -> Iterator[str]:
+    unfinished = sum(not operation.outcome for operation in story.operations)
+    is_log = not story.t_fail and story.run.offered.shows_rounds
+    if unfinished and is_log:
+        yield f"The log does not show how {count(unfinished, 'request')} ended."
+
+
+def _has_only_suspected_live_peers(run: StoryFacts) -> bool:
+    """Return whether live peers were suspected after the group was complete, but never removed."""
+    # A peer that leaves keeps its own member list until the end, so this test is unreliable then.
+    if any(change.what == "left" for change in run.changes):
+        return False
+    first_complete = run.complete or 0
+    last_list_change, _ = run.complete_since[-1]
+    last_suspicion_change, _ = run.false_suspicions[-1]
+    return last_list_change <= first_complete < last_suspicion_change

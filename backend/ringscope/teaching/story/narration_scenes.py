@@ -30,18 +30,28 @@ def said_scenes(story: StoryContext) -> Iterator[Scene]:
     as repeats.
     """
     changes = [change.tick for change in story.run.changes]
-    # The key is the sentence's form and the number of group changes before it.
+    # The key is the sentence's form and the number of group changes before it (its *period*).
     groups: dict[tuple[str, int], list[NodeSaid]] = {}
     for said in story.run.nodes.said:
         group = groups.setdefault((_form(said), bisect_right(changes, said.tick)), [])
         if not group or said.tick - group[0].tick < _TOGETHER_TICKS:
             group.append(said)
-    firsts = {form: (form, period) for form, period in reversed(groups)}
-    chosen = sorted(groups, key=lambda key: firsts[key[0]] != key)[:_MAX_SCENES]
+    first_periods: dict[str, int] = {}
+    for form, period in groups:
+        first_periods.setdefault(form, period)
+    new = list(first_periods.items())
+    repeated = [(form, period) for form, period in groups if period != first_periods[form]]
+    chosen = (new + repeated)[:_MAX_SCENES]
     introduced: set[int] = set()
-    for group in (group for key, group in groups.items() if key in chosen):
+    for key, group in groups.items():
+        if key not in chosen:
+            continue
         tick = group[0].tick
-        waiting = [o for o in story.operations if o.started <= tick < (o.ended or story.run.tick)]
+        waiting = [
+            operation
+            for operation in story.operations
+            if operation.started <= tick < (operation.ended or story.run.tick)
+        ]
         # An operation's own scene comes only when it ends, after the peers' sentences about it. So
         # we introduce the request here.
         to_introduce = [op for op in waiting if op.transaction not in introduced][-1:]

@@ -1,7 +1,7 @@
 """Build the scenes of users' nodes: state changes, exceptions and violated invariants."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from ringscope.history.node_states import StateChange
 from ringscope.phrasing import capitalize, count, join_words, name_peers, verb
@@ -22,24 +22,41 @@ def node_scenes(story: StoryContext) -> Iterator[Scene]:
     """
     run = story.run
     yield from said_scenes(story)
-    groups: list[list[StateChange]] = []
-    latest: dict[object, list[StateChange]] = {}
-    for change in () if run.nodes.said else run.nodes.changes():
-        group = latest.get((change.name, change.value))
-        if group is None or change.time - group[0].time >= _TOGETHER_TICKS:
-            group = latest[change.name, change.value] = []
-            groups.append(group)
-        group.append(change)
-    for number, group in enumerate(groups[:_MAX_CHANGES]):
-        yield _state_change_scene(run, group, MAJOR if number < _MAIN_CHANGES else MINOR)
+    if not run.nodes.said:
+        groups = _group_changes(run.nodes.changes())
+        for number, group in enumerate(groups[:_MAX_CHANGES]):
+            yield _state_change_scene(run, group, MAJOR if number < _MAIN_CHANGES else MINOR)
     for violation in run.nodes.violations:
         time = violation.tick + 1
-        title = (
-            f"Something has gone wrong. The invariant “{violation.invariant.removesuffix('.')}” "
-        )
-        title += f"fails: {as_code(violation.error)}." if violation.error else "is violated."
+        invariant = violation.invariant.removesuffix(".")
+        outcome = f"fails: {as_code(violation.error)}" if violation.error else "is violated"
+        title = f"Something has gone wrong. The invariant “{invariant}” {outcome}."
         note = " ".join(describe_states(run, run.members(time), time))
         yield Scene(violation.tick, time, title, note, MAJOR, is_wrong=True, violates="invariant")
+
+
+def _group_changes(changes: Iterable[StateChange]) -> list[list[StateChange]]:
+    """Group the changes in which peers get the same value at about the same time."""
+    groups: list[list[StateChange]] = []
+    latest: dict[object, list[StateChange]] = {}  # The newest group for each name and value.
+    for change in changes:
+        group = latest.get((change.name, change.value))
+        if group is None or change.time - group[0].time >= _TOGETHER_TICKS:
+            group = []
+            latest[change.name, change.value] = group
+            groups.append(group)
+        group.append(change)
+    return groups
+
+
+def _shared_assignments(run: StoryFacts, group: Sequence[StateChange]) -> list[str]:
+    """Return the other assignments that each peer in `group` made together with its change."""
+    first, *others = (run.nodes.changed_with(change).items() for change in group)
+    shared = []
+    for name, value in first:
+        if all((name, value) in other for other in others):
+            shared.append(_format_assignment(name, value))
+    return shared
 
 
 def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scene:
@@ -49,10 +66,8 @@ def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: i
     notes = []
     if all(change.before == first.before for change in group):
         notes.append(f"Before, the value was {', then '.join(map(as_code, first.before[-3:]))}.")
-    along, *others = (run.nodes.changed_with(change).items() for change in group)
-    if shared := [
-        _format_assignment(*pair) for pair in along if all(pair in other for other in others)
-    ]:
+    shared = _shared_assignments(run, group)
+    if shared:
         notes.append(
             f"{verb(len(shared), 'Another change', 'Other changes')} at the same time: "
             f"{join_words(shared[:3])}."
@@ -63,8 +78,8 @@ def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: i
         if peer not in peers and run.nodes.value(first.name, peer, time) == first.value
     ]
     if len(same) == 1:
-        notes.append(f"Peer {same[0]} has {_format_assignment(first.name, first.value)}, too.")
-    shown = _format_assignment(first.name, first.value), *shared[:3]
+        notes.append(f"Peer {same[0]} has {assignment}, too.")
+    shown = (assignment, *shared[:3])
     note, highlights = " ".join(notes), highlight_peers(peers)
     return Scene(first.since - 1, time, title, note, weight, "", highlights, states=shown)
 
@@ -92,28 +107,30 @@ def describe_failures(run: StoryFacts) -> Iterator[str]:
     stops = [error for error in run.nodes.errors.values() if error.limit]
     if errors := len(run.nodes.errors) - len(stops):
         yield f"Handlers raised {count(errors, 'exception')}."
-    yield from (error.brief for error in stops[:1])
+    if stops:
+        yield stops[0].brief
     if violations := len(run.nodes.violations):
         yield f"{capitalize(count(violations, 'invariant was', 'invariants were'))} violated."
 
 
 def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
     """Return `scene`, the caption of `crash`, with details added if an exception caused it."""
-    errors = (story.run.nodes.errors.get((crash.tick, peer)) for peer in crash.peers)
-    error = next(filter(None, errors), None)
-    if error is None:
+    errors = story.run.nodes.errors
+    raising = [peer for peer in crash.peers if (crash.tick, peer) in errors]
+    if not raising:
         return scene
+    error = errors[crash.tick, raising[0]]
     location = f"{error.file}:{error.line}"
-    handled = f", while it handled {as_code(error.handled)}" if error.handled else ""
-    note = (
-        f"The handler {as_code(error.handler)} of peer {error.peer} raised {as_code(error.error)} "
-    )
-    note += f"in {as_code(location)}{handled}."
     if story.run.offered.is_remote or error.limit:  # These errors already have a full sentence.
         note = error.text
-    return scene._replace(
-        note=note, weight=MAJOR if story.is_new(location) else scene.weight, is_wrong=True
-    )
+    else:
+        handled = f", while it handled {as_code(error.handled)}" if error.handled else ""
+        note = (
+            f"The handler {as_code(error.handler)} of peer {error.peer} raised "
+            f"{as_code(error.error)} in {as_code(location)}{handled}."
+        )
+    weight = MAJOR if story.is_new(location) else scene.weight
+    return scene._replace(note=note, weight=weight, is_wrong=True)
 
 
 def _format_assignment(name: str, value: object) -> str:

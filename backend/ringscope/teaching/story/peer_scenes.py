@@ -55,44 +55,32 @@ class PeerScenes:
                 before = [crash for crash in of_holders if crash.tick <= (operation.ended or 0)]
                 if before:
                     return before[-1]
-        return next(iter([*of_holders, *crashes]), None)
+        if of_holders:
+            return of_holders[0]
+        return crashes[0] if crashes else None
 
     def crashed(self, change: GroupChange) -> Iterator[Scene]:
         """Yield captioned steps that narrate the crash `change` and the others' reactions."""
-        story, peers, tick = self._story, change.peers, change.tick
-        key = quote_names(story.key)
-        before, after = story.values(tick), story.values(tick + 1)
-        holders = {*peers} & before.keys()
-        lost = holders - after.keys()
+        story = self._story
+        peers = change.peers
+        tick = change.tick
         is_main = change == self._main_crash
-        note = "The other peers are not told about a crash. They need time to notice it."
-        if not self._run.has_lists:
-            note = "The other peers are not told about a crash."
-        if lost and len(after) < len(before):
-            copies = capitalize(count(len(after), "copy", "copies"))
-            note = f"{copies} of {key} {verb(len(after), 'is', 'are')} left. {note}"
-        elif before and not holders:
-            note = f"{verb(len(peers), 'It', 'They')} held no copy of {key}."
+        loses_copy = self._loses_copy(change)
+        if is_main or self._ends_group(change):
+            weight = MAJOR
+        elif loses_copy and story.is_new("crash"):
+            weight = NORMAL
+        else:
+            weight = MINOR
         crash = verb(len(peers), "crashes", "crash at the same moment")
         title = f"{capitalize(name_peers(peers))} {crash}."
-        crashes = (self._run.incidents.last(peer, tick, "crashed") for peer in peers)
-        for incident in crashes:
-            if incident and incident.within:
-                clause = incident.within.clause
-                note = f"Peer {incident.peer} stops in the middle of a step, {clause}. {note}"
-        highlights = story.highlights(peers) if before else highlight_peers(peers)
-        if keys := 0 if lost else self._run.lost_keys_at(tick + 1) - self._run.lost_keys_at(tick):
-            are = capitalize(count(keys, "key is", "keys are"))
-            note = f"{are} lost: no other peer had a copy."
-        if is_last := self._ends_group(change):
-            note = _NOBODY
-        weight = (
-            MAJOR if is_main or is_last else NORMAL if lost and story.is_new("crash") else MINOR
-        )
+        states = describe_states(self._run, peers, tick, "had")
+        note = " ".join([*states, self._describe_crash(change)])
+        highlights = story.highlights(peers) if story.values(tick) else highlight_peers(peers)
         chapter = chapter_title(change)
-        note = " ".join([*describe_states(self._run, peers, tick, "had"), note])
         crash_scene = Scene(tick, tick + 1, title, note, weight, chapter, highlights, change=change)
         yield with_error(story, crash_scene, change)
+
         suspected, removed = self._reactions.detection_times(change)
         if is_main and suspected:
             yield self._reactions.suspected(change, suspected)
@@ -100,18 +88,65 @@ class PeerScenes:
         if is_main and removed and removed > tick + 1:
             yield self._reactions.removed(change, removed)
         yield from self._relisted(change)
-        if removed and (is_main or lost):
-            since = ticks_after(tick + 1, removed)
-            unlisted = f"{since} after the crash, no peer lists {name_peers_again(peers)} any more."
-            for scene in self._reactions.copied(tick + 1, removed + AFTERMATH_TICKS):
-                is_explained = is_main or scene.tick < removed
-                note = scene.note if is_explained else f"{unlisted} {scene.note}"
-                yield scene._replace(note=note, weight=NORMAL if is_main else weight)
+        if removed and (is_main or loses_copy):
+            yield from self._copied_after_crash(change, removed, NORMAL if is_main else weight)
+
+    def _loses_copy(self, crash: GroupChange) -> bool:
+        """Return whether a peer has lost its copy of the narrated key in `crash`."""
+        before = self._story.values(crash.tick)
+        after = self._story.values(crash.tick + 1)
+        return any(peer in before and peer not in after for peer in crash.peers)
+
+    def _describe_crash(self, crash: GroupChange) -> str:
+        """Return sentences on the most important consequence of `crash`."""
+        if self._ends_group(crash):
+            return _NOBODY
+        lost_keys = self._run.lost_keys_at(crash.tick + 1) - self._run.lost_keys_at(crash.tick)
+        if lost_keys and not self._loses_copy(crash):
+            keys_are = capitalize(count(lost_keys, "key is", "keys are"))
+            return f"{keys_are} lost: no other peer had a copy."
+        note = self._describe_copies_left(crash)
+        for peer in crash.peers:
+            incident = self._run.incidents.last(peer, crash.tick, "crashed")
+            if incident and incident.within:
+                clause = incident.within.clause
+                note = f"Peer {incident.peer} stops in the middle of a step, {clause}. {note}"
+        return note
+
+    def _describe_copies_left(self, crash: GroupChange) -> str:
+        """Return sentences on what `crash` means for the narrated key, and for the other peers."""
+        key = quote_names(self._story.key)
+        before = self._story.values(crash.tick)
+        after = self._story.values(crash.tick + 1)
+        if before and before.keys().isdisjoint(crash.peers):
+            return f"{verb(len(crash.peers), 'It', 'They')} held no copy of {key}."
+        note = "The other peers are not told about a crash."
+        if self._run.has_lists:
+            note += " They need time to notice it."
+        if self._loses_copy(crash) and len(after) < len(before):
+            copies = capitalize(count(len(after), "copy", "copies"))
+            return f"{copies} of {key} {verb(len(after), 'is', 'are')} left. {note}"
+        return note
+
+    def _copied_after_crash(self, crash: GroupChange, removed: int, weight: int) -> Iterator[Scene]:
+        """Yield the scenes of new copies after `crash`, whose peers are unlisted from `removed`."""
+        since = ticks_after(crash.tick + 1, removed)
+        peers = name_peers_again(crash.peers)
+        unlisted = f"{since} after the crash, no peer lists {peers} any more."
+        for scene in self._reactions.copied(crash.tick + 1, removed + AFTERMATH_TICKS):
+            # Only the main crash has a scene of its own for the removal.
+            is_explained = crash == self._main_crash or scene.tick < removed
+            note = scene.note if is_explained else f"{unlisted} {scene.note}"
+            yield scene._replace(note=note, weight=weight)
 
     def _relisted(self, change: GroupChange) -> Iterator[Scene]:
         """Yield a caption if a peer that crashed in `change` is listed again, once per run."""
         ticks = range(change.tick, self._reactions.end_of(change))
-        found = [o for o in self._run.relistings if o.member in change.peers and o.tick in ticks]
+        found = [
+            relisting
+            for relisting in self._run.relistings
+            if relisting.member in change.peers and relisting.tick in ticks
+        ]
         if not found or not self._story.is_new("relisted"):
             return
         tick, observer, member, removed = found[0]
@@ -149,21 +184,13 @@ class PeerScenes:
     def joined(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes of peers that join or restart, and of any copies made as a result."""
         story, peers, tick = self._story, change.peers, change.tick
-        does = verb(len(peers), "is new and joins", "are new and join")
-        if change.what == "returned":
-            memory = "the data that was on disk" if change.with_disk else "an empty memory"
-            does = f"{verb(len(peers), 'comes', 'come')} back with {memory}"
         next_change = min(
             (later.tick for later in self._run.changes if later.tick > tick), default=self._run.tick
         )
         known = self._known_since(change)
         if known and known > next_change:
             known = None
-        note = ""
-        if known:
-            note = f"{ticks_after(tick, known)} later, all other peers list {pronoun(peers)}."
-            if all(self._was_always_listed(peer, tick) for peer in peers):
-                note = f"The others had never removed {pronoun(peers)} from their lists."
+        note = self._describe_listing(change, known) if known else ""
         restored = {*peers} & story.values(tick + 1).keys() if change.with_disk else ()
         if restored:
             copies = capitalize(count(len(restored), "copy", "copies"))
@@ -174,11 +201,18 @@ class PeerScenes:
         copied = [*self._reactions.copied(since, min(next_change, tick + AFTERMATH_TICKS))]
         weight = NORMAL if story.is_new(change.what) or copied or restored else OMITTED
         chapter = f"{'Return' if change.what == 'returned' else 'Join'} of {short_list(peers)}"
-        title = f"{capitalize(name_peers(peers))} {does}."
+        title = _describe_arrival(change)
         highlights = story.highlights(peers)
         end = known or tick + 1
         yield Scene(tick, end, title, note, weight, chapter, highlights, change=change)
         yield from copied
+
+    def _describe_listing(self, change: GroupChange, known: int) -> str:
+        """Return a sentence that says that all others list `change.peers` at time `known`."""
+        them = pronoun(change.peers)
+        if all(self._was_always_listed(peer, change.tick) for peer in change.peers):
+            return f"The others had never removed {them} from their lists."
+        return f"{ticks_after(change.tick, known)} later, all other peers list {them}."
 
     def _ends_group(self, change: GroupChange) -> bool:
         return not self._run.members(change.tick + 1)
@@ -218,3 +252,13 @@ class PeerScenes:
             and bool(stayed)
             and all(counts.listed == counts.others for counts in known)
         )
+
+
+def _describe_arrival(change: GroupChange) -> str:
+    peers = change.peers
+    if change.what == "returned":
+        memory = "the data that was on disk" if change.with_disk else "an empty memory"
+        does = f"{verb(len(peers), 'comes', 'come')} back with {memory}"
+    else:
+        does = verb(len(peers), "is new and joins", "are new and join")
+    return f"{capitalize(name_peers(peers))} {does}."

@@ -127,7 +127,8 @@ class StoryContext:
             if operation.started not in self.crowds:
                 score[operation.key] += 4 if operation.outcome in ("timeout", "lost") else 1
         if score:
-            return score.most_common(1)[0][0]
+            [(key, _)] = score.most_common(1)
+            return key
         crashed = {peer for change in self.run.changes for peer in change.peers}
         candidates = [
             *(op for op in self.operations if op.outcome == "timeout" and op.answers),
@@ -144,9 +145,9 @@ class StoryContext:
         If more than eight operations start in one tick, only the writes of `self.key` among them
         may.
         """
-        return operation.started not in self.crowds or (
-            operation.key == self.key and operation.writes
-        )
+        if operation.started not in self.crowds:
+            return True
+        return operation.key == self.key and operation.writes
 
     def stored(self, time: int) -> Mapping[int, StoredCopy]:
         """Return each peer's copy of the story's key at `time`, including tombstones."""

@@ -30,8 +30,8 @@ def _turning_point(story: StoryContext, scenes: Sequence[Scene]) -> Scene:
     ]
     if not faults:
         return next((scene for scene in scenes if scene.operations), scenes[0])
-    suffers = next((scene.tick for scene in scenes if _shows_failure(scene)), 0)
-    cause = max((tick for tick in faults if tick < suffers), default=faults[0])
+    first_failure = next((scene.tick for scene in scenes if _shows_failure(scene)), 0)
+    cause = max((tick for tick in faults if tick < first_failure), default=faults[0])
     return next(scene for scene in scenes if scene.tick > cause)
 
 

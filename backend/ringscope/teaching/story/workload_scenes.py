@@ -32,7 +32,8 @@ class WorkloadScenes(ClientScenes):
                 shown = story.highlights()
                 seen.add(result)
                 yield Scene(*span, title, "", weight, "", shown, (operation,), reveals_outcome=True)
-            elif operation.outcome and (unanswered := unanswered + 1) <= _MAX_UNANSWERED:
+            elif operation.outcome and unanswered < _MAX_UNANSWERED:
+                unanswered += 1
                 yield from self._unsuccessful(operation, is_repeated=False)
 
 

@@ -56,20 +56,29 @@ def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
         if created[op.key] <= 1
     )
     for operation in operations:
-        # A reply takes a tick to arrive, so a reply in the last tick cannot have prevented a
-        # failure. It does count for a success, because a program may handle its own reply at once.
-        last = (operation.ended or 0) - (operation.outcome == "failure")
-        yes = len(
-            {answer.peer for answer in operation.answers if answer.ok and answer.tick <= last}
-        )
-        said = f"{count(yes, 'replica')} reported success, but the client was told that the request"
-        if operation.outcome == "failure" and yes >= operation.quorum:
-            found[operation.transaction] = f"{capitalize(said)} failed."
-        elif operation.outcome == "success" and operation.answers and yes < operation.quorum:
-            found[operation.transaction] = (
-                f"{f'Only {said}' if yes else capitalize(said)} succeeded."
-            )
+        if mistake := _describe_miscounted_quorum(operation):
+            found[operation.transaction] = mistake
     return found
+
+
+def _describe_miscounted_quorum(operation: OperationView) -> str:
+    """Describe how the outcome contradicts the number of replicas that said yes, or return ""."""
+    last_tick = operation.ended or 0
+    # A reply takes a tick to arrive, so a reply in the last tick cannot have prevented a failure.
+    # It does count for a success, because a program may handle its own reply at once.
+    if operation.outcome == "failure":
+        last_tick -= 1
+    agreeing = {
+        answer.peer for answer in operation.answers if answer.ok and answer.tick <= last_tick
+    }
+    has_quorum = len(agreeing) >= operation.quorum
+    replicas = count(len(agreeing), "replica")
+    said = f"{replicas} reported success, but the client was told that the request"
+    if operation.outcome == "failure" and has_quorum:
+        return f"{capitalize(said)} failed."
+    if operation.outcome == "success" and operation.answers and not has_quorum:
+        return f"Only {said} succeeded." if agreeing else f"{capitalize(said)} succeeded."
+    return ""
 
 
 def with_wrong_scenes(
@@ -91,18 +100,34 @@ def with_wrong_scenes(
     costs: dict[OperationView, list[Check]] = {
         operation: [] for operation in wrong[:_MAX_WRONG_SCENES]
     }
-    for check in (check for check in checks if check.passed is False):
+    for check in checks:
+        if check.passed is not False:
+            continue
         if operation := next((op for op in wrong if _is_about(check, op)), None):
             costs.setdefault(operation, []).append(check)
         else:
             yield _failed_check_scene(check, story.run.tick)
-    for op, lost in costs.items():
-        title = f"A client {describe_request(op)}. {story.wrong[op.transaction]}"
-        note = f"{_describe_cost(lost)} {escape_undecoded(lost[0].reason)}" if lost else ""
-        start, end, key = op.started + 1, (op.ended or 0) + 1, (("key", op.key),)
-        yield Scene(
-            start, end, title, note, MAJOR, "", key, (op,), reveals_outcome=True, is_wrong=True
-        )
+    for operation, failed_checks in costs.items():
+        yield _wrong_answer_scene(operation, story.wrong[operation.transaction], failed_checks)
+
+
+def _wrong_answer_scene(
+    operation: OperationView, mistake: str, failed_checks: Sequence[Check]
+) -> Scene:
+    note = ""
+    if failed_checks:
+        note = f"{_describe_cost(failed_checks)} {escape_undecoded(failed_checks[0].reason)}"
+    return Scene(
+        since=operation.started + 1,
+        tick=(operation.ended or 0) + 1,
+        title=f"A client {describe_request(operation)}. {mistake}",
+        note=note,
+        weight=MAJOR,
+        highlights=(("key", operation.key),),
+        operations=(operation,),
+        reveals_outcome=True,
+        is_wrong=True,
+    )
 
 
 def _violation_scenes(story: StoryContext) -> Iterator[Scene]:
@@ -110,24 +135,29 @@ def _violation_scenes(story: StoryContext) -> Iterator[Scene]:
 
     The properties `accuracy`, `code` and `invariant` are skipped, as they have their own scenes.
     """
+    monitor = story.run.properties
+    if not monitor:
+        return
     lasting: dict[str, PropertyChange] = {}
-    for change in story.run.properties.changes if story.run.properties else ():
+    for change in monitor.changes:
         # False removals, exceptions and invariant violations have their own scenes.
         if change.standing == "violated" and change.name not in ("accuracy", "code", "invariant"):
             lasting.setdefault(change.name, change)
         else:
             lasting.pop(change.name, None)
-    if story.run.properties and (first := next(iter(lasting.values()), None)):
-        rule = story.run.properties.rule_of(first.name)
-        key = f" for {quote_names(first.key)}" if first.key else ""
-        title = f"Something has gone wrong. The property {first.name} is violated{key}."
-        note = f"The property says: {rule}"
-        if first.name == "eventually":
-            title = f"Something has gone wrong. {first.text}"
-        elif story.run.offered.needs_calm:
-            note += f" {first.text}"
-        time, shown = min(first.tick, story.run.tick - 1), (("key", first.key),) if key else ()
-        yield Scene(time, time, title, note, MAJOR, "", shown, is_wrong=True, violates=first.name)
+    if not lasting:
+        return
+    first = next(iter(lasting.values()))
+    key = f" for {quote_names(first.key)}" if first.key else ""
+    title = f"Something has gone wrong. The property {first.name} is violated{key}."
+    note = f"The property says: {monitor.rule_of(first.name)}"
+    if first.name == "eventually":
+        title = f"Something has gone wrong. {first.text}"
+    elif story.run.offered.needs_calm:
+        note += f" {first.text}"
+    time = min(first.tick, story.run.tick - 1)
+    shown = (("key", first.key),) if first.key else ()
+    yield Scene(time, time, title, note, MAJOR, "", shown, is_wrong=True, violates=first.name)
 
 
 def _is_about(check: Check, operation: OperationView) -> bool:
@@ -139,7 +169,8 @@ def _is_about(check: Check, operation: OperationView) -> bool:
 
 def _failed_check_scene(check: Check, end: int) -> Scene:
     """Return a scene that reports a failed grading check. It is placed before time `end`."""
-    time = max(0, min(end - 1, end if check.tick is None else check.tick + 1))
+    failed_at = end if check.tick is None else check.tick + 1
+    time = max(0, min(end - 1, failed_at))
     title = f"The log fails the check “{check.title}”. {_describe_cost([check])}"
     why = check.explanation
     note = why.causes[0] if why and why.specific else check.reason
