@@ -45,7 +45,8 @@ class _RunningCopiesDurability:
     def on_event(self, event: AnyEvent) -> None:
         """Update `is_violated`. The copy tracker must have received `event` already."""
         if isinstance(event, CopyStored) and event.cause == "write":
-            self._pending_by_transaction[event.version[1]] = event.version, event.value is not None
+            _, transaction, _ = event.version
+            self._pending_by_transaction[transaction] = event.version, event.value is not None
         elif isinstance(event, OperationEnded):
             write = self._pending_by_transaction.pop(event.transaction, None)
             if write and event.outcome == "success":
@@ -136,7 +137,8 @@ def outdated_violations(
     An earlier release may have generated that text. `changes` are the current release's results for
     the run. Only steps that show a failure (`step.wrong`) are checked.
     """
-    if not step.wrong or lesson.scenario.rules > EARLIER_STATES[0][0]:
+    highest_earlier_rules, _ = EARLIER_STATES[0]
+    if not step.wrong or lesson.scenario.rules > highest_earlier_rules:
         return
     for name in map(str.lower, _VIOLATION_CAPTION.findall(step.text)):
         # A story shows a violation in the last tick one tick early, so check the next tick too.

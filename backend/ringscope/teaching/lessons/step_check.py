@@ -19,12 +19,19 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.lessons.conditions import ConditionState, parse_condition
 from ringscope.teaching.lessons.exercise import ExerciseStep, StepTest
 
-#: The wording of each outcome, as in "the operation succeeded" and "it should succeed".
+
+class _Wording(NamedTuple):
+    """The words for an outcome, as in "the operation succeeded" and "it should succeed"."""
+
+    did: str
+    should: str
+
+
 _OUTCOMES = {
-    "success": ("succeeded", "succeed"),
-    "failure": ("was refused", "be refused"),
-    "timeout": ("got no answer", "get no answer"),
-    "lost": ("was lost because its peer stopped", "be lost"),
+    "success": _Wording("succeeded", "succeed"),
+    "failure": _Wording("was refused", "be refused"),
+    "timeout": _Wording("got no answer", "get no answer"),
+    "lost": _Wording("was lost because its peer stopped", "be lost"),
 }
 
 
@@ -130,15 +137,20 @@ class _TestRun:
                     yield _Failure(tick, f"Tick {tick}: {expectation.otherwise}")
 
     def _check_end(self, last: int) -> Iterator[_Failure]:
-        test, scenario = self._test, self._scenario
-        if len(self._state.ended) < len(test.answers):
+        if len(self._state.ended) < len(self._test.answers):
             yield _Failure(last, "The node did not handle every operation. Is a handler missing?")
+        yield from self._check_properties(last)
+        yield from self._check_message_rate(last)
+        yield from self._check_grade(last)
+
+    def _check_properties(self, last: int) -> Iterator[_Failure]:
         verdicts = {
             verdict.name: verdict
             for verdict in summarize_properties(self._state.properties.changes)
         }
-        for name in test.properties:
-            if (verdict := verdicts.get(name)) is None:
+        for name in self._test.properties:
+            verdict = verdicts.get(name)
+            if verdict is None:
                 yield _Failure(
                     last,
                     f"The property {name} is not checked for this node. Keep the handlers and "
@@ -149,16 +161,21 @@ class _TestRun:
                     verdict.violated_at or last,
                     f"The property {name} does not hold. {verdict.text}",
                 )
-        rate = self._sent / scenario.peers / scenario.ticks
-        if test.max_messages is not None and rate > test.max_messages:
-            most = f"at most {test.max_messages} are allowed"
+
+    def _check_message_rate(self, last: int) -> Iterator[_Failure]:
+        rate = self._sent / self._scenario.peers / self._scenario.ticks
+        limit = self._test.max_messages
+        if limit is not None and rate > limit:
+            most = f"at most {limit} are allowed"
             yield _Failure(
                 last, f"On average, a peer sends {rate:.1f} messages per tick, but {most}."
             )
-        for section in grade_run(scenario, self._log.lines):
+
+    def _check_grade(self, last: int) -> Iterator[_Failure]:
+        for section in grade_run(self._scenario, self._log.lines):
             for check in section.checks:
                 if not check.passed:
-                    points = f"{section.total} of {section.max} points in {test.scenario}"
+                    points = f"{section.total} of {section.max} points in {self._test.scenario}"
                     yield _Failure(check.tick or last, f"{points}. {check.title}: {check.reason}")
 
 
@@ -166,9 +183,9 @@ def _check_answer(end: OperationEnded, expected: str) -> Iterator[_Failure]:
     has_value = not OPERATIONS[end.kind].writes and end.outcome == "success"
     allowed = expected.split("|")
     if (end.value if has_value else end.outcome) not in allowed:
-        did = f"returned {end.value}" if has_value else _OUTCOMES[end.outcome][0]
+        did = f"returned {end.value}" if has_value else _OUTCOMES[end.outcome].did
         should = (
-            _OUTCOMES[answer][1] if answer in _OUTCOMES else f"return {answer}"
+            _OUTCOMES[answer].should if answer in _OUTCOMES else f"return {answer}"
             for answer in allowed
         )
         subject = (

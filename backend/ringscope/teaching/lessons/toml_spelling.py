@@ -31,9 +31,10 @@ def read_toml(text: str, kind: type) -> object:
         except tomllib.TOMLDecodeError as error:
             found = re.search(r"\(at line (\d+), column \d+\)$", str(error))
             index = int(found[1]) - 1 if found else -1
-            if (line := _correct_line(lines[index])) == lines[index]:
+            corrected = _correct_line(lines[index])
+            if corrected == lines[index]:
                 raise
-            lines[index] = line
+            lines[index] = corrected
     return read_as(tomllib.loads("\n".join(lines)), kind)
 
 
@@ -46,13 +47,15 @@ def _correct_line(line: str) -> str:
     line = re.sub(r"\s", " ", line).strip(ZERO_WIDTH + " ")
     if line.startswith("//"):
         return f"# {line}"
-    if not (found := _ASSIGNMENT.fullmatch(line)):
+    assignment = _ASSIGNMENT.fullmatch(line)
+    if not assignment:
         return line
-    value = found[2].rstrip(",;")
+    name, value = assignment.groups()
+    value = value.rstrip(",;")
     if re.fullmatch(r"(?i)yes|no|true|false|\d[\d,' ]*", normalize(value)):
         value = f'"{value}"'
     elif value.startswith("["):
         value = re.sub("[“”„]", '"', value)
     elif quoted := re.fullmatch(r"[“”„‘](.*)[”“’]", value):
         value = f'"{quoted[1]}"'
-    return f"{found[1]} = {value}"
+    return f"{name} = {value}"
