@@ -98,20 +98,24 @@ class Confinement:
         assumes reliable channels would get hardly any faults.
         """
         for action in actions:
-            if (
-                self._is_unrestricted
-                or not isinstance(action, NetworkFault)
-                or self._weaken(action)
-            ):
+            if self._is_unrestricted or not isinstance(action, NetworkFault):
                 yield action
-            elif self._peers > 1:
-                end = min(action.end_tick or self._ticks, self._ticks - 1)
-                for _ in range(1 + self._randbelow(_CLOGS) if action.tick < end else 0):
-                    tick = action.tick + self._randbelow(end - action.tick)
-                    source = 1 + self._randbelow(self._peers)
-                    target = 1 + (source + self._randbelow(self._peers - 1)) % self._peers
-                    until = min(tick + 1 + self._randbelow(_CLOG_TICKS), end)
-                    yield Clog(tick, LinkSet((source,), (target,)), until)
+            elif self._weaken(action):
+                yield action  # `admit` weakens it later.
+            else:
+                yield from self._random_clogs(action)
+
+    def _random_clogs(self, fault: NetworkFault) -> Iterator[Clog]:
+        """Yield short clogs of single links, in the ticks in which `fault` would be active."""
+        end = min(fault.end_tick or self._ticks, self._ticks - 1)
+        if self._peers <= 1 or fault.tick >= end:
+            return
+        for _ in range(1 + self._randbelow(_CLOGS)):
+            tick = fault.tick + self._randbelow(end - fault.tick)
+            source = 1 + self._randbelow(self._peers)
+            target = 1 + (source + self._randbelow(self._peers - 1)) % self._peers
+            until = min(tick + 1 + self._randbelow(_CLOG_TICKS), end)
+            yield Clog(tick, LinkSet((source,), (target,)), until)
 
     def admit(self, fault: Fault) -> Fault | None:
         """Return `fault` if the peers are designed for it. Otherwise weaken it, or return None.

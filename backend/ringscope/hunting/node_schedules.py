@@ -33,7 +33,9 @@ def unfit_classes(scenario: Scenario) -> set[str]:
         unfit |= {"members", "rejoin", "exodus", "growth", "turnover"}
     if not capabilities.uses_ring:
         unfit.add("replicas")
-    return unfit if capabilities.has_clients else unfit | {"crowd"}
+    if not capabilities.has_clients:
+        unfit.add("crowd")
+    return unfit
 
 
 def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
@@ -55,10 +57,10 @@ def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action
         # These would bring a peer back without its disk.
         elif needs_disk and isinstance(action, Join | Churn):
             continue
+        if needs_disk and isinstance(action, Restart):
+            action = action.replace(keep=True)
         if has_lists or max(action.peers, default=0) <= size:
-            yield (
-                action.replace(keep=True) if needs_disk and isinstance(action, Restart) else action
-            )
+            yield action
 
 
 def fit_operations(
@@ -77,9 +79,11 @@ def fit_operations(
         return
     has_numbers = writes_numbers(scenario)
     for action in profile_of(scenario).fit_clients(actions):
-        if has_numbers and isinstance(action, ClientOperation) and action.stores and action.value:
-            action = action.replace(value=action.value.removeprefix("v"))
-        if not isinstance(action, ClientOperation) or capabilities.handles(action.kind):
+        if not isinstance(action, ClientOperation):
+            yield action
+        elif capabilities.handles(action.kind):
+            if has_numbers and action.stores and action.value:
+                action = action.replace(value=action.value.removeprefix("v"))
             yield action
 
 
@@ -101,7 +105,8 @@ def reboots(scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> 
     state, such as an unsaved vote, only matters when a message from before the crash arrives.
     """
     first = scenario.start_tick(scenario.peers) + 1
-    first += 0 if randbelow(3) else randbelow(max(1, at.ticks - first))
+    if randbelow(3) == 0:
+        first += randbelow(max(1, at.ticks - first))
     end = min(first + 100, at.ticks - 1)
     # The delay has no UNTIL, because changing its end would change its random draws and hinder
     # shrinking.

@@ -34,11 +34,11 @@ class Replays:
         self, cluster: Cluster, watch: Watch, dice: Dice, triggers: Triggers, share: int
     ) -> None:
         self._cluster, self._watch, self._dice = cluster, watch, dice
-        chances = {kind: share * (1 + (kind in triggers.rare)) for kind in triggers.kinds if share}
-        self._kinds = kinds = {kind for kind, chance in chances.items() if dice.chance(chance)}
+        self._kinds = _draw_kinds(dice, triggers, share)
         assumed, network = cluster.scenario.assumptions, cluster.network
-        is_allowed = kinds and assumed.duplication and assumed.reordering and assumed.delay is None
-        self._network = network if is_allowed and isinstance(network, SmallNet) else None
+        allows_replays = assumed.duplication and assumed.reordering and assumed.delay is None
+        is_active = self._kinds and allows_replays
+        self._network = network if is_active and isinstance(network, SmallNet) else None
         self._first = cluster.tick
         #: The old messages by receiver, then by (sender, kind). Consecutive repeats are left out.
         self._old: dict[int, dict[tuple[int, str], list[Held]]] = defaultdict(dict)
@@ -47,7 +47,9 @@ class Replays:
 
     def observe(self) -> None:
         """Record the newly arrived messages of the chosen kinds, so `send_to` can repeat them."""
-        for held in self._network.take_arrived() if self._network else ():
+        if not self._network:
+            return
+        for held in self._network.take_arrived():
             _, _, sent, _, (source, target, message) = held
             if message.kind in self._kinds and source != target and sent >= self._first:
                 old = self._old[target].setdefault((source, message.kind), [])
@@ -60,8 +62,11 @@ class Replays:
         if network is None or not peers:
             return
         for peer in sorted({*peers}):
-            for old in self._old[peer].values() if len(self._done) < _MAX_REPLAYS else ():
-                held = dice.choose(old[-dice.choose((1, 3, 100)) :])
+            if len(self._done) >= _MAX_REPLAYS:
+                return
+            for old in self._old[peer].values():
+                newest = dice.choose((1, 3, 100))
+                held = dice.choose(old[-newest:])
                 if after := network.repeat(held, self._cluster.tick):
                     self._done.append((held, after))
 
@@ -77,9 +82,18 @@ class Replays:
             yield DuplicateMessage(sent, message.kind, (after, after), earlier_count + 1, link)
 
 
+def _draw_kinds(dice: Dice, triggers: Triggers, share: int) -> set[str]:
+    """Choose the kinds of messages to replay. Nothing is drawn if `share` is 0."""
+    if not share:
+        return set()
+    chances = {kind: 2 * share if kind in triggers.rare else share for kind in triggers.kinds}
+    return {kind for kind, chance in chances.items() if dice.chance(chance)}
+
+
 def _is_newer_and_different(held: Held, last: Held) -> bool:
-    message, last_message = held[4][2], last[4][2]
-    if held[2:4] <= last[2:4] or message.body == last_message.body:
+    _, _, sent, index, (_, _, message) = held
+    _, _, last_sent, last_index, (_, _, last_message) = last
+    if (sent, index) <= (last_sent, last_index) or message.body == last_message.body:
         return False
     # Equal sets may be serialised differently depending on the process, so compare the fields too.
     return _summary(message) != _summary(last_message)

@@ -240,10 +240,12 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         """
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
         profile = profile_of(self.scenario)
-        if not (profile_classes := profile.own_classes()):
+        profile_classes = profile.own_classes()
+        if not profile_classes:
             return self._draw(number, randbelow)
         classes = profile_classes if self.faults == DEFAULT_CLASSES else self.faults
-        if (faults := classes[number % len(classes)]) in profile_classes:
+        faults = classes[number % len(classes)]
+        if faults in profile_classes:
             drawn = profile.own_schedule(faults, self.operations, randbelow)
             return Schedule(drawn, number, faults)
         plan = msgspec.structs.replace(self, scenario=profile.starting_point(), faults=[faults])
@@ -252,10 +254,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     def _draw(self, number: int, randbelow: RandBelow) -> Schedule | Swarm:
         unfit = unfit_classes(self.scenario)
         fitting = [name for name in _NAMED_CLASSES if name not in unfit]
-        is_default = self.faults == DEFAULT_CLASSES
-        allowed = [name for name in fitting if not _ruled_out_by(name, self.scenario.assumptions)]
-        classes = _rotation(self.scenario, allowed) if is_default else self.faults
-        faults = classes[number % len(classes)]
+        faults = self._class_of(number, fitting)
         step_draws = RandomStream(self.seed, f"ambush {number}").randbelow
         is_limited = self._limits_lost_state(number)
         if faults == SWARM:
@@ -264,47 +263,56 @@ class RandomSchedules(msgspec.Struct, frozen=True):
                 self.scenario, self.operations, randbelow, later, step_draws,
                 limits_lost_state=is_limited,
             )  # fmt: skip
-        scenario = (
-            _vary_group(self.scenario, faults, randbelow) if faults in AIMED else self.scenario
-        )
+
+        scenario = self.scenario
+        if faults in AIMED:
+            scenario = _vary_group(scenario, faults, randbelow)
         if is_limited and has_only_demo_lines(scenario):
             # The demo's crashes would use up the limit on lost state.
             scenario = _without_crashes(scenario)
-        first = min(settle_tick(scenario), scenario.ticks // 2)
-        faults_end = max(
-            scenario.ticks - recovery_limits(scenario).write - 5, (first + scenario.ticks) // 2
-        )
-        keys = _keys(scenario, number, randbelow)
-        at = GenerationContext(
-            first, faults_end, scenario.peers, keys, scenario.message_kinds or ()
-        )
+        at = _draw_context(scenario, number, randbelow)
+
         # By default only the swarm crashes peers within a step.
-        if (
-            not is_default
-            and faults in _CRASH_CLASSES
-            and draws_step_crashes(scenario, dice := Dice(step_draws))
-        ):
-            clients = _clients(self.operations, randbelow, at, scenario, ())
-            by_tick = sorted(clients, key=lambda action: action.tick)
-            busy = scenario.with_actions([*fit_operations(by_tick, scenario, randbelow(1 << 30))])
-            return Schedule(with_step_crashes(busy, number, dice, faults_end), number, faults)
-        if faults in AIMED:
-            actions = aimed_actions(faults, self.operations, scenario, randbelow, at)
-        else:
-            is_reboot = faults == REBOOT
-            actions = [
-                *(
-                    reboots(scenario, randbelow, at)
-                    if is_reboot
-                    else _random_faults(faults, randbelow, at)
-                )
-            ]
-            actions += [*_clients(self.operations, randbelow, at, scenario, actions)]
+        if self.faults != DEFAULT_CLASSES and faults in _CRASH_CLASSES:
+            dice = Dice(step_draws)
+            if draws_step_crashes(scenario, dice):
+                busy = self._with_clients(scenario, randbelow, at)
+                return Schedule(with_step_crashes(busy, number, dice, at.ticks), number, faults)
+
+        actions = self._draw_actions(faults, scenario, randbelow, at)
         actions.sort(key=lambda action: action.tick)
         fitted = fit_faults(actions, scenario) if faults in fitting else actions
-        fitted = Confinement(scenario, randbelow, limits_lost_state=is_limited).confine(fitted)
-        actions = [*fit_operations(fitted, scenario, randbelow(1 << 30))]
-        return Schedule(scenario.with_actions(actions), number, faults)
+        confined = Confinement(scenario, randbelow, limits_lost_state=is_limited).confine(fitted)
+        timeline = list(fit_operations(confined, scenario, randbelow(1 << 30)))
+        return Schedule(scenario.with_actions(timeline), number, faults)
+
+    def _class_of(self, number: int, fitting: Sequence[str]) -> str:
+        """Return the fault class of schedule `number`. By default, it is one of `fitting`."""
+        classes = self.faults
+        if classes == DEFAULT_CLASSES:
+            assumed = self.scenario.assumptions
+            allowed = [name for name in fitting if not _ruled_out_by(name, assumed)]
+            classes = _rotation(self.scenario, allowed)
+        return classes[number % len(classes)]
+
+    def _with_clients(
+        self, scenario: Scenario, randbelow: RandBelow, at: GenerationContext
+    ) -> Scenario:
+        clients = _clients(self.operations, randbelow, at, scenario, ())
+        by_tick = sorted(clients, key=lambda action: action.tick)
+        return scenario.with_actions(list(fit_operations(by_tick, scenario, randbelow(1 << 30))))
+
+    def _draw_actions(
+        self, faults: str, scenario: Scenario, randbelow: RandBelow, at: GenerationContext
+    ) -> list[Action]:
+        """Return faults of the class `faults` and client operations, in no particular order."""
+        if faults in AIMED:
+            return aimed_actions(faults, self.operations, scenario, randbelow, at)
+        if faults == REBOOT:
+            drawn = list(reboots(scenario, randbelow, at))
+        else:
+            drawn = list(_random_faults(faults, randbelow, at))
+        return [*drawn, *_clients(self.operations, randbelow, at, scenario, drawn)]
 
     def _limits_lost_state(self, number: int) -> bool:
         """Return whether test scenario `number` should crash only a few different peers.
@@ -347,7 +355,11 @@ def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
     others = [name for name in classes if name != SWARM]
     if scenario.capabilities.has_member_lists:
         return [*others, *[SWARM] * len(others)]
-    return [name for other in others for name in (*[SWARM] * 19, other)]
+    rotation = []
+    for other in others:
+        rotation += [SWARM] * 19
+        rotation.append(other)
+    return rotation
 
 
 def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenario:
@@ -370,18 +382,30 @@ def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenar
     return scenario.with_(peers=min(max(peers, 2), scenario.peers))
 
 
+def _draw_context(scenario: Scenario, seed: int, randbelow: RandBelow) -> GenerationContext:
+    """Choose the keys of a schedule, and the ticks between which its faults happen."""
+    first = min(settle_tick(scenario), scenario.ticks // 2)
+    # The faults end early enough for the peers to recover, unless they would then be too short.
+    in_time_to_recover = scenario.ticks - recovery_limits(scenario).write - 5
+    halfway = (first + scenario.ticks) // 2
+    faults_end = max(in_time_to_recover, halfway)
+    keys = _keys(scenario, seed, randbelow)
+    return GenerationContext(first, faults_end, scenario.peers, keys, scenario.message_kinds or ())
+
+
 def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
     """Choose one to four keys for the clients. About half come from the scenario, if it has any."""
     known = [*course_timeline(scenario, seed), *scenario.timeline]
     scenario_keys = [
         *dict.fromkeys(action.key for action in known if isinstance(action, ClientOperation))
     ]
-    return [
-        scenario_keys[randbelow(len(scenario_keys))]
-        if scenario_keys and randbelow(2)
-        else f"k{randbelow(1000)}"
-        for _ in range(1 + randbelow(4))
-    ]
+    keys = []
+    for _ in range(1 + randbelow(4)):
+        if scenario_keys and randbelow(2):
+            keys.append(scenario_keys[randbelow(len(scenario_keys))])
+        else:
+            keys.append(f"k{randbelow(1000)}")
+    return keys
 
 
 def _random_faults(faults: str, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
@@ -391,7 +415,10 @@ def _random_faults(faults: str, randbelow: RandBelow, at: GenerationContext) -> 
     faults, which may overlap.
     """
     known, now, peers = examples(faults), at.tick, at.peers
-    for _ in range(1 + randbelow(5 if faults == MIXED else 3) if known else 0):
+    if not known:
+        return
+    most = 5 if faults == MIXED else 3
+    for _ in range(1 + randbelow(most)):
         now += randbelow(20)
         if now >= at.ticks - 1:
             return
@@ -400,8 +427,10 @@ def _random_faults(faults: str, randbelow: RandBelow, at: GenerationContext) -> 
         drawn = [randomized_fault(template, randbelow, context)]
         if prerequisite := prerequisite_fault(template):
             opened = randomized_fault(example(prerequisite.usage()[0]), randbelow, context)
-            opened = opened.replace(until=None) if "until" in vars(opened) else opened
-            later = now + 1 + randbelow(min(at.ticks - now - 1, 60 if randbelow(2) else 8))
+            if "until" in vars(opened):
+                opened = opened.replace(until=None)
+            longest_gap = 60 if randbelow(2) else 8
+            later = now + 1 + randbelow(min(at.ticks - now - 1, longest_gap))
             drawn = [opened, drawn[0].replace(tick=later, peer=vars(opened)["peer"])]
         yield from drawn
         peers = max(peers, *drawn[0].peers, 0)
@@ -421,12 +450,8 @@ def _clients(
     `disturbances` are the faults of the run. Most bursts come near the start or end of one of them,
     and some operations go through a peer that one of them affects.
     """
-    affected = [peer for fault in disturbances for peer in fault.peers if peer <= at.peers]
     changes = [tick for fault in disturbances for tick in _change_ticks(fault, scenario)]
-    coordinators = [
-        affected[randbelow(len(affected))] if affected and randbelow(2) else 1 + randbelow(at.peers)
-        for _ in range(2 + randbelow(4))
-    ]
+    coordinators = _draw_coordinators(disturbances, at.peers, randbelow)
     done, last = 0, scenario.ticks - 10
     for key in at.keys:
         if done < count:
@@ -435,19 +460,28 @@ def _clients(
     while done < count:
         tick, key = at.tick + randbelow(last - at.tick), at.keys[randbelow(len(at.keys))]
         if changes and randbelow(3):
-            tick = min(max(changes[randbelow(len(changes))] + randbelow(10) - 4, at.tick), last)
+            near_change = changes[randbelow(len(changes))] + randbelow(10) - 4
+            tick = min(max(near_change, at.tick), last)
         apart = randbelow(4)
         for index in range(min(1 + randbelow(6), count - done)):
             done += 1
             kind = _OPERATIONS[randbelow(len(_OPERATIONS))] if tick < at.ticks else Read
             value = f"v{done}" if kind.stores else None
             later = index * apart if apart else randbelow(4)
-            yield kind(
-                min(tick + later, scenario.ticks - 1),
-                key,
-                value,
-                coordinators[randbelow(len(coordinators))],
-            )
+            coordinator = coordinators[randbelow(len(coordinators))]
+            yield kind(min(tick + later, scenario.ticks - 1), key, value, coordinator)
+
+
+def _draw_coordinators(faults: Sequence[Action], peers: int, randbelow: RandBelow) -> list[int]:
+    """Choose two to five coordinators. About half are peers that one of the `faults` affects."""
+    affected = [peer for fault in faults for peer in fault.peers if peer <= peers]
+    coordinators = []
+    for _ in range(2 + randbelow(4)):
+        if affected and randbelow(2):
+            coordinators.append(affected[randbelow(len(affected))])
+        else:
+            coordinators.append(1 + randbelow(peers))
+    return coordinators
 
 
 def _change_ticks(fault: Action, scenario: Scenario) -> Iterator[int]:
@@ -485,7 +519,8 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
         )
         for name in ("last", "lasting"):
             msgspec.structs.force_setattr(self, name, _as_whole(getattr(self, name)))
-        if self.first > (end := self.scenario.ticks - 1):
+        end = self.scenario.ticks - 1
+        if self.first > end:
             raise ScenarioError(f"{self.scenario.name} ends at tick {end}; choose earlier ticks")
         if self.last is not None:
             check_whole("last", self.last, self.first)

@@ -36,9 +36,8 @@ def draws_step_crashes(scenario: Scenario, dice: Dice) -> bool:
     also False if `scenario` already contains such a crash.
     """
     assumed = scenario.assumptions
-    if not (
-        profile_of(scenario).crashes_within_steps and assumed.partial_steps and assumed.crashes != 0
-    ):
+    is_allowed = assumed.partial_steps and assumed.crashes != 0
+    if not profile_of(scenario).crashes_within_steps or not is_allowed:
         return False
     if any(isinstance(action, StepCrash) for action in scenario.timeline):
         return False  # A peer can have only one crash point at a time.
@@ -64,11 +63,14 @@ class RandomCrashPoint:
         admit: Callable[[StepCrash, int], bool],
     ) -> None:
         self._cluster, self._dice, self._admit = cluster, dice, admit
-        self._kinds = [*kinds, *[REPLY] * cluster.capabilities.has_clients]
+        self._kinds = list(kinds)
+        if cluster.capabilities.has_clients:
+            self._kinds.append(REPLY)
         # In a chain, each victim's message reaches only the next victim, as in the proof that f
         # rounds are too few to survive f crashes.
         self._is_chain = dice.chance(40)
-        self._left = dice.choose((6,) if self._is_chain else (1, 2, 3, 6)) if self._kinds else 0
+        crash_counts = (6,) if self._is_chain else (1, 2, 3, 6)
+        self._left = dice.choose(crash_counts) if self._kinds else 0
         self._tick, self._sent = -1, dict[int, SendCount]()  # Each peer's sends in that tick.
         self._kind: str | None = None  # The message kind to wait for, or None for any kind.
         self._victims: Sequence[int] = ()  # The peers that may crash next. Empty means all.
@@ -97,14 +99,16 @@ class RandomCrashPoint:
         else:
             self._kind, self._victims = dice.choose(self._kinds), ()
             most = dice.choose((1, size, size, size * size, 4 * size * size))
-        self._skipped, self._since = dice.randbelow(most), self._tick + bool(self._victims)
+        self._skipped = dice.randbelow(most)
+        self._since = self._tick + 1 if self._victims else self._tick
 
     def __call__(self, peer: int, kind: str, targets: Sequence[int]) -> Sequence[int] | None:
         """Decide whether `peer` crashes during this send.
 
         Returns the targets that the message reaches before the crash, or None for no crash.
         """
-        if (now := self._cluster.tick) != self._tick:
+        now = self._cluster.tick
+        if now != self._tick:
             self._tick, self._sent = now, defaultdict(SendCount)
         self._sent[peer].add(kind, targets)
         is_victim = now >= self._since and (not self._victims or peer in self._victims)
@@ -114,9 +118,12 @@ class RandomCrashPoint:
             self._skipped -= 1
             return None
         dice, crash = self._dice, self._draw_crash(peer, kind, targets)
-        if not self._admit(crash, now + dice.choose((1, 1, 1, 2, dice.ticks(10), dice.ticks(30)))):
+        down_ticks = dice.choose((1, 1, 1, 2, dice.ticks(10), dice.ticks(30)))
+        if not self._admit(crash, now + down_ticks):
             return None
-        receivers = () if crash.is_before else vars(crash).get("to") or targets
+        receivers: Sequence[int] = ()
+        if not crash.is_before:
+            receivers = vars(crash).get("to") or targets
         self._left -= 1
         if self._left:
             self._aim([receiver for receiver in receivers if receiver != peer])
@@ -131,8 +138,10 @@ class RandomCrashPoint:
             return FailAfterReply(now, peer, sent.of(kind, None))
         if dice.chance(40 if self._victims else 15):
             return FailBeforeSending(now, kind, peer, sent.of(kind, None))
-        others = sorted({*targets} & {*self._cluster.live_members()} - {peer})
-        if not others or len(targets) < 2 or (not self._is_chain and dice.chance(35)):
+        live_targets = set(targets) & set(self._cluster.live_members())
+        others = sorted(live_targets - {peer})
+        can_be_partial = others and len(targets) > 1
+        if not can_be_partial or (not self._is_chain and dice.chance(35)):
             return FailAfterSending(now, kind, peer, None, sent.of(kind, None))
         count = 1 if self._is_chain else 1 + dice.randbelow(max(1, len(others) - 1))
         to = tuple(sorted(dice.sample(others, count)))
@@ -149,7 +158,8 @@ def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> S
     restarts: dict[int, list[Restart]] = defaultdict(list)  # by tick
 
     def admit(fault: StepCrash, back: int) -> bool:
-        if is_allowed := bool(confinement.admit(fault)):
+        is_allowed = bool(confinement.admit(fault))
+        if is_allowed:
             lines.append(fault)
             restarts[back].append(Restart(back, fault.sender, keep=True))
         return is_allowed
@@ -159,6 +169,8 @@ def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> S
     while not cluster.finished:
         if cluster.tick == calm:
             crash_point.end()
-        lines += map(cluster.inject, filter(confinement.admit, restarts.pop(cluster.tick, ())))
+        for restart in restarts.pop(cluster.tick, ()):
+            if confinement.admit(restart):
+                lines.append(cluster.inject(restart))
         cluster.step()
     return scenario.with_actions(lines)

@@ -60,14 +60,22 @@ def survey(scenario: Scenario) -> Survey:
     trials = {size: _Trial(scenario, size) for size in smaller or [scenario.peers]}
     fitting = [size for size in smaller if trials[size].goes_well]
     # We observe a larger group, where a follower's role cannot be mistaken for a leader's.
-    size = scenario.peers if scenario.peers <= _LARGEST_TRIAL else max(fitting or trials)
-    triggers = (trials.get(size) or _Trial(scenario, size)).triggers()
-    # A server is not a replica, so with a server it takes the second size to get three replicas.
-    smallest, second = (3, 8) if triggers.servers else (14, 1)
-    sizes = [*fitting[:1] * smallest, *fitting[1:2] * second, *fitting[2:] * 4]
-    sizes += [scenario.peers] * (2 if fitting[2:] else 5) if may_resize else []
-    sizes += [size for size in declared_sizes(scenario) if size not in sizes] if may_resize else []
+    observed = scenario.peers if scenario.peers <= _LARGEST_TRIAL else max(fitting or trials)
+    trial = trials.get(observed) or _Trial(scenario, observed)
+    triggers = trial.triggers()
+    sizes = _weighted_sizes(fitting, has_servers=bool(triggers.servers))
+    if may_resize:
+        own_size_weight = 2 if len(fitting) > 2 else 5
+        sizes += [scenario.peers] * own_size_weight
+        sizes += [size for size in declared_sizes(scenario) if size not in sizes]
     return Survey(sizes, triggers)
+
+
+def _weighted_sizes(sizes: list[int], *, has_servers: bool) -> list[int]:
+    """Return the ascending `sizes`, each repeated to weight the random choice."""
+    # A server is not a replica, so with a server it takes the second size to get three replicas.
+    smallest_weight, second_weight = (3, 8) if has_servers else (14, 1)
+    return sizes[:1] * smallest_weight + sizes[1:2] * second_weight + sizes[2:] * 4
 
 
 @lru_cache(maxsize=16)
@@ -112,8 +120,10 @@ def has_only_demo_lines(scenario: Scenario) -> bool:
 
     That is true for an empty timeline, and for the demo timeline in the node's `SCENARIO`.
     """
-    if scenario.has_course_schedule or not scenario.timeline:
-        return not scenario.has_course_schedule
+    if scenario.has_course_schedule:
+        return False
+    if not scenario.timeline:
+        return True
     try:
         return bool(scenario.code and scenario.timeline == scenario_of(scenario.code).timeline)
     except ScenarioError:
@@ -158,8 +168,10 @@ class _Trial:
         dice = Dice(RandomStream(1, "trial").randbelow)
         clients = Clients(self._scenario, cluster, [], dice, 4 * self._peers)
         while not cluster.finished:
-            if 0 <= (peer := cluster.tick - self._settled) < min(self._peers, timeout):
-                clients.inject_at(peer + 1)
+            # Once the group has settled, each peer in turn gets an operation.
+            peer = cluster.tick - self._settled + 1
+            if 1 <= peer <= min(self._peers, timeout):
+                clients.inject_at(peer)
             if cluster.tick == self._settled + timeout:
                 clients.close()
             observers.dispatch(cluster.step())
@@ -188,14 +200,7 @@ class _Trial:
         """
         kinds = profile_of(self._scenario).message_kinds() or sorted(self._reached.messages)
         every = _triggers(kinds, sorted(self._reached.roles))
-        prominent = [
-            trigger
-            for trigger, ticks in sorted(self._shown.items())
-            if trigger.sort != "gets"
-            and len(ticks) > self._peers + 2
-            and 2 * (max(map(len, ticks)) if trigger.sort == "role" else len(set().union(*ticks)))
-            < self._peers
-        ]
+        prominent = [trigger for trigger in sorted(self._shown) if self._is_prominent(trigger)]
         roles = [trigger for trigger in prominent if trigger.sort == "role"]
         rare = [kind for kind in kinds if Trigger("sends", kind) not in self._shown]
         return Triggers(
@@ -206,6 +211,18 @@ class _Trial:
             sorted(self._idle),
             self._regrouping,
         )
+
+    def _is_prominent(self, trigger: Trigger) -> bool:
+        peers_by_tick = self._shown[trigger]
+        is_repeated = len(peers_by_tick) > self._peers + 2
+        if trigger.sort == "gets" or not is_repeated:
+            return False
+        if trigger.sort == "role":
+            # A role may move between peers, so we count those that have it at the same time.
+            peers = max(map(len, peers_by_tick))
+        else:
+            peers = len(set().union(*peers_by_tick))
+        return 2 * peers < self._peers
 
     def _jobs(self, peer: int) -> set[Trigger]:
         """Return the special jobs of `peer`: kinds of messages that it alone sends or receives."""
@@ -222,10 +239,11 @@ class _Trial:
         some kind of message. Unlike a leader, it is not replaced when we cut it off in another run.
         """
         size = self._peers
-        return [
-            position
-            for position, peer in ((0, 1), (-1, size))
-            if size > 2
-            and (jobs := self._jobs(peer))
-            and jobs & _Trial(self._scenario, size, peer)._jobs(peer)
-        ]
+        if size <= 2:
+            return []
+        servers = []
+        for position, peer in ((0, 1), (-1, size)):
+            jobs = self._jobs(peer)
+            if jobs and jobs & _Trial(self._scenario, size, isolated=peer)._jobs(peer):
+                servers.append(position)
+        return servers

@@ -30,6 +30,7 @@ from ringscope.hunting.clients import UNUSED_KEY, Clients
 from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import CoverageWatcher, Reached
 from ringscope.hunting.nemesis import Nemesis
+from ringscope.hunting.parts import Tactic
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.replays import Replays
 from ringscope.hunting.step_crashes import RandomCrashPoint, draws_step_crashes
@@ -70,72 +71,113 @@ class Swarm:
         *,
         limits_lost_state: bool = False,
     ) -> None:
+        # The order of the random draws must not change, or a seed would give another schedule.
         profile = profile_of(scenario)
+        self._original = scenario
+        self._operations = operations
         self._limits_lost_state = limits_lost_state
-        checks_liveness = number % profile.liveness_interval() == 0
-        dice = self._dice = Dice(randbelow, profile.stretches())
-        step_dice = step_draws and Dice(step_draws, profile.stretches())
-        self._crash_dice = (
-            step_dice if step_dice and draws_step_crashes(scenario, step_dice) else None
-        )
-        self._original, self._operations = scenario, operations
+        self._checks_liveness = number % profile.liveness_interval() == 0
+        self._dice = Dice(randbelow, profile.stretches())
+        self._crash_dice = _draw_crash_dice(scenario, step_draws)
         sizes, self._triggers = survey(scenario)
-        if limits_lost_state and scenario.assumptions.restarts and dice.chance(_AIMED_LOSS_PERCENT):
-            self._tactic = draw_loss_tactic(dice, self._triggers)
-        else:
-            self._tactic = draw_tactic(dice, self._triggers, number)
-        keeps_size = not sizes or dice.chance(self._tactic.own_group)
-        if self._crash_dice and isinstance(scenario.assumptions.crashes, int):
-            keeps_size = (
-                True  # In a smaller group, that many crashes might leave fewer than two peers.
-            )
-        self._peers = peers = scenario.peers if keeps_size else dice.choose(sizes)
+        self._tactic = self._draw_tactic(number)
+
         # `_lost` is the number of peers that stay down after the faults end.
-        recovery, self._lost = scenario.capabilities.recovery, 0
-        if checks_liveness and recovery.tolerates and dice.chance(65):
-            self._peers = peers = scenario.peers if recovery.is_for_one_size else peers
-            self._lost = min(recovery.may_be_down(peers), scenario.assumptions.most_crashed(peers))
-        # Without restarts, liveness would never be due after more crashes than the node tolerates.
-        has_final_crashes = (
-            checks_liveness and recovery.tolerates and not scenario.assumptions.restarts
-        )
-        self._max_crashed = recovery.may_be_down(peers) if has_final_crashes else None
-        has_lists = scenario.capabilities.has_member_lists
-        self._first = settle_tick(scenario) if has_lists else scenario.start_tick(peers)
-        self._first = max(self._first, scenario.capabilities.settle_ticks)
-        last = max((action.tick for action in scenario.timeline), default=scenario.ticks * 3 // 4)
-        if not sizes:  # Start at a random tick, so that faults can overlap the user's actions.
-            self._first += randbelow(max(1, last - self._first))
+        self._peers, self._lost = self._draw_group(sizes)
+        self._max_crashed = self._find_crash_limit()
+
+        has_own_actions = not sizes
+        self._first = self._draw_first_tick(has_own_actions=has_own_actions)
         self._faults_end = min(self._first + self._tactic.length, MAX_TICKS)
-        self._pivot = 1 + randbelow(peers)
+        self._pivot = 1 + randbelow(self._peers)
         self._lasting = [*self._message_faults(), *self._other_faults()]
-        self._recovery = _recovery(scenario, self._lasting) if checks_liveness else 0
-        self._recovery += profile.watch_ticks(number) if checks_liveness else 0
-        # Rebooting all peers at the end lets the final reads reveal data that was not on disk.
-        has_disks = scenario.capabilities.relies_on_disk
-        self._ends_with_outage = (
-            checks_liveness and has_disks and not self._lost and dice.chance(35)
-        )
-        ending = self._recovery + scenario.operation_timeout + 2 if self._recovery else dice.ending
-        # The final reads wait for a leader. Without leaders, they need the extra time because they
-        # preempt each other.
-        self._rest = dice.ending if self._tactic.audits and self._triggers.is_led else 0
-        ending += dice.ending if self._tactic.audits and not self._recovery else 0
-        workload = scenario.workload
-        if self._recovery and workload and not workload.final_read(0, "k0", None):
-            # The operations of `Clients.probes` run one after the other.
-            ending += len(workload.handled) * (scenario.operation_timeout + 2)
-        self._writes_from = self._faults_end + ending
-        self._writes_at_end = checks_liveness and profile.writes_after_recovery()
-        if self._writes_at_end:
-            ending += min(peers, _LAST_WRITERS) * (scenario.operation_timeout + 2)
-        ticks = min(self._faults_end + ending, MAX_TICKS)
-        if sizes:
-            self.scenario = bare_scenario(scenario, peers, ticks)
+
+        self._recovery = 0
+        if self._checks_liveness:
+            self._recovery = _recovery(scenario, self._lasting) + profile.watch_ticks(number)
+        self._ends_with_outage = self._draw_final_outage()
+        # The final reads wait for a leader.
+        self._rest = self._dice.ending if self._tactic.audits and self._triggers.is_led else 0
+        self._writes_from = self._faults_end + self._ticks_for_final_reads()
+        self._writes_at_end = self._checks_liveness and profile.writes_after_recovery()
+
+        ticks = min(self._writes_from + self._ticks_for_final_writes(), MAX_TICKS)
+        if not has_own_actions:
+            self.scenario = bare_scenario(scenario, self._peers, ticks)
+        elif ticks > scenario.ticks:
+            self.scenario = scenario.with_(ticks=ticks)
         else:
-            self.scenario = scenario.with_(ticks=ticks) if ticks > scenario.ticks else scenario
+            self.scenario = scenario
         self.actions: list[Action] = []
         self._replays: Replays | None = None
+
+    def _draw_tactic(self, number: int) -> Tactic:
+        may_aim_at_loss = self._limits_lost_state and self._original.assumptions.restarts
+        if may_aim_at_loss and self._dice.chance(_AIMED_LOSS_PERCENT):
+            return draw_loss_tactic(self._dice, self._triggers)
+        return draw_tactic(self._dice, self._triggers, number)
+
+    def _draw_group(self, sizes: Sequence[int]) -> tuple[int, int]:
+        """Return the number of peers, and how many of them stay down after the faults end."""
+        scenario = self._original
+        keeps_size = not sizes or self._dice.chance(self._tactic.own_group)
+        if self._crash_dice and isinstance(scenario.assumptions.crashes, int):
+            # In a smaller group, that many crashes might leave fewer than two peers.
+            keeps_size = True
+        peers = scenario.peers if keeps_size else self._dice.choose(sizes)
+
+        recovery = scenario.capabilities.recovery
+        may_stay_down = self._checks_liveness and recovery.tolerates
+        if not may_stay_down or not self._dice.chance(65):
+            return peers, 0
+        if recovery.is_for_one_size:
+            peers = scenario.peers
+        return peers, min(recovery.may_be_down(peers), scenario.assumptions.most_crashed(peers))
+
+    def _find_crash_limit(self) -> int | None:
+        """Return how many different peers may crash, or None if there is no limit."""
+        recovery = self._original.capabilities.recovery
+        # Without restarts, liveness would never be due after more crashes than the node tolerates.
+        if self._checks_liveness and recovery.tolerates and not self._original.assumptions.restarts:
+            return recovery.may_be_down(self._peers)
+        return None
+
+    def _draw_first_tick(self, *, has_own_actions: bool) -> int:
+        """Return the tick at which the faults begin."""
+        scenario = self._original
+        if scenario.capabilities.has_member_lists:
+            started = settle_tick(scenario)
+        else:
+            started = scenario.start_tick(self._peers)
+        settled = max(started, scenario.capabilities.settle_ticks)
+        if not has_own_actions:
+            return settled
+        # Start at a random tick, so that faults can overlap the user's actions.
+        last = max((action.tick for action in scenario.timeline), default=scenario.ticks * 3 // 4)
+        return settled + self._dice.randbelow(max(1, last - settled))
+
+    def _draw_final_outage(self) -> bool:
+        """Decide whether all peers reboot, so that the final reads reveal data not on disk."""
+        has_disks = self._original.capabilities.relies_on_disk
+        may_reboot_all = self._checks_liveness and has_disks and not self._lost
+        return may_reboot_all and self._dice.chance(35)
+
+    def _ticks_for_final_reads(self) -> int:
+        """Return the ticks from the end of the faults until the final reads have ended."""
+        if not self._recovery:
+            # The reads of an audit need extra time. They wait for a leader, or preempt each other.
+            return 2 * self._dice.ending if self._tactic.audits else self._dice.ending
+        operations = 1
+        workload = self._original.workload
+        if workload and not workload.final_read(0, "k0", None):
+            # The operations of `Clients.probes` run one after the other.
+            operations += len(workload.handled)
+        return self._recovery + operations * (self._original.operation_timeout + 2)
+
+    def _ticks_for_final_writes(self) -> int:
+        if not self._writes_at_end:
+            return 0
+        return min(self._peers, _LAST_WRITERS) * (self._original.operation_timeout + 2)
 
     @property
     def played(self) -> Scenario:
@@ -166,11 +208,7 @@ class Swarm:
             limits_lost_state=self._limits_lost_state,
             max_crashed=self._max_crashed,
         )
-        due = defaultdict(list)
-        # With several phases we add no substitute clogs, which would mask the phases' own.
-        is_varied = len(tactic.phases) > 1
-        for fault in self._lasting if is_varied else confinement.with_substitutes(self._lasting):
-            due[fault.tick].append(fault)
+        due = self._lasting_faults_by_tick(confinement)
         clients = Clients(self._original, cluster, self.actions, dice, self._operations)
         clients.apply_tactic(tactic, self._triggers, faults_end)
         nemesis = Nemesis(
@@ -198,29 +236,44 @@ class Swarm:
                 nemesis.reboot(range(1, cluster.size + 1))
             nemesis.inject_due()
             clients.inject_due()
-            observers.dispatch(events := cluster.step())
+            events = cluster.step()
+            observers.dispatch(events)
             clients.observe(events)
             nemesis.observe(events, watcher.roles)
         if crash_point:
             crash_point.end()
         nemesis.withdraw(self._lost)
-        play(
-            cluster,
-            observers,
-            faults_end + (self._recovery or self._rest + 1 + dice.randbelow(dice.ending // 2)),
-        )
+        self._play_ending(cluster, observers, clients)
+
+    def _lasting_faults_by_tick(self, confinement: Confinement) -> dict[int, list[Action]]:
+        faults: Iterable[Action] = self._lasting
+        # With several phases we add no substitute clogs, which would mask the phases' own.
+        if len(self._tactic.phases) <= 1:
+            faults = confinement.with_substitutes(faults)
+        by_tick = defaultdict(list)
+        for fault in faults:
+            by_tick[fault.tick].append(fault)
+        return by_tick
+
+    def _play_ending(self, cluster: Cluster, observers: EventDispatcher, clients: Clients) -> None:
+        """Let the peers recover from the faults, and then send the final operations."""
         if self._recovery:
+            play(cluster, observers, self._faults_end + self._recovery)
             _probe(cluster, observers, clients, clients.probes())
-        if not cluster.finished:
-            faults = [action for action in self.actions if isinstance(action, Fault)]
-            last_fault_tick = max(
-                (getattr(fault, "until", None) or fault.tick for fault in faults), default=0
-            )
-            clients.close(is_due=cluster.tick >= last_fault_tick + recovery_ticks(self.scenario))
-            if self._writes_at_end:
-                play(cluster, observers, self._writes_from)
-                _probe(cluster, observers, clients, clients.last_writes(_LAST_WRITERS))
-            play(cluster, observers)
+        else:
+            pause = self._rest + 1 + self._dice.randbelow(self._dice.ending // 2)
+            play(cluster, observers, self._faults_end + pause)
+        if cluster.finished:
+            return
+        faults = [action for action in self.actions if isinstance(action, Fault)]
+        last_fault_tick = max(
+            (getattr(fault, "until", None) or fault.tick for fault in faults), default=0
+        )
+        clients.close(is_due=cluster.tick >= last_fault_tick + recovery_ticks(self.scenario))
+        if self._writes_at_end:
+            play(cluster, observers, self._writes_from)
+            _probe(cluster, observers, clients, clients.last_writes(_LAST_WRITERS))
+        play(cluster, observers)
 
     def _message_faults(self) -> Iterator[Action]:
         """Yield background faults that delay, drop or duplicate certain kinds of messages."""
@@ -279,6 +332,14 @@ class Swarm:
         )
 
 
+def _draw_crash_dice(scenario: Scenario, step_draws: RandBelow | None) -> Dice | None:
+    """Return the dice for crashes in the middle of a handler, or None if the run gets none."""
+    if step_draws is None:
+        return None
+    dice = Dice(step_draws, profile_of(scenario).stretches())
+    return dice if draws_step_crashes(scenario, dice) else None
+
+
 def _probe(
     cluster: Cluster,
     observers: EventDispatcher,
@@ -297,7 +358,8 @@ def _probe(
         if cluster.tick < until:
             clients.probe(operation)
         while cluster.tick < until:
-            observers.dispatch(events := cluster.step())
+            events = cluster.step()
+            observers.dispatch(events)
             if any(
                 type(event) is OperationEnded and event.outcome not in failures for event in events
             ):

@@ -44,7 +44,8 @@ def _stragglers(dice: Dice, triggers: Triggers) -> Tactic:
     """
     stuck, leaders = dice.choose((0, 0, 1, 1, 2)), triggers.prominent
     fault: FaultName = dice.choose(("isolate", "reboot"))
-    start = Start(dice.sample(leaders, dice.chance(60)), 100, dice.ticks(20, 40), dice.ticks(8))
+    start_triggers = dice.sample(leaders, 1 if dice.chance(60) else 0)
+    start = Start(start_triggers, 100, dice.ticks(20, 40), dice.ticks(8))
     return Tactic(
         dice.ticks(40, 60) if leaders else dice.ticks(25, 40),
         [Phase(start, _target_of(fault), fault, clients=Sides(dice.choose((0, 2))))],
@@ -135,14 +136,15 @@ def _shifting_majority(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a tactic that cuts off different peers every few ticks, so the majority changes."""
     every = dice.ticks(8, 15, 25) if triggers.prominent else dice.ticks(2, 3, 5, 8)
     blocks: Sequence[FaultName] = "isolate", "stall", "cut", "clog"
-    start, end = _now_and_then(every), End(6 * every, "next")
+    start = _now_and_then(every)
+    end = End(6 * every, "next")
     clients = Sides(dice.choose((0, 1, 2)))
+    length = dice.ticks(60, 90) if triggers.prominent else dice.ticks(25, 40)
+    shuffled = dice.sample(blocks, 4)
+    faults = dice.choose((blocks[:1], blocks[1:2], shuffled))
     return Tactic(
-        dice.ticks(60, 90) if triggers.prominent else dice.ticks(25, 40),
-        [
-            Phase(start, _target_of(fault), fault, end, clients)
-            for fault in dice.choose((blocks[:1], blocks[1:2], dice.sample(blocks, 4)))
-        ],
+        length,
+        [Phase(start, _target_of(fault), fault, end, clients) for fault in faults],
         Weather(late=dice.choose((0, 0, 40)), twice=dice.choose((0, 0, 100))),
         load=dice.choose((1, 2) if triggers.prominent else (2, 4)),
         checks=dice.choose((0, 100)),
@@ -222,21 +224,21 @@ def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
     `triggers` describes the protocol, such as whether it has a leader. The plan is a fixed pattern
     or is composed of random parts. Later runs use fewer patterns, which soon stop finding new bugs.
     """
+    # A pattern is repeated in this list to weight the random choice.
     tactics: list[Callable[[Dice, Triggers], Tactic]] = [
         _outage,
         _shifting_majority,
         _isolate_witnesses,
     ]
     if triggers.prominent:
-        tactics += [_stragglers, _repeated_reboots, _depose_leaders] * 2 + [
-            _competing_leaders,
-            _rival,
-        ] * 5
+        tactics += [_stragglers, _repeated_reboots, _depose_leaders] * 2
+        tactics += [_competing_leaders, _rival] * 5
     else:
-        tactics += [_stragglers, _repeated_reboots] * 3 + [
-            _shifting_majority,
-            _isolate_witnesses,
-        ] * 2
+        tactics += [_stragglers, _repeated_reboots] * 3
+        tactics += [_shifting_majority, _isolate_witnesses] * 2
         tactics += [_contention] * 5
     share = min(_FIRST_SHARE + number // 2, _LED_SHARE if triggers.is_led else _UNLED_SHARE)
-    return (compose_tactic if dice.chance(share) else dice.choose(tactics))(dice, triggers)
+    if dice.chance(share):
+        return compose_tactic(dice, triggers)
+    make_tactic = dice.choose(tactics)
+    return make_tactic(dice, triggers)
