@@ -34,11 +34,8 @@ def check_whole(parameter: str, given: object, low: int, high: int | None = None
 
     `parameter` is the name to show in the message. If `high` is None, there is no upper limit.
     """
-    if (
-        not isinstance(given, Integral)
-        or int(given) < low
-        or (high is not None and int(given) > high)
-    ):
+    upper = inf if high is None else high
+    if not isinstance(given, Integral) or not low <= int(given) <= upper:
         bounds = f"of at least {low}" if high is None else f"from {low} to {high}"
         raise ScenarioError(
             f"the argument `{parameter}` must be a whole number {bounds}, found {given!r}"

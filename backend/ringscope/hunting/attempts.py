@@ -62,9 +62,9 @@ def find_violation(
     """
     if reached is None:
         violation = first_violation(scenario, seed, promise, drive, is_lean=is_lean)
-        return (
-            None if violation and _correct_store_also_fails(scenario, seed, promise) else violation
-        )
+        if violation and _correct_store_also_fails(scenario, seed, promise):
+            return None
+        return violation
     checks: list[RunCheck] = []
     violation = first_violation(
         scenario, seed, promise, drive, *reached.callbacks, is_lean, checks.extend
@@ -122,13 +122,18 @@ def attempt(
         violation = find_violation(
             drawn.scenario, drawn.seed, promise, drive, reached, is_lean=True
         )
-        return drawn, Violated(number, drawn.faults, violation, *drawn[:2]) if violation else None
+        if not violation:
+            return drawn, None
+        return drawn, Violated(number, drawn.faults, violation, drawn.scenario, drawn.seed)
     checks: list[RunCheck] = []
-    if violation := _play_swarm(drawn, number, promise, reached, checks):
+    violation = _play_swarm(drawn, number, promise, reached, checks)
+    if violation:
         with until(inf):  # Ignore the time limit, so that the violation is not lost.
             violation = _confirm(plan, drawn, number, promise, violation)
     _count_checks(drawn.scenario, checks, violation, reached, drawn.actions)
-    return drawn, Violated(number, SWARM, violation, drawn.played, number) if violation else None
+    if not violation:
+        return drawn, None
+    return drawn, Violated(number, SWARM, violation, drawn.played, seed=number)
 
 
 def _confirm(
@@ -148,7 +153,9 @@ def _confirm(
         again = cast(Swarm, _draw(plan, number))
         if _play_swarm(again, number, promise, Reached(), []) == seen:
             return None
-    return None if _correct_store_also_fails(swarm.played, number, promise) else violation or seen
+    if _correct_store_also_fails(swarm.played, number, promise):
+        return None
+    return violation or seen
 
 
 def _play_swarm(

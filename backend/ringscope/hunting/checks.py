@@ -89,6 +89,16 @@ class _Counts:
         # chance, for example because only one peer is left. So we require a majority of them.
         return bool(self.checked) or self.held > self.open
 
+    def add_deadline(self, due: DueRecord, *, is_checked: bool) -> None:
+        """Count the facts about a liveness property's deadline in one run."""
+        self.has_deadline = True
+        if due.has_relapsed:
+            self.relapsed += 1
+        if due.had_peer_down is not None:
+            self.with_peer_down = self.with_peer_down or 0
+            if is_checked and due.had_peer_down:
+                self.with_peer_down += 1
+
     def add(self, later: "_Counts") -> None:
         self.checked += later.checked
         self.violated += later.violated
@@ -124,22 +134,21 @@ class CheckCounter:
         """Add the results of one run, which has one `RunCheck` for each property."""
         for check in checks:
             counts = self.counts.setdefault(check.name, _Counts())
-            counts.checked += check.is_checked
-            counts.violated += check.is_violated
+            if check.is_checked:
+                counts.checked += 1
+            if check.is_violated:
+                counts.violated += 1
             counts.lack = counts.lack or check.lack
-            counts.held += check.is_decided and not check.skipped_for
+            if check.is_decided and not check.skipped_for:
+                counts.held += 1
             if check.open_reason and not check.skipped_for:
                 counts.open += 1
                 counts.open_reason = counts.open_reason or check.open_reason
             self.has_activity |= check.is_violated or not check.seems_idle
             if check.skipped_for:
                 counts.skipped[check.skipped_for] += 1
-            if (due := check.due) is not None:
-                counts.has_deadline = True
-                counts.relapsed += due.has_relapsed
-                if due.had_peer_down is not None:
-                    counts.with_peer_down = counts.with_peer_down or 0
-                    counts.with_peer_down += check.is_checked and due.had_peer_down
+            if check.due is not None:
+                counts.add_deadline(check.due, is_checked=check.is_checked)
 
     def add_verdict(
         self, scenario: Scenario, checks: Sequence[RunCheck], requests: Requests
@@ -266,7 +275,9 @@ def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> I
     if counts.violated:
         return
     for reason in counts.skipped:
-        if advice := _TOO_HARD_ADVICE if reason == TOO_HARD else profile.advise_on_skipped(reason):
+        if reason == TOO_HARD:
+            yield _TOO_HARD_ADVICE
+        elif advice := profile.advise_on_skipped(reason):
             yield advice
     if not counts.checked and counts.skipped.total() < schedules:
         if counts.lack:

@@ -52,52 +52,60 @@ def judge_finding(
         name: The property that was violated at `tick`.
         excuse: A sentence that says why the student is not to blame, if that is already known.
     """
-    tracker = HandlerTracker(range(scenario.first_client_tick, tick + 1))
-    limits = CourseLimits(scenario)
-    for computed in tracker.ticks(RunInputs.of(scenario, seed).rerun(checkpoints=False), tick + 1):
-        for event in computed.events:
-            limits.on_event(event)
-    made = tracker.calls(0, tick)
+    calls, limits = _replay(scenario, seed, tick)
     faults = [action for action in scenario.timeline if isinstance(action, Fault)]
-    is_mixed_up = False
     if name == "consistency":
-        yield from filter(None, [_describe_stale_copy(made), _describe_answer(made, tick)])
-        is_mixed_up = _is_mixed_up(scenario, made)
-    if extra_verbs := [
-        fault.verb() for fault in faults if not isinstance(fault, (Fail, Crash, *_LOSSES))
-    ]:
-        verbs = join_words(dict.fromkeys(extra_verbs))
-        yield (
-            "The assignment does not require your code to handle this: its tests do not use "
-            f"{verbs}."
-        )
-        if any(isinstance(fault, _DUPLICATES) for fault in faults):
-            yield (
-                "If a message contains a pointer, a duplicate of the message may use memory that "
-                "was already freed."
-            )
-    elif name != "consistency" or is_mixed_up:
-        demand = (
-            "a read has to return a value that belongs to the requested key"
-            if is_mixed_up
-            else _DEMANDS[name]
-        )
-        yield excuse or f"{_BROKEN}: {demand}."
+        yield from filter(None, [_describe_stale_copy(calls), _describe_answer(calls, tick)])
+
+    untested = [fault for fault in faults if not isinstance(fault, (Fail, Crash, *_LOSSES))]
+    if untested:
+        yield from _describe_untested(untested)
+    elif name != "consistency":
+        yield excuse or f"{_BROKEN}: {_DEMANDS[name]}."
         if name in ("replicas", "completeness", "agreement"):
             yield (
                 "If your code only needs more time, run the search on a scenario with a larger "
                 "T_CLEANUP."
             )
-    elif any(isinstance(fault, _LOSSES) for fault in faults):
-        yield _ALLOWED.format("there is no way to recognise a replica that has missed a message")
-    elif limits.racing():
-        yield _ALLOWED.format(
+    elif _is_mixed_up(scenario, calls):
+        demand = "a read has to return a value that belongs to the requested key"
+        yield excuse or f"{_BROKEN}: {demand}."
+    else:
+        yield _judge_wrong_answer(scenario, faults, limits)
+
+
+def _replay(scenario: Scenario, seed: int, tick: int) -> tuple[Sequence[HandlerCall], CourseLimits]:
+    """Run `scenario` up to `tick`, and return the handler calls and the limits that it reached."""
+    tracker = HandlerTracker(range(scenario.first_client_tick, tick + 1))
+    limits = CourseLimits(scenario)
+    for computed in tracker.ticks(RunInputs.of(scenario, seed).rerun(checkpoints=False), tick + 1):
+        for event in computed.events:
+            limits.on_event(event)
+    return tracker.calls(0, tick), limits
+
+
+def _describe_untested(faults: Sequence[Fault]) -> Iterator[str]:
+    """Yield sentences that say that the course's tests do not use these `faults`."""
+    verbs = join_words(dict.fromkeys(fault.verb() for fault in faults))
+    yield f"The assignment does not require your code to handle this: its tests do not use {verbs}."
+    if any(isinstance(fault, _DUPLICATES) for fault in faults):
+        yield (
+            "If a message contains a pointer, a duplicate of the message may use memory that "
+            "was already freed."
+        )
+
+
+def _judge_wrong_answer(scenario: Scenario, faults: Sequence[Fault], limits: CourseLimits) -> str:
+    """Return sentences on whether the assignment's design permits a wrong answer in this run."""
+    if any(isinstance(fault, _LOSSES) for fault in faults):
+        return _ALLOWED.format("there is no way to recognise a replica that has missed a message")
+    if limits.racing():
+        return _ALLOWED.format(
             "re-replication can undo or miss an operation that runs at the same time"
         )
-    elif is_contended(scenario):
-        yield _ALLOWED.format("replicas may apply two concurrent operations in different orders")
-    else:
-        yield f"{_BROKEN}: {_DEMANDS[name]}."
+    if is_contended(scenario):
+        return _ALLOWED.format("replicas may apply two concurrent operations in different orders")
+    return f"{_BROKEN}: {_DEMANDS['consistency']}."
 
 
 def _is_mixed_up(scenario: Scenario, calls: Sequence[HandlerCall]) -> bool:

@@ -85,7 +85,7 @@ def make_finding(
     advice += describe_needs(scenario, needs)
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
     verdict = broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}"
-    excuse = broken.excuse and f"No guarantee applies in this situation: {broken.excuse}"
+    excuse = f"No guarantee applies in this situation: {broken.excuse}" if broken.excuse else ""
     notes = Remarks() if caveat else profile.explain(seed, broken)
     lines = scenario.text.splitlines()
     settings = "".join(f"{line}\n" for line in lines if not line.startswith("AT "))

@@ -1,10 +1,12 @@
 """Run one schedule of a search, and return its first violation of a guarantee."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
+from typing import NamedTuple
 
 from ringscope.events import AnyEvent
 from ringscope.history.properties import (
+    PropertyChange,
     PropertyMonitor,
     PropertySummary,
     assumptions,
@@ -14,6 +16,7 @@ from ringscope.history.properties import (
     summarize_properties,
 )
 from ringscope.history.properties.activity import ActivityWatcher
+from ringscope.history.properties.property import DueRecord
 from ringscope.hunting.arguments import Names, read_names
 from ringscope.hunting.checks import NEED_ACTIVITY, TOO_HARD, RunCheck
 from ringscope.hunting.profiles import profile_of
@@ -96,27 +99,28 @@ def first_violation(
     if on_unjudged and any(verdict.kind == "too-hard" for verdict in verdicts):
         on_unjudged()
     if on_unchecked:
-        # An unwatched run does not show whether variables change, so its nodes may only seem idle.
-        unknown = {*ALWAYS_COUNTED, faults.NAME} - {*scenario.capabilities.flawed_claims}
-        on_unchecked(
-            [
-                verdict.name
-                for verdict in verdicts
-                if verdict.is_unchecked and verdict.name not in unknown
-            ]
-        )
+        on_unchecked(_unchecked_names(scenario, verdicts))
     run = Evidence(scenario, events)
     profile = profile_of(scenario)
     counted, excused = sort_violations(run, verdicts, profile.excuses, chosen)
-    if profile.reports_late_lists and (
-        late := find_late_lists(run, monitor.changes, profile.excuses)
-    ):
-        counted.insert(0, late)
+    if profile.reports_late_lists:
+        late = find_late_lists(run, monitor.changes, profile.excuses)
+        if late:
+            counted.insert(0, late)
     if on_excused and excused and not counted:
         on_excused(excused)
     if on_checked:
         on_checked(_checks_of(run, verdicts, monitor, counted, excused, chosen))
     return min(counted, key=lambda violation: violation.tick, default=None)
+
+
+def _unchecked_names(scenario: Scenario, verdicts: Sequence[PropertySummary]) -> list[str]:
+    """Return the names of the properties that are known to have had nothing to check."""
+    # An unwatched run does not show whether variables change, so its nodes may only seem idle.
+    unknown = {*ALWAYS_COUNTED, faults.NAME} - set(scenario.capabilities.flawed_claims)
+    return [
+        verdict.name for verdict in verdicts if verdict.is_unchecked and verdict.name not in unknown
+    ]
 
 
 def _checks_of(
@@ -131,44 +135,103 @@ def _checks_of(
 
     `chosen` names the properties that must hold even under extreme faults.
     """
-    scenario, violated = run.scenario, {violation.property for violation in violations}
-    outside = next((verdict for verdict in verdicts if verdict.name == assumptions.NAME), None)
-    reasons = {violation.property: violation.excuse_name for violation in reversed(excused)}
+    scenario = run.scenario
     lost_at = run.excess_loss if LOST_STATE in profile_of(scenario).excuses else None
-    due_records, seems_idle = monitor.due_records(), monitor.seems_idle
+    results = _RunResults(
+        violated={violation.property for violation in violations},
+        outside=next((verdict for verdict in verdicts if verdict.name == assumptions.NAME), None),
+        exemptions={violation.property: violation.excuse_name for violation in reversed(excused)},
+        lost_at=lost_at,
+        chosen=chosen,
+        flawed_claims=scenario.capabilities.flawed_claims,
+        changes=monitor.changes,
+        due_records=monitor.due_records(),
+        seems_idle=monitor.seems_idle,
+    )
     for verdict in verdicts:
-        name, due = verdict.name, due_records.get(verdict.name)
-        if name in (assumptions.NAME, faults.NAME):
-            continue
+        if verdict.name not in (assumptions.NAME, faults.NAME):
+            yield results.check_of(verdict)
+
+
+class _RunResults(NamedTuple):
+    """The facts about a finished run that decide whether it has really tested a property.
+
+    Attributes:
+        violated: The names of the properties with a violation that the peers are to blame for.
+        outside: The verdict that says that the run broke the node's assumptions, or None.
+        exemptions: For each property with an exempt violation, the name of the first exemption.
+        lost_at: The tick at which too many peers had lost their state, or None.
+        chosen: The names of the properties that must hold even under extreme faults.
+        flawed_claims: The names of the properties that a mistake in the node's code disables.
+    """
+
+    violated: Collection[str]
+    outside: PropertySummary | None
+    exemptions: Mapping[str, str]
+    lost_at: int | None
+    chosen: Collection[str]
+    flawed_claims: Collection[str]
+    changes: Sequence[PropertyChange]
+    due_records: Mapping[str, DueRecord]
+    seems_idle: bool
+
+    def check_of(self, verdict: PropertySummary) -> RunCheck:
+        """Return whether the run has tested the property of `verdict`, and with what result."""
+        name = verdict.name
+        due = self.due_records.get(name)
         # An unwatched run does not show whether variables change, so its nodes may only seem idle.
-        may_seem_idle = name in NEED_ACTIVITY and name not in scenario.capabilities.flawed_claims
+        may_seem_idle = name in NEED_ACTIVITY and name not in self.flawed_claims
+        had_nothing_to_check = verdict.is_unchecked and not may_seem_idle
         is_open = verdict.standing == "open" and not verdict.is_unchecked
-        is_decided = not is_open and (may_seem_idle or not verdict.is_unchecked)
-        is_checked, skipped_for, lack = False, "", ""
-        if name in violated:
+
+        is_checked = False
+        skipped_for = lack = ""
+        if name in self.violated:
             is_checked = True
-        elif outside:
+        elif self.outside:
             skipped_for = OUTSIDE
-        elif lost_at is not None and name in STORE_PROPERTIES and name not in chosen:
-            # Answers after the loss prove nothing, because wrong ones would have been exempted.
-            is_checked = any(
-                change.name == name and change.tick <= lost_at and change.standing == "holds"
-                for change in monitor.changes
-            )
-            skipped_for, due = LOST_STATE, None
-        elif name in reasons:
-            skipped_for = reasons[name]
+        elif self._stops_at_lost_state(name):
+            is_checked = self._held_before_lost_state(name)
+            skipped_for = LOST_STATE
+            due = None
+        elif name in self.exemptions:
+            skipped_for = self.exemptions[name]
         elif verdict.kind == "too-hard":
             skipped_for = TOO_HARD
-        elif verdict.is_unchecked and not may_seem_idle:
+        elif had_nothing_to_check:
             lack = verdict.text
+        elif due:
+            is_checked = due.was_due
         else:
-            is_checked = due.was_due if due else verdict.standing == "holds" or may_seem_idle
-        open_reason = outside.text if outside else verdict.text if is_open else ""
-        yield RunCheck(
-            name, is_checked, name in violated, skipped_for, lack, due, is_decided, open_reason,
-            seems_idle,
-        )  # fmt: skip
+            is_checked = verdict.standing == "holds" or may_seem_idle
+
+        open_reason = ""
+        if self.outside:
+            open_reason = self.outside.text
+        elif is_open:
+            open_reason = verdict.text
+        return RunCheck(
+            name,
+            is_checked=is_checked,
+            is_violated=name in self.violated,
+            skipped_for=skipped_for,
+            lack=lack,
+            due=due,
+            is_decided=not is_open and not had_nothing_to_check,
+            open_reason=open_reason,
+            seems_idle=self.seems_idle,
+        )
+
+    def _stops_at_lost_state(self, name: str) -> bool:
+        return self.lost_at is not None and name in STORE_PROPERTIES and name not in self.chosen
+
+    def _held_before_lost_state(self, name: str) -> bool:
+        # Answers after the loss prove nothing, because wrong ones would have been exempted.
+        assert self.lost_at is not None
+        return any(
+            change.name == name and change.tick <= self.lost_at and change.standing == "holds"
+            for change in self.changes
+        )
 
 
 def shows_activity(scenario: Scenario, seed: int) -> bool:

@@ -79,8 +79,9 @@ def tried_needs(
         promise: The properties that must hold even under extreme faults.
     """
     declared, cost = found.scenario.capabilities.assumptions, profile_of(found.scenario).run_cost
-    groups = [(declared, [need for need in needs if need.is_dropped])]
-    if not groups[0][1]:
+    if dropped := [need for need in needs if need.is_dropped]:
+        groups = [(declared, dropped)]
+    else:
         groups = [(replace(declared, **{need.name: need.value}), [need]) for need in needs]
     result = []
     for assumed, group in groups:
@@ -89,10 +90,13 @@ def tried_needs(
         # If we have to stop early, the finding reports the schedules tried so far.
         with suppress(ScenarioError, OutOfTimeError), until(deadline):
             is_refuted = _is_same_kind(_confined(found, assumed, promise), found.broken)
-            for broken in () if is_refuted else _search(found, assumed, plan, promise, count):
-                tried += broken is None  # A different violation may have hidden ours.
-                if is_refuted := _is_same_kind(broken, found.broken):
-                    break
+            if not is_refuted:
+                for broken in _search(found, assumed, plan, promise, count):
+                    if broken is None:  # A different violation may have hidden ours.
+                        tried += 1
+                    elif _is_same_kind(broken, found.broken):
+                        is_refuted = True
+                        break
         result += [need._replace(tried=tried, is_refuted=is_refuted) for need in group]
     return result
 
@@ -159,5 +163,6 @@ def _supposing(scenario: Scenario, assumed: Assumptions) -> Scenario:
     peers = assumed.nearest_size(scenario.peers)
     keys = {entry.key for entry in parse_entries(scenario.text, ErrorCollector(scenario.name))}
     starts = scenario.starts_per_tick
-    starts = starts if "STARTS_PER_TICK" in keys else max(starts, peers)
+    if "STARTS_PER_TICK" not in keys:
+        starts = max(starts, peers)
     return scenario.with_(peers=peers, starts_per_tick=starts, allow=None).supposing(assumed)

@@ -55,46 +55,51 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     names = {*happened.breaches}
     if order.is_changed or any(effect_of(fault).overtaken for fault in faults):
         names.add("reordering")
-    late = max((min(lateness(fault), max(1, tick - fault.tick)) for fault in faults), default=0)
-    skew = max((abs(fault.by) for fault in faults if isinstance(fault, Skew)), default=0)
     down = happened.most_crashed
-    known: dict[str, tuple[Any, str]] = {
-        "loss": (False, "a lost message"),
-        "duplication": (False, "a message that arrives twice"),
-        "reordering": (
-            False,
-            "two messages from one peer to another that arrive in the wrong order",
-        ),
-        "delay": (
-            int(late) - 1,
-            f"a message or peer that is up to {pluralize(int(late), 'tick')} late",
-        ),
-        "crashes": (
-            down - 1,
-            "a crash" if down == 1 else f"{down} peers that are down at the same time",
-        ),
-        "power_cuts": (False, POWER_CUT),
-        "restarts": (False, "a restart"),
-        "partial_steps": (False, "a crash in the middle of a step"),
-        "skew": (skew - 1, f"a clock that is wrong by {pluralize(skew, 'tick')}"),
-        "peers": (
-            size,
-            "a group that changes its size"
-            if "peers" in names
-            else f"a group of {pluralize(size, 'peer')}",
-        ),
-    }
+    known = _describe_assumptions(faults, tick, down)
+    if "peers" in names:
+        known["peers"] = size, "a group that changes its size"
+    else:
+        known["peers"] = size, f"a group of {pluralize(size, 'peer')}"
+    known["reliable"] = declared.reliable, "a peer that is declared reliable but crashes or leaves"
+
     if "reordering" in names or all(effect_of(fault).copies for fault in faults if lateness(fault)):
         names.discard("delay")  # The delay only serves to reorder or duplicate a message.
     if "partial_steps" in names and down == 1:
         names.discard("crashes")  # A crash within a step already implies one crash.
     names = (names - {*declared.declared}) | {*breached.breaches}
-    known["reliable"] = declared.reliable, "a peer that is declared reliable but crashes or leaves"
     return [
         Need(name, *known[name], name in breached.breaches)
         for name in ASSUMPTION_NAMES
         if name in names
     ]
+
+
+def _describe_assumptions(
+    faults: Sequence[Fault], tick: int, down: int
+) -> dict[str, tuple[Any, str]]:
+    """Map the name of an assumption to the value that rules out `faults`, and the fault in words.
+
+    Args:
+        tick: The tick of the violation. A delay counts only up to this tick.
+        down: The largest number of peers that were down at the same time.
+    """
+    delays = (min(lateness(fault), max(1, tick - fault.tick)) for fault in faults)
+    late = int(max(delays, default=0))
+    skew = max((abs(fault.by) for fault in faults if isinstance(fault, Skew)), default=0)
+    crashes = "a crash" if down == 1 else f"{down} peers that are down at the same time"
+    reordering = "two messages from one peer to another that arrive in the wrong order"
+    return {
+        "loss": (False, "a lost message"),
+        "duplication": (False, "a message that arrives twice"),
+        "reordering": (False, reordering),
+        "delay": (late - 1, f"a message or peer that is up to {pluralize(late, 'tick')} late"),
+        "crashes": (down - 1, crashes),
+        "power_cuts": (False, POWER_CUT),
+        "restarts": (False, "a restart"),
+        "partial_steps": (False, "a crash in the middle of a step"),
+        "skew": (skew - 1, f"a clock that is wrong by {pluralize(skew, 'tick')}"),
+    }
 
 
 def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:

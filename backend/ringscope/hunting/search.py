@@ -20,7 +20,7 @@ from contextlib import (
     suppress,
 )
 from functools import partial
-from itertools import count, takewhile
+from itertools import count
 from math import inf
 from typing import Any, NamedTuple, TypeVar
 
@@ -325,15 +325,16 @@ def _searching(
             worth_shrinking = _record_batch(job, batch, progress, reached)
             progress.seconds = now() - begun - shrinking
             for violated in worth_shrinking:
-                if len(progress.findings) >= (
-                    findings if now() < job.deadline else min(findings, 1)
-                ):
+                # After the deadline, we shrink only if the search would otherwise have no finding.
+                wanted = findings if now() < job.deadline else min(findings, 1)
+                if len(progress.findings) >= wanted:
                     break
                 progress.shrinking, since = True, now()
                 finding = yield from _examine(job, violated, progress, executor)
                 progress.shrinking, progress.smallest = False, None
                 shrinking += now() - since
-                if (kind := _kind_of(finding)) not in kinds:
+                kind = _kind_of(finding)
+                if kind not in kinds:
                     kinds.add(kind)
                     progress.findings.append(finding)
             if batch.faults:
@@ -428,8 +429,10 @@ def _shrinking(
     _call(executor, _check_repeats, job, violated, "again")
     while True:
         while state.steps:
-            yield (state := _call(executor, _shrink_step, job, state))
-        if not (simpler := _call(executor, _without_faults, job, state)):
+            state = _call(executor, _shrink_step, job, state)
+            yield state
+        simpler = _call(executor, _without_faults, job, state)
+        if not simpler:
             return
         state = simpler
 
@@ -455,8 +458,12 @@ def _batches(job: _Job, end: int | None) -> Iterator[range]:
     """
     size = max(1, BATCH // profile_of(job.sample).run_cost)
     starts = count(job.first, size) if end is None else range(job.first, end, size)
-    for start in takewhile(lambda start: start == job.first or now() < job.deadline, starts):
-        yield range(start, start + size if end is None else min(start + size, end))
+    for start in starts:
+        is_in_time = start == job.first or now() < job.deadline
+        if not is_in_time:
+            return
+        stop = start + size if end is None else min(start + size, end)
+        yield range(start, stop)
 
 
 # --- in worker processes --------------------------------------------------------------------------
@@ -495,12 +502,15 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
                 with until(inf if number == job.first else job.deadline), deferred_gc():
                     drawn, violated = attempt(plan, number, job.promise, reached, instead)
                 if needs_recheck(drawn.scenario):
-                    run = (drawn.played, number) if isinstance(drawn, Swarm) else drawn[:2]
-                    check_played(*run)
+                    if isinstance(drawn, Swarm):
+                        check_played(drawn.played, number)
+                    else:
+                        check_played(drawn.scenario, drawn.seed)
             except ScenarioError as error:
                 return batch._replace(error=error)
             faults.append(SWARM if isinstance(drawn, Swarm) else drawn.faults)
-            found += [violated] if violated else []
+            if violated:
+                found.append(violated)
             if isinstance(drawn, Swarm) and isinstance(plan, RandomSchedules):
                 reached.failing_sizes.update(failing_sizes(plan.scenario))
     return batch
@@ -515,7 +525,10 @@ def _try_sizes(job: _Job, reached: Reached) -> Schedule | None:
 def _has_activity(job: _Job, numbers: range) -> bool:
     """Repeat the schedules in which the peers seemed idle, until one shows that they are not."""
     with suppress(OutOfTimeError), job.playing():
-        return any(shows_activity(*job.plan.schedule(number)[:2]) for number in numbers)
+        for number in numbers:
+            schedule = job.plan.schedule(number)
+            if shows_activity(schedule.scenario, schedule.seed):
+                return True
     return False
 
 
@@ -540,7 +553,8 @@ def _cut_short(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
 
 
 def _finish(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
-    number, faults, broken, scenario, seed = shrunk = _shrunk(violated, state)
+    shrunk = _shrunk(violated, state)
+    number, faults, broken, scenario, seed = shrunk
     saved = parse_scenario(_unexplained(shrunk, CUT_SHORT).conf, "finding")
     _check_repeats(job, shrunk._replace(scenario=saved), "again after shrinking", violated)
     plan = job.plan

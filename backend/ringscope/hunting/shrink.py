@@ -10,6 +10,7 @@ from copy import copy
 from dataclasses import fields
 from functools import partial
 from itertools import combinations
+from math import ceil
 from types import MappingProxyType
 
 from ringscope.actions.action import Action
@@ -39,6 +40,7 @@ from ringscope.hunting.values import GenerationContext, settle_tick, smaller_val
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.scenario import find_errors
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings, word_of
+from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.tolerance.blame import LIST_PROPERTIES
 from ringscope.tolerance.violation import Violation
@@ -141,7 +143,8 @@ class ShrinkState:
         is_tiny = scenario.peers < min(WORKING_GROUP, self.scenario.peers)
         if is_tiny and self.broken.kind == "never-answered":
             return False
-        if (variant := (scenario.text, seed)) not in self._judged:
+        variant = (scenario.text, seed)
+        if variant not in self._judged:
             self.runs += 1
             self._judged[variant] = self._judge(scenario, seed)
         broken = self._judged[variant]
@@ -158,9 +161,8 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
 
     Comments, the seed and settings with default values are left out of its text.
     """
-    settings = {field.name: getattr(old, field.name) for field in fields(ScenarioSettings)} | {
-        **rules
-    }
+    settings = {field.name: getattr(old, field.name) for field in fields(ScenarioSettings)}
+    settings.update(rules)
     names = {key.field: key.name for key in SETTINGS.values()}
     defaults = {field.name: field.default for field in fields(ScenarioSettings)}
     defaults["read_quorum"] = defaults["write_quorum"] = settings["replicas"] // 2 + 1
@@ -241,7 +243,8 @@ def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
             case NodeFailed():
                 raised.add((tick, event.peer))
             case PeerFailed() if (tick, event.peer) not in raised:
-                happened.extend(() if event.within else [Fail(tick, event.peer)])
+                if not event.within:  # Otherwise a `StepCrash` fault has caused the crash.
+                    happened.append(Fail(tick, event.peer))
                 crashed.add(event.peer)
             case ActionApplied(action=Kill() as kill) if happened[-1:] == [Fail(tick, kill.peer)]:
                 happened[-1] = kill
@@ -254,10 +257,8 @@ def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
                 if peer > scenario.peers or tick != scenario.start_tick(peer):
                     happened.append(Join(tick, peer))
             case FaultBegan(fault=fault):
-                if (
-                    isinstance(fault, NetworkFault | StepCrash)
-                    or getattr(fault, "does", "") != "crashes"
-                ):
+                causes_crashes = getattr(fault, "does", "") == "crashes"
+                if isinstance(fault, NetworkFault | StepCrash) or not causes_crashes:
                     happened.append(fault)
             case ActionApplied(action=Fault(does="ends") as action):
                 happened.append(action)
@@ -295,15 +296,12 @@ def _try_seeds(state: ShrinkState) -> None:
 
 
 def _try_until(state: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
-    return state.try_change(
-        [
-            action.replace(until=None) if (getattr(action, "until", None) or 0) > ticks else action
-            for action in actions
-            if action.tick < ticks
-        ],
-        seed,
-        rules={"ticks": ticks},
-    )
+    shortened = []
+    for action in actions:
+        if action.tick < ticks:
+            outlasts_run = (getattr(action, "until", None) or 0) > ticks
+            shortened.append(action.replace(until=None) if outlasts_run else action)
+    return state.try_change(shortened, seed, rules={"ticks": ticks})
 
 
 def _leave_out(state: ShrinkState) -> None:
@@ -311,12 +309,10 @@ def _leave_out(state: ShrinkState) -> None:
 
     We first try all actions on one key together, and then ever smaller chunks of the timeline.
     """
-    for key in dict.fromkeys(
-        action.key for action in state.actions if isinstance(action, ClientOperation)
-    ):
-        state.try_change(
-            [action for action in state.actions if getattr(action, "key", None) != key]
-        )
+    keys = [action.key for action in state.actions if isinstance(action, ClientOperation)]
+    for key in dict.fromkeys(keys):
+        others = [action for action in state.actions if getattr(action, "key", None) != key]
+        state.try_change(others)
     _leave_out_among(state, lambda action: True)
 
 
@@ -354,9 +350,11 @@ def _merged_timelines(actions: Sequence[Action]) -> Iterator[list[Action]]:
     lasting = [index for index, action in enumerate(actions) if "until" in vars(action)]
     for first, second in combinations(lasting, 2):
         earlier, later = actions[first], actions[second]
-        ends = vars(earlier)["until"], vars(later)["until"]
-        is_adjacent = ends[0] is None or later.tick <= ends[0]
-        if is_adjacent and later.replace(tick=earlier.tick, until=ends[0]) == earlier:
+        earlier_end = vars(earlier)["until"]
+        later_end = vars(later)["until"]
+        is_adjacent = earlier_end is None or later.tick <= earlier_end
+        if is_adjacent and later.replace(tick=earlier.tick, until=earlier_end) == earlier:
+            ends = (earlier_end, later_end)
             merged = earlier.replace(until=None if None in ends else max(ends))
             yield [*actions[:first], merged, *actions[first + 1 : second], *actions[second + 1 :]]
 
@@ -381,17 +379,26 @@ def _single_message_faults(state: ShrinkState, fault: MessageFault) -> list[Acti
     while not cluster.finished:
         for event in cluster.step():
             if isinstance(event, MessagesSent):
-                sent = [*zip(event.kinds, event.sources, event.targets, strict=True)]
-                for number, hits in cluster.network.hits[event.layer].items():
-                    ordinal = sent[: number + 1].count(sent[number])
-                    for hit in (hit for hit in hits if hit.fault == fault):
-                        lost, late, twice = single_message_faults(
-                            event.tick, *sent[number], ordinal, hit.ticks
-                        )
-                        if hit.effect.fate or hit.effect.copies or hit.ticks:
-                            singles.append(
-                                lost if hit.effect.fate else twice if hit.effect.copies else late
-                            )
+                singles += _faults_for_hits(event, cluster, fault)
+    return singles
+
+
+def _faults_for_hits(event: MessagesSent, cluster: Cluster, fault: MessageFault) -> list[Action]:
+    """Return a separate fault for each message of `event` that `fault` has just affected."""
+    singles: list[Action] = []
+    sent = list(zip(event.kinds, event.sources, event.targets, strict=True))
+    for number, hits in cluster.network.hits[event.layer].items():
+        ordinal = sent[: number + 1].count(sent[number])
+        for hit in hits:
+            if hit.fault != fault:
+                continue
+            lost, late, twice = single_message_faults(event.tick, *sent[number], ordinal, hit.ticks)
+            if hit.effect.fate:
+                singles.append(lost)
+            elif hit.effect.copies:
+                singles.append(twice)
+            elif hit.ticks:
+                singles.append(late)
     return singles
 
 
@@ -405,21 +412,26 @@ def _simplify_step_crashes(state: ShrinkState) -> None:
             for incident in incidents.all
             if incident.within and incident.action == fault
         ]
-        for tick in (tick + later for tick in crash_ticks for later in (0, 1)):
-            if fault in state.actions:
-                _replace(state, state.actions.index(fault), [Fail(tick, fault.sender)])
+        for crash_tick in crash_ticks:
+            for tick in (crash_tick, crash_tick + 1):
+                if fault in state.actions:
+                    _replace(state, state.actions.index(fault), [Fail(tick, fault.sender)])
 
 
 def _reduce_effects(state: ShrinkState) -> None:
     """Try to weaken each fault, for example by making it shorter, rarer or affect fewer links."""
     index = 0
     while index < len(state.actions):
-        action = state.actions[index]
-        if not isinstance(action, ClientOperation) and any(
-            _replace(state, index, [variant]) for variant in _variants(action, state.scenario)
-        ):
-            continue
-        index += 1
+        # After a success, we try to weaken the same fault further.
+        if not _try_weaker(state, index):
+            index += 1
+
+
+def _try_weaker(state: ShrinkState, index: int) -> bool:
+    action = state.actions[index]
+    if isinstance(action, ClientOperation):
+        return False
+    return any(_replace(state, index, [variant]) for variant in _variants(action, state.scenario))
 
 
 def _variants(action: Action, scenario: Scenario) -> Iterator[Action]:
@@ -440,11 +452,13 @@ def _simplify_clients(state: ShrinkState) -> None:
             read: Action | None = Read(action.tick, action.key, None, action.via)
             if workload := state.scenario.workload:
                 read = workload.final_read(action.tick, action.key, action.via)
-            simpler = read if read and _replace(state, index, [read]) else action
+            simpler: Action = action
+            if read and _replace(state, index, [read]):
+                simpler = read
             for via in dict.fromkeys(vars(earlier).get("via") for earlier in state.actions[:index]):
-                if via == action.via or (
-                    via and _replace(state, index, [simpler.replace(via=via)])
-                ):
+                if via == action.via:
+                    break
+                if via and _replace(state, index, [simpler.replace(via=via)]):
                     break
 
 
@@ -523,10 +537,11 @@ def _drop_peers(state: ShrinkState) -> None:
         free = [peer for peer in range(1, peers + 1) if peer not in named]
         names = {peer: free.pop(0) for peer in named if peer > peers}
         actions = [action.rename_peers(names) for action in state.actions]
-        if state.try_change(actions, rules={"peers": peers}) or any(
-            state.try_change(_with_key(actions, word), rules={"peers": peers}) for word in WORDS[:6]
-        ):
+        if state.try_change(actions, rules={"peers": peers}):
             return
+        for word in WORDS[:6]:
+            if state.try_change(_with_key(actions, word), rules={"peers": peers}):
+                return
 
 
 def _depends_on_size(state: ShrinkState) -> bool:
@@ -552,33 +567,40 @@ def _drop_bystanders(state: ShrinkState) -> None:
     for peer in range(state.scenario.peers, 0, -1):
         last = state.scenario.peers
         actions = [_without_peer(action, peer) for action in state.actions]
-        if (
-            last > 2
-            and actions != [*state.actions]
-            and not any(peer in action.peers for action in actions)
-        ):
-            state.try_change(
-                [action.rename_peers({last: peer}) for action in actions], rules={"peers": last - 1}
-            )
+        is_changed = actions != list(state.actions)
+        is_still_named = any(peer in action.peers for action in actions)
+        if last > 2 and is_changed and not is_still_named:
+            renamed = [action.rename_peers({last: peer}) for action in actions]
+            state.try_change(renamed, rules={"peers": last - 1})
 
 
 def _without_peer(action: Action, peer: int) -> Action:
     """Return `action` with `peer` taken out of its sources and targets, if others remain."""
-    if not (links := vars(action).get("links")):
+    links = vars(action).get("links")
+    if not links:
         return action
-    here, there = (
-        side and (tuple(other for other in side if other != peer) or side) for side in links[:2]
-    )
-    return action.replace(links=links._replace(sources=here, targets=there))
+
+    def without_peer(side: tuple[int, ...] | None) -> tuple[int, ...] | None:
+        if not side:
+            return side
+        others = tuple(other for other in side if other != peer)
+        return others or side
+
+    sources = without_peer(links.sources)
+    targets = without_peer(links.targets)
+    return action.replace(links=links._replace(sources=sources, targets=targets))
 
 
 def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
     """Return `actions` with the first key that they use renamed to `word` everywhere."""
     actions = [*actions]
     keys = [vars(action)["key"] for action in actions if "key" in vars(action)]
+    return _rename_key(actions, keys[0], word) if keys else actions
+
+
+def _rename_key(actions: Iterable[Action], key: str, word: str) -> list[Action]:
     return [
-        action.replace(key=word) if keys and vars(action).get("key") == keys[0] else action
-        for action in actions
+        action.replace(key=word) if vars(action).get("key") == key else action for action in actions
     ]
 
 
@@ -589,10 +611,8 @@ def _close_gaps(state: ShrinkState) -> None:
         before = state.actions[index - 1].tick if index else settle_tick(state.scenario)
         gap = state.actions[index].tick - before
         while gap > 0:
-            if state.try_change(
-                [_sooner(action, before, gap) for action in state.actions],
-                rules={"ticks": state.scenario.ticks - gap},
-            ):
+            moved = [_sooner(action, before, gap) for action in state.actions]
+            if state.try_change(moved, rules={"ticks": state.scenario.ticks - gap}):
                 break
             gap //= 2
         index += 1
@@ -613,12 +633,7 @@ def _use_readable_names(state: ShrinkState) -> None:
     keys = dict.fromkeys(vars(action)["key"] for action in state.actions if "key" in vars(action))
     for key in keys:
         for word in (*WORDS, *(f"tea{number}" for number in range(2, 100))):
-            if word in keys or state.try_change(
-                [
-                    action.replace(key=word) if vars(action).get("key") == key else action
-                    for action in state.actions
-                ]
-            ):
+            if word in keys or state.try_change(_rename_key(state.actions, key, word)):
                 break
     written = [action for action in state.actions if getattr(action, "value", None) is not None]
     names = next((words for words in VALUES if len(words) >= len(written)), ())
@@ -639,4 +654,5 @@ def _round_up_length(state: ShrinkState) -> None:
     """
     if profile_of(state.scenario).reports_late_lists and state.broken.property in LIST_PROPERTIES:
         return
-    state.try_change(rules={"ticks": -(-(state.broken.tick + 5) // 10) * 10})
+    least = state.broken.tick + 5
+    state.try_change(rules={"ticks": ceil(least / 10) * 10})

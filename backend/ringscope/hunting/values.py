@@ -272,7 +272,11 @@ def _(
 @smaller_values.register
 def _(param: ReceiversType, value: Any, at: GenerationContext) -> Iterable[tuple[int, ...] | None]:
     """Return simpler receivers for a crashing peer's last send: all (None), then subsets."""
-    return (None, *(_subsets(value) if len(value) > 1 else ())) if value else ()
+    if not value:
+        return ()
+    if len(value) == 1:
+        return (None,)
+    return (None, *_subsets(value))
 
 
 def _between(least: int, value: int) -> Iterator[int]:
