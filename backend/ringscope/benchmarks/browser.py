@@ -350,8 +350,9 @@ def find_chromium() -> str | None:
         return shutil.which(chosen)
     folders = [os.environ[name] for name in _WINDOWS_FOLDERS if name in os.environ]
     windows_paths = [str(Path(folder, file)) for file in _WINDOWS_BROWSERS for folder in folders]
-    if found := next(filter(None, map(shutil.which, [*_CHROMIUM_NAMES, *windows_paths])), None):
-        return found
+    for candidate in (*_CHROMIUM_NAMES, *windows_paths):
+        if found := shutil.which(candidate):
+            return found
     with sync_playwright() as playwright:
         bundled: str = playwright.chromium.executable_path
     return bundled if Path(bundled).is_file() else None

@@ -35,7 +35,8 @@ def bugs(bench: Bench) -> None:
         scenario = planted_scenario(name)
         times = {seed: seconds_to_find(scenario, seed, scale.bug_seconds) for seed in seeds}
         for seed, seconds in times.items():
-            found[seed] += seconds is not None
+            if seconds is not None:
+                found[seed] += 1
         missed = sum(seconds is None for seconds in times.values())
         gave_up = (
             f"{missed} of {len(seeds)} searches found nothing; the time limit is counted as their "
@@ -61,7 +62,8 @@ def mutants(bench: Bench) -> None:
         f"found out of {scale.mutants} mutants from --seed {seed}, within "
         f"{scale.mutant_seconds:g} s each"
     )
-    note += f"; harmless or missed: {', '.join(survivors)}" if survivors else ""
+    if survivors:
+        note += f"; harmless or missed: {', '.join(survivors)}"
     bench.add("mutants.convicted", "%", [100 - 100 * len(survivors) / scale.mutants], note)
 
 
@@ -104,7 +106,8 @@ def seconds_to_find(scenario: Scenario, seed: int, limit: float) -> float | None
     began = time.process_time()
     with closing(search(plan, findings=0)) as searching:
         for progress in searching:
-            if (seconds := time.process_time() - began) > limit:
+            seconds = time.process_time() - began
+            if seconds > limit:
                 break
             if progress.broken:
                 return seconds

@@ -115,7 +115,8 @@ def _figures_table(results: BenchmarkResults) -> str:
         if figure.met is False and figure.name not in shown
     ]
     headlines = HEADLINES | {f"`{name}`": Headline(name) for name in missed}
-    return _table(results, headlines, _COLUMNS[: 4 if _has_ratios(results) else 3])
+    column_count = 4 if _has_ratios(results) else 3
+    return _table(results, headlines, _COLUMNS[:column_count])
 
 
 def _versus_table(results: BenchmarkResults) -> str:
@@ -139,7 +140,7 @@ def _table(
     measured = {figure.name: figure for figure in results.figures}
     rows = [f"| {' | '.join(columns)} |", "|---" * len(columns) + "|"]
     for label, row in headlines.items():
-        cells = (name and _cell(measured.get(name)) for name in row[: len(columns) - 1])
+        cells = (_cell(measured.get(name)) if name else "" for name in row[: len(columns) - 1])
         rows.append(f"| {' | '.join((label, *cells))} |")
     return "\n".join(rows)
 
@@ -206,9 +207,7 @@ def memory(results: BenchmarkResults) -> go.Figure | None:
 
 def ratios(results: BenchmarkResults) -> go.Figure | None:
     """Plot the speed relative to the course's C++ program, or return None if data is lacking."""
-    found = {
-        name: figure for figure in results.figures if (name := figure.name).startswith("ratio.")
-    }
+    found = {figure.name: figure for figure in results.figures if figure.name.startswith("ratio.")}
     if not found:
         return None
     medians = [figure.median for figure in found.values()]

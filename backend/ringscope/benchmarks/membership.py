@@ -87,7 +87,8 @@ def membership(bench: Bench) -> None:
 
 
 def _measure_size(bench: Bench, peers: int, fanout: int, samples: int) -> Settled | None:
-    name = f"membership.{peers}.{'default' if fanout == DEFAULT_FANOUT else f'fanout{fanout}'}"
+    variant = "default" if fanout == DEFAULT_FANOUT else f"fanout{fanout}"
+    name = f"membership.{peers}.{variant}"
     point = in_a_process(peers, fanout, samples)
     if point is None:
         bench.miss(name, "the measuring process ended without a result")

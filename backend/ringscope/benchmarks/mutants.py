@@ -36,22 +36,27 @@ def mutants_of(source: str) -> Iterator[Mutant]:
     """
     lines = [line.encode() for line in source.splitlines(keepends=True)]  # AST columns count bytes.
     for method in _methods(ast.parse(source)):
-        for kind, old, new in (edit for node in ast.walk(method) for edit in _edits(node, method)):
-            first, last = old.lineno - 1, (old.end_lineno or old.lineno) - 1
-            edited = lines[first][: old.col_offset], new.encode(), lines[last][old.end_col_offset :]
-            text = [*lines[:first], *edited, b"\n" * (last - first), *lines[last + 1 :]]
-            yield Mutant(kind, old.lineno, b"".join(text).decode())
+        for node in ast.walk(method):
+            for kind, old, new in _edits(node, method):
+                yield Mutant(kind, old.lineno, _replace_node(lines, old, new))
+
+
+def _replace_node(lines: Sequence[bytes], old: ast.expr | ast.stmt, new: str) -> str:
+    """Return the source with the text `new` in place of `old`. Later lines keep their numbers."""
+    first = old.lineno - 1
+    last = (old.end_lineno or old.lineno) - 1
+    edited = lines[first][: old.col_offset] + new.encode() + lines[last][old.end_col_offset :]
+    padding = b"\n" * (last - first)
+    return b"".join([*lines[:first], edited, padding, *lines[last + 1 :]]).decode()
 
 
 def _methods(module: ast.Module) -> Iterator[ast.FunctionDef]:
     for cls in module.body:
         if isinstance(cls, ast.ClassDef) and any("Node" in ast.unparse(base) for base in cls.bases):
-            methods = (
-                statement for statement in cls.body if isinstance(statement, ast.FunctionDef)
-            )
-            yield from (
-                method for method in methods if not method.name.startswith(_UNMUTATED_PREFIXES)
-            )
+            for method in cls.body:
+                if isinstance(method, ast.FunctionDef):
+                    if not method.name.startswith(_UNMUTATED_PREFIXES):
+                        yield method
 
 
 def _edits(
@@ -68,9 +73,11 @@ def _edits(
                 rest = ast.BoolOp(connective, [value for value in values if value is not dropped])
                 yield "dropped guard", node, f"({show(rest)})"
         case ast.If(test=test, body=body):
-            yield "dropped guard", test, str(len(body) > 1 or not isinstance(body[0], ast.Return))
+            is_early_return = len(body) == 1 and isinstance(body[0], ast.Return)
+            yield "dropped guard", test, "False" if is_early_return else "True"
         case ast.BinOp(op=ast.Add() | ast.Sub() | ast.FloorDiv(), right=ast.Constant(value=int())):
-            yield from (("off by one", node, f"({show(node)} {operator} 1)") for operator in "+-")
+            for sign in "+-":
+                yield "off by one", node, f"({show(node)} {sign} 1)"
         case ast.Assign() | ast.AugAssign() | ast.Expr() if not is_start:
             if show(node).startswith("self.") and not show(node).startswith("self.say"):
                 yield "dropped statement", node, "pass"

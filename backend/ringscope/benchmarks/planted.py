@@ -219,7 +219,9 @@ def planted_source(name: str) -> str:
     Raises `ValueError` if the code that the bug replaces does not occur exactly once.
     """
     source = read_source(SOUND[name.partition("-")[0]])
-    for right, wrong in BUGS[name].edits.items() if name not in SOUND else ():
+    if name in SOUND:
+        return source
+    for right, wrong in BUGS[name].edits.items():
         if source.count(right) != 1:
             raise ValueError(f"{name}: {right!r} must occur exactly once in the correct node")
         source = source.replace(right, wrong)

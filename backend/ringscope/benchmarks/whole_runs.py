@@ -120,11 +120,11 @@ def store(bench: Bench) -> None:
     peers, many = 10, bench.scale.inserts
     name, numbers = f"store.{many}", (INSERTS, many)
     try:
-        few, large = (
-            rebuild(bench.reference.program, numbers, bench.scratch / "rebuilt")
-            if bench.reference_9000 is None
-            else (bench.reference, bench.reference_9000)
-        )
+        if bench.reference_9000 is None:
+            few, large = rebuild(bench.reference.program, numbers, bench.scratch / "rebuilt")
+        else:
+            few = bench.reference
+            large = bench.reference_9000
         ours = [
             _ringscope_timer(bench, create(peers, f"FANOUT: 1\nKEYS: {n}\n"), f"store-{n}")
             for n in numbers
@@ -140,7 +140,21 @@ def store(bench: Bench) -> None:
     except ReferenceFailedError as failure:
         bench.miss(f"ratio.{name}", str(failure))
         return
-    extra_creates, their_extra = many - INSERTS, max(1, done - INSERTS)
+    _report_store_rates(bench, name, turns, done)
+
+
+def _report_store_rates(
+    bench: Bench, name: str, turns: Sequence[tuple[float, float]], done: int
+) -> None:
+    """Record the creates per second of Ringscope and of the C++ program, and their ratio.
+
+    Args:
+        turns: For each turn, the seconds for the extra creates in Ringscope and in the C++ program.
+        done: The number of creates that succeeded in the C++ program's large run.
+    """
+    many = bench.scale.inserts
+    extra_creates = many - INSERTS
+    their_extra = max(1, done - INSERTS)
     rates = [
         (extra_creates / our, their_extra / their) for our, their in turns if our > 0 and their > 0
     ]
@@ -254,11 +268,9 @@ def operations(bench: Bench) -> None:
     rates, lost, numbers = [], 0, bench.scale.operations
     for number in numbers:
         scenario = operations_of(number)
+        repeats = bench.scale.repeats if number <= 100_000 else 1
         with frozen_gc():
-            timed = [
-                _time_operations(bench, scenario)
-                for _ in range(bench.scale.repeats if number <= 100_000 else 1)
-            ]
+            timed = [_time_operations(bench, scenario) for _ in range(repeats)]
         worst = min(done for done, _ in timed)
         lost += sum(number - done for done, _ in timed)
         note = "none lost" if worst == number else f"only {worst} succeeded"
@@ -309,7 +321,8 @@ def course(bench: Bench, name: str) -> list[Scenario]:
 
 def grading(bench: Bench) -> None:
     """Measure the time per seed to run and grade the course's seven scenarios in one process."""
-    if not (scenarios := course(bench, "grade.seed")):
+    scenarios = course(bench, "grade.seed")
+    if not scenarios:
         return
     grade_seed(scenarios, 0)
     seconds, full = [], 0
@@ -317,14 +330,16 @@ def grading(bench: Bench) -> None:
         began = bench.clock()
         report = grade_seed(scenarios, seed)
         seconds.append(bench.clock() - began)
-        full += (report.mp1.total, report.mp2.total) == (report.mp1.max, report.mp2.max)
+        if report.mp1.total == report.mp1.max and report.mp2.total == report.mp2.max:
+            full += 1
     note = f"seven scenarios run and graded; full marks for {full} of {len(seconds)} seeds"
     bench.add("grade.seed", "s", seconds, note)
 
 
 def logs(bench: Bench) -> None:
     """Measure the time to read and grade the logs of the course's seven scenarios."""
-    if not (scenarios := course(bench, "grade.logs")):
+    scenarios = course(bench, "grade.logs")
+    if not scenarios:
         return
     paths = [bench.folder(f"logs/{scenario.name}") / "dbg.log" for scenario in scenarios]
     for scenario, path in zip(scenarios, paths, strict=True):
@@ -365,20 +380,26 @@ def stages(bench: Bench) -> None:
         profile = cProfile.Profile()
         for _ in range(1 + int(0.5 / max(cpu, 0.02))):  # A single short run is too noisy.
             profile.runcall(run)
-        seconds: Counter[str] = Counter()
-        functions = pstats.Stats(profile).stats  # type: ignore[attr-defined]
-        for (file, _, _), (_, _, self_time, _, callers) in functions.items():
-            if file == "~" and callers:
-                for (caller, _, _), (_, _, spent, _) in callers.items():
-                    seconds[_module_of(caller)] += spent
-            else:
-                seconds[_module_of(file)] += self_time
+        seconds = _seconds_by_module(profile)
         total = seconds.total()
         small = sum(spent for spent in seconds.values() if spent < total / 50)
         for module, spent in seconds.most_common():
             if spent >= total / 50:
                 bench.add(f"stage.{peers}.{module}", "%", [100 * spent / total])
         bench.add(f"stage.{peers}.others", "%", [100 * small / total])
+
+
+def _seconds_by_module(profile: cProfile.Profile) -> Counter[str]:
+    seconds: Counter[str] = Counter()
+    functions = pstats.Stats(profile).stats  # type: ignore[attr-defined]
+    for (file, _, _), (_, _, self_time, _, callers) in functions.items():
+        is_built_in = file == "~"
+        if is_built_in and callers:
+            for (caller, _, _), (_, _, spent, _) in callers.items():
+                seconds[_module_of(caller)] += spent
+        else:
+            seconds[_module_of(file)] += self_time
+    return seconds
 
 
 def _module_of(file: str) -> str:
