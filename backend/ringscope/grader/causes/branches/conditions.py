@@ -114,12 +114,12 @@ def _describe_condition(branch: Branch, code: Instrumented) -> str:
 
 
 def _describe_values(branch: Branch) -> str:
-    described = [
-        f"{quote(text)} = {low:.15g}"
-        if low == high
-        else f"{quote(text)} ranging from {low:.15g} to {high:.15g}"
-        for text, (low, high) in [*operand_ranges(branch).items()][-_MAX_VALUES:]
-    ]
+    described = []
+    for text, (low, high) in list(operand_ranges(branch).items())[-_MAX_VALUES:]:
+        if low == high:
+            described.append(f"{quote(text)} = {low:.15g}")
+        else:
+            described.append(f"{quote(text)} ranging from {low:.15g} to {high:.15g}")
     return f", with {join_words(described)}" if described else ""
 
 

@@ -63,7 +63,8 @@ class ControlFlow:
         for skipped in (target, *target.ancestors()):
             if (parent := skipped.parent) is None:
                 break
-            if earlier := next(filter(self.has_run, _earlier_siblings(skipped)), None):
+            ran_earlier = (other for other in _earlier_siblings(skipped) if self.has_run(other))
+            if earlier := next(ran_earlier, None):
                 if jumps := [*self._jumps_out_of(earlier)]:
                     yield self._jump_branch(max(jumps, key=self._trace.counts.__getitem__))
                 return
@@ -180,9 +181,8 @@ class ControlFlow:
         """
         starts = (index for index, ran in self._trace.order if ran is guard and index < before)
         start, evaluations = max(starts, default=before), self._trace.evaluations[guard]
-        first, end = (
-            bisect_left(evaluations, at, key=lambda e: e.position) for at in (start, before)
-        )
+        first = bisect_left(evaluations, start, key=lambda tested: tested.position)
+        end = bisect_left(evaluations, before, key=lambda tested: tested.position)
         return evaluations[first:end]
 
 

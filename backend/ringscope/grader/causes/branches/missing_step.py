@@ -1,7 +1,8 @@
 """Explain a step that did not happen: its code is missing, is skipped, or changes only a copy."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -29,68 +30,266 @@ _UNREAD_QUEUES = defects.BACKLOG.id, defects.LATE_REPLIES.id
 _UNCHANGED_ENTRIES = defects.OWN_ENTRY.id, defects.NOT_STORED.id, defects.NOT_RAISED.id
 
 
+class _Blocker(NamedTuple):
+    """A condition or jump that kept the statement `skipped` from running."""
+
+    branch: Branch
+    skipped: Statement
+
+
 def explain_missing_step(
     cause: Cause, live: LiveRun, code: Instrumented, step: MissingStep
 ) -> Cause:
     """Trace the run, and add to `cause` why the code of `step` had no effect."""
-    calls = CallGraph(code.statements)
-    root = live.function(step.task).name if step.task else None
-    functions = calls.reachable_from(root) if root else {s.function for s in code.statements}
-    if step.is_timeout is False:  # Some solutions evaluate the replies outside the message handler.
-        functions |= calls.reachable_from("updateRing") | calls.reachable_from("recvLoop")
-    matching = [
-        site
-        for statement in code.statements
-        if re.search(step.pattern, statement.code)
-        for site in _find_sites(statement, step, calls)
-    ]
-    if cause.id == defects.NOT_STORED.id:
-        matching = _guarded_at(cause.shows_at, code) or matching
+    step_code = _StepCode(cause, live, code, step)
     # Other steps can be written in many ways, so a failed search proves too little.
-    if not matching and (step.logger or cause.id == defects.NOT_RAISED.id):
-        loggers = {s.function for s in code.statements if _LOGS_RESULT.search(s.code)}
-        if step.logger and len(loggers) == 1:  # One function logs all the other results.
-            cause = replace(cause, function=loggers.pop())
-        return with_sentence(cause, f"Ringscope found no code that {step.does}.")
-    if not (targets := [statement for statement in matching if statement.function in functions]):
-        return _explain_uncalled(cause, code, calls, step, matching) or cause
+    if not step_code.matching and (step.logger or cause.id == defects.NOT_RAISED.id):
+        return _explain_absent_code(cause, code, step)
+    if not step_code.targets:
+        return step_code.explain_uncalled(cause) or cause
     trace = record_trace(
         live, code, step.peer, step.ticks, only_messages=step.is_upon_request, key=step.key
     )
     if trace is None:
         return cause
-    cause, flow = _without_disproved_reasons(cause, trace), ControlFlow(trace, calls)
-    if cause.id in _UNREAD_QUEUES:
-        return _explain_early_exit(cause, flow, code, targets[0], "over the queue") or cause
-    ran = [statement for statement in targets if trace.counts[statement]]
-    if cause.id in _UNCHANGED_ENTRIES and (explained := _explain_copy(cause, code, ran)):
-        return explained
+    return _TracedStep(live, step_code, trace).explain(_without_disproved_reasons(cause, trace))
 
-    if root:  # A branch further up may have skipped the whole task.
-        functions |= calls.leading_to(root)
-    found = dict(_find_relevant_blockers(flow, calls, live, step, targets, functions))
-    blockers = [pair for pair in found.values() if _is_responsible(pair[0], step)]
-    if step.is_timeout and not blockers:
-        sentence = f"Ringscope saw no test of a timeout that {step.does}. This code may be missing."
-        uncalled = _explain_uncalled(cause, code, calls, step, matching)
-        return uncalled or with_sentence(cause, sentence)
-    if step.logger and not (found or ran) and len(targets) == 1:
-        for dispatch in flow.find_blockers(targets[0], functions):
+
+class _StepCode:
+    """The statements in a student's C++ that could do a missing step.
+
+    Attributes:
+        root: The function from which the step should be reached, or None for any function.
+        functions: The functions in which the step should happen.
+        matching: The statements in any function that look like the step.
+        targets: The matching statements that are in `functions`.
+    """
+
+    def __init__(self, cause: Cause, live: LiveRun, code: Instrumented, step: MissingStep) -> None:
+        self.code = code
+        self.step = step
+        self.calls = CallGraph(code.statements)
+        self.root = live.function(step.task).name if step.task else None
+        self.functions = self._find_functions()
+        self.matching = [
+            site
+            for statement in code.statements
+            if re.search(step.pattern, statement.code)
+            for site in _find_sites(statement, step, self.calls)
+        ]
+        if cause.id == defects.NOT_STORED.id:
+            self.matching = _guarded_at(cause.shows_at, code) or self.matching
+        self.targets = [site for site in self.matching if site.function in self.functions]
+
+    def _find_functions(self) -> set[str]:
+        if self.root:
+            functions = self.calls.reachable_from(self.root)
+        else:
+            functions = {statement.function for statement in self.code.statements}
+        if self.step.is_timeout is False:
+            # Some solutions evaluate the replies outside the message handler.
+            functions |= self.calls.reachable_from("updateRing")
+            functions |= self.calls.reachable_from("recvLoop")
+        return functions
+
+    def explain_uncalled(self, cause: Cause) -> Cause | None:
+        """Report the only function that leads to a matching statement but has no caller, if any."""
+        with_step = {statement.function for statement in self.matching}
+        uncalled = [
+            body
+            for body in self.code.statements
+            if body.parent is None and not self.calls.callers[body.function]
+            if not _CALLED_BY_DRIVER.fullmatch(body.function)
+            if with_step & self.calls.reachable_from(body.function)
+        ]
+        if len(uncalled) != 1:
+            return None
+        [body] = uncalled
+        sentence = f"{body.function} ({body.place}) {self.step.does}, but nothing calls it."
+        function = "" if cause.function == body.function else cause.function
+        return with_sentence(replace(cause, reasons=(), function=function), sentence)
+
+
+class _TracedStep:
+    """A trace of the ticks in which the code of a step should have had an effect.
+
+    Each `explain` method returns the cause with what the trace shows. Some return None if their
+    explanation does not apply.
+    """
+
+    def __init__(self, live: LiveRun, step_code: _StepCode, trace: Trace) -> None:
+        self._live = live
+        self._step_code = step_code
+        self._trace = trace
+        self._code = step_code.code
+        self._step = step_code.step
+        self._targets = step_code.targets
+        self._flow = ControlFlow(trace, step_code.calls)
+        self._ran = [target for target in self._targets if trace.counts[target]]
+        self._functions = set(step_code.functions)
+        if step_code.root:  # A branch further up may have skipped the whole task.
+            self._functions |= step_code.calls.leading_to(step_code.root)
+
+    def explain(self, cause: Cause) -> Cause:
+        """Add to `cause` why the step had no effect, if the trace shows that."""
+        step = self._step
+        if cause.id in _UNREAD_QUEUES:
+            return self._explain_early_exit(cause, self._targets[0], "over the queue") or cause
+        if cause.id in _UNCHANGED_ENTRIES and (explained := self._explain_copy(cause, self._ran)):
+            return explained
+        blockers = self._find_blockers()
+        responsible = [blocker for blocker in blockers if _is_responsible(blocker.branch, step)]
+        if step.is_timeout and not responsible:
             sentence = (
-                f"The code at {targets[0].place} {step.does}, but "
-                f"{cite(dispatch.statement, code)} does not select it for this operation."
+                f"Ringscope saw no test of a timeout that {step.does}. This code may be missing."
             )
+            return self._step_code.explain_uncalled(cause) or with_sentence(cause, sentence)
+        if not blockers:
+            return self._explain_dispatch(cause) or cause
+        return self._explain_blockers(cause, responsible)
+
+    def _find_blockers(self) -> list[_Blocker]:
+        """Find the C++ conditions and jumps that kept the step's code from running, each once."""
+        by_statement = {}
+        for target in self._targets:
+            blockers = self._blockers_of([target])
+            if self._step.has_shared_helper and not blockers:
+                # The line is in a helper that served another purpose, so look at its other callers.
+                callers = self._step_code.calls.callers[target.function]
+                blockers = self._blockers_of(
+                    caller for caller in callers if caller.function in self._functions
+                )
+            for blocker in blockers:
+                by_statement[blocker.branch.statement] = blocker
+        return list(by_statement.values())
+
+    def _blockers_of(self, statements: Iterable[Statement]) -> list[_Blocker]:
+        """Return what skipped `statements`, except for conditions that just select a handler."""
+        blockers = []
+        for statement in statements:
+            if self._flow.has_run(statement):
+                continue
+            for branch in self._flow.find_blockers(statement, self._functions):
+                if not conditions.is_dispatch(branch, self._live):
+                    blockers.append(_Blocker(branch, statement))
+        return blockers
+
+    def _explain_dispatch(self, cause: Cause) -> Cause | None:
+        """Name the condition that does not select the handler with the only log call."""
+        if not self._step.logger or self._ran or len(self._targets) != 1:
+            return None
+        [target] = self._targets
+        dispatch = next(self._flow.find_blockers(target, self._functions), None)
+        if dispatch is None:
+            return None
+        sentence = (
+            f"The code at {target.place} {self._step.does}, but "
+            f"{cite(dispatch.statement, self._code)} does not select it for this operation."
+        )
+        return with_sentence(cause, sentence)
+
+    def _explain_blockers(self, cause: Cause, blockers: Sequence[_Blocker]) -> Cause:
+        # If the step's code ran in another place, the skipped code may be meant for another case.
+        # A helper that sends for several callers says nothing about that.
+        suspects = [
+            blocker for blocker in blockers if not self._ran or blocker.skipped not in self._targets
+        ]
+        faulty = [
+            suspect for suspect in suspects if _shows_mistake(suspect.branch, cause, self._step)
+        ]
+        named = faulty or blockers
+        if not 0 < len(named) <= _MAX_BRANCHES:
+            return cause
+        cause = with_sentence(cause, _describe_blockers(named, self._code, self._step))
+        if len(named) > 1:
+            return cause
+        return self._explain_only_blocker(cause, named[0].branch, is_faulty=bool(faulty))
+
+    def _explain_only_blocker(self, cause: Cause, branch: Branch, *, is_faulty: bool) -> Cause:
+        """Blame the only `branch` that skipped the step, unless other code explains its outcome."""
+        guard = branch.statement
+        is_plain_if = branch.jump is None and guard.kind == "if"
+        if is_plain_if and (explained := self._explain_by_earlier_code(cause, branch)):
+            return explained
+        if is_faulty:
+            faulty = _find_break(branch) or guard
+            return replace(cause, place=faulty.place, function=faulty.function, reasons=())
+        tested = self._trace.evaluations[guard]
+        if self._step.is_timeout and tested and tested[-1].tick < self._step.ticks[-1]:
+            sentence = f"In these ticks, the condition is last tested at tick {tested[-1].tick}."
+            return with_sentence(cause, f"{sentence} A timeout must be tested in every tick.")
+        return self._explain_plausible_condition(cause, branch)
+
+    def _explain_by_earlier_code(self, cause: Cause, branch: Branch) -> Cause | None:
+        """Name the code that keeps the `if` of `branch` from being tested, or sets its variable."""
+        guard = branch.statement
+        operands = conditions.operand_ranges(branch)
+        # A search for one entry rightly ends early, but a search for timeouts does not.
+        if conditions.is_about_time(branch):
+            if explained := self._explain_early_exit(cause, guard, "around this condition"):
+                return explained
+        earlier = self._flow.find_filter(guard)
+        if earlier and conditions.operand_ranges(earlier).keys() & operands:
+            sentence = f"This condition is not even tested when {describe(earlier, self._code)}."
+            is_faulty = cause.id in _MISSING_REMOVALS and _has_tested_old_entry(earlier)
+            return with_sentence(cause, sentence, earlier.statement if is_faulty else None)
+        if not operands and (source := self._flow.find_assignment(guard)):
+            sentence = f"The variable in this condition is set in {cite(source, self._code)}."
+            if self._step.logger and not conditions.is_lookup(branch):
+                cause = replace(cause, function=guard.function)
             return with_sentence(cause, sentence)
-    # If the step's code ran in another place, the skipped code may be meant for another case.
-    # A helper that sends for several callers says nothing about that.
-    suspects = [pair for pair in blockers if not ran or pair[1] not in targets]
-    faulty = [pair for pair in suspects if _shows_mistake(pair[0], cause, step)]
-    if not 0 < len(blockers := faulty or blockers) <= _MAX_BRANCHES:
-        return cause
-    cause = with_sentence(cause, _describe_blockers(blockers, code, step))
-    if len(blockers) > 1:
-        return cause
-    return _explain_blocker(cause, trace, flow, blockers[0][0], step, is_faulty=bool(faulty))
+        return None
+
+    def _explain_plausible_condition(self, cause: Cause, branch: Branch) -> Cause:
+        """Explain a condition that may only have got wrong values."""
+        function = branch.statement.function
+        increments = self._find_increments(branch)
+        if conditions.is_lookup(branch):  # Any function could have stored what the search misses.
+            cause = replace(cause, function="")
+        elif cause.function or self._step.logger:
+            updaters = {statement.function for statement in increments}
+            is_counted_elsewhere = cause.link == "counted" and updaters != {function}
+            cause = replace(cause, function="" if is_counted_elsewhere else function)
+        sentence = "This condition itself may be correct, and other code may be wrong or missing."
+        return self._explain_copy(cause, increments) or with_sentence(cause, sentence)
+
+    def _find_increments(self, branch: Branch) -> list[Statement]:
+        """Return the statements that ran and seem to increase an operand of `branch`."""
+        # Another function may reach the same counter through another variable.
+        operands = conditions.operand_ranges(branch)
+        fields = [re.sub(r".*(?:\.|->)(?=\w+$)", "", name) for name in operands]
+        return [
+            statement
+            for statement in self._trace.counts
+            if re.search(r"\+[+=]", statement.code)
+            and any(field in statement.code for field in fields)
+        ]
+
+    def _explain_early_exit(self, cause: Cause, inside: Statement, which: str) -> Cause | None:
+        branch = self._flow.find_early_exit(inside)
+        if branch is None:
+            return None
+        sentence = f"The loop {which} ends early: {describe(branch, self._code)}."
+        return with_sentence(replace(cause, reasons=()), sentence, branch.jump)
+
+    def _explain_copy(self, cause: Cause, changes: Sequence[Statement]) -> Cause | None:
+        for change in changes:
+            if declaration := find_lost_copy(change):
+                sentence = (
+                    f"{cite(change, self._code)} changes only a copy, because "
+                    f"{cite(declaration, self._code)} declares no reference (`&`)."
+                )
+                return with_sentence(replace(cause, reasons=()), sentence, declaration)
+        return None
+
+
+def _explain_absent_code(cause: Cause, code: Instrumented, step: MissingStep) -> Cause:
+    loggers = {
+        statement.function for statement in code.statements if _LOGS_RESULT.search(statement.code)
+    }
+    if step.logger and len(loggers) == 1:  # One function logs all the other results.
+        cause = replace(cause, function=loggers.pop())
+    return with_sentence(cause, f"Ringscope found no code that {step.does}.")
 
 
 def _guarded_at(place: str, code: Instrumented) -> list[Statement]:
@@ -111,17 +310,19 @@ def _find_sites(statement: Statement, step: MissingStep, calls: CallGraph) -> li
     other_role = "true" if step.is_upon_request else "false"
     if role not in parameters:
         return [] if role == other_role else [statement]
+    position = parameters.index(role)
     return [
         caller
         for caller in calls.callers[statement.function]
-        if caller.arguments_of(statement.function)[parameters.index(role) :][:1] != [other_role]
+        if other_role not in caller.arguments_of(statement.function)[position : position + 1]
     ]
 
 
 def _without_disproved_reasons(cause: Cause, trace: Trace) -> Cause:
     called = tuple(f"{statement.function} is not called when" for statement in trace.counts)
     possible = [reason for reason in cause.reasons if not reason.startswith(called)]
-    if len(possible) == 1 < len(cause.reasons):  # The last remaining reason is still unproven.
+    if len(possible) == 1 and len(cause.reasons) > 1:
+        # The last remaining reason is still unproven.
         cause = with_sentence(cause, f"Perhaps {possible.pop()}.")
     return replace(cause, reasons=tuple(possible))
 
@@ -156,25 +357,43 @@ def _shows_mistake(branch: Branch, cause: Cause, step: MissingStep) -> bool:
         is_repeated = branch.evaluations and branch.evaluations[-1].tick == step.ticks[-1]
         return bool(is_repeated) and conditions.has_changing_operand(branch)
     if cause.link == "counted":
-        if (count := conditions.find_reply_count(branch)) is not None:
-            return count >= QUORUM
-        # The replies were checked before, so a test of their fields should let them through.
-        field = r"\bkey\b" if cause.id == defects.QUORUM_IGNORED.id else r"\b(?:key|success|ok)\b"
-        drops_reply = branch.jump or len(branch.statement.children) == 1
-        return bool(drops_reply) and any(re.search(field, e.test.text) for e in branch.evaluations)
+        return _ignores_replies(branch, cause)
     if not conditions.is_threshold(branch):
         return False
     if cause.id == defects.NOT_STORED.id:
-        # The ignored heartbeat leads by two or more. With a smaller difference, it was misread.
-        pairs = (tested.operands.values() for tested in branch.evaluations if tested.operands)
-        return any(max(pair) - min(pair) > 1 for pair in pairs)
+        return _ignores_newer_heartbeat(branch)
     if cause.id in _MISSING_REMOVALS:
-        is_break = branch.jump is not None and branch.jump.code.startswith("break")
-        return is_break or _has_tested_old_entry(branch)
+        return _find_break(branch) is not None or _has_tested_old_entry(branch)
+    return step.task == "ring" and _delays_ring_repair(branch)
+
+
+def _ignores_replies(branch: Branch, cause: Cause) -> bool:
+    count = conditions.find_reply_count(branch)
+    if count is not None:
+        return count >= QUORUM
+    drops_reply = branch.jump is not None or len(branch.statement.children) == 1
+    # The replies were checked before, so a test of their fields should let them through.
+    field = r"\bkey\b" if cause.id == defects.QUORUM_IGNORED.id else r"\b(?:key|success|ok)\b"
+    return drops_reply and any(re.search(field, tested.test.text) for tested in branch.evaluations)
+
+
+def _ignores_newer_heartbeat(branch: Branch) -> bool:
+    # The ignored heartbeat leads by two or more. With a smaller difference, it was misread.
+    pairs = (tested.operands.values() for tested in branch.evaluations if tested.operands)
+    return any(max(pair) - min(pair) > 1 for pair in pairs)
+
+
+def _delays_ring_repair(branch: Branch) -> bool:
     # A ring must be repaired at any time, and whenever its size changes.
-    is_size = sum("size" in name.lower() for name in conditions.operand_ranges(branch)) > 1
-    is_change = is_size and conditions.has_changing_operand(branch)
-    return step.task == "ring" and (is_change or conditions.is_about_time(branch))
+    sizes = [name for name in conditions.operand_ranges(branch) if "size" in name.lower()]
+    is_size_change = len(sizes) > 1 and conditions.has_changing_operand(branch)
+    return is_size_change or conditions.is_about_time(branch)
+
+
+def _find_break(branch: Branch) -> Statement | None:
+    if branch.jump and branch.jump.code.startswith("break"):
+        return branch.jump
+    return None
 
 
 def _has_tested_old_entry(branch: Branch) -> bool:
@@ -187,143 +406,14 @@ def _has_tested_old_entry(branch: Branch) -> bool:
     return bool(margins) and max(margins) - min(margins) > _MAX_LIVE_AGE_TICKS
 
 
-def _describe_blockers(
-    blockers: Sequence[tuple[Branch, Statement]], code: Instrumented, step: MissingStep
-) -> str:
-    first, last = step.ticks[0], step.ticks[-1]
-    when = f"At tick {first}" if first == last else f"From tick {first} to {last}"
-    (branch, target), *others = blockers
-    return (
-        f"{when}, the code at {target.place} does not run on peer {step.peer}"
-        f"{' for this key' if step.key else ''}, because {describe(branch, code)}."
-    ) + "".join(
-        f" The code at {skipped.place} is also skipped, because {describe(other, code)}."
-        for other, skipped in others
+def _describe_blockers(blockers: Sequence[_Blocker], code: Instrumented, step: MissingStep) -> str:
+    start, end = step.ticks[0], step.ticks[-1]
+    when = f"At tick {start}" if start == end else f"From tick {start} to {end}"
+    first, *others = blockers
+    text = (
+        f"{when}, the code at {first.skipped.place} does not run on peer {step.peer}"
+        f"{' for this key' if step.key else ''}, because {describe(first.branch, code)}."
     )
-
-
-def _explain_blocker(
-    cause: Cause,
-    trace: Trace,
-    flow: ControlFlow,
-    branch: Branch,
-    step: MissingStep,
-    *,
-    is_faulty: bool,
-) -> Cause:
-    """Blame the only `branch` that skipped the step, unless other code explains its outcome."""
-    guard, code, operands = branch.statement, trace.code, conditions.operand_ranges(branch)
-    if branch.jump is None and guard.kind == "if":
-        # A search for one entry rightly ends early, but a search for timeouts does not.
-        if conditions.is_about_time(branch) and (
-            explained := _explain_early_exit(cause, flow, code, guard, "around this condition")
-        ):
-            return explained
-        earlier = flow.find_filter(guard)
-        if earlier and conditions.operand_ranges(earlier).keys() & operands:
-            sentence = f"This condition is not even tested when {describe(earlier, code)}."
-            is_faulty = cause.id in _MISSING_REMOVALS and _has_tested_old_entry(earlier)
-            return with_sentence(cause, sentence, earlier.statement if is_faulty else None)
-        if not operands and (source := flow.find_assignment(guard)):
-            sentence = f"The variable in this condition is set in {cite(source, code)}."
-            if step.logger and not conditions.is_lookup(branch):
-                cause = replace(cause, function=guard.function)
-            return with_sentence(cause, sentence)
-    if is_faulty:
-        faulty = branch.jump if branch.jump and branch.jump.code.startswith("break") else guard
-        return replace(cause, place=faulty.place, function=faulty.function, reasons=())
-    tested = trace.evaluations[guard]
-    if step.is_timeout and tested and tested[-1].tick < step.ticks[-1]:
-        sentence = f"In these ticks, the condition is last tested at tick {tested[-1].tick}."
-        return with_sentence(cause, f"{sentence} A timeout must be tested in every tick.")
-    # Another function may reach the same counter through another variable.
-    fields = [re.sub(r".*(?:\.|->)(?=\w+$)", "", name) for name in operands]
-    counting = [
-        statement
-        for statement in trace.counts
-        if re.search(r"\+[+=]", statement.code) and any(name in statement.code for name in fields)
-    ]
-    if conditions.is_lookup(branch):  # Any function could have stored what the search misses.
-        cause = replace(cause, function="")
-    elif cause.function or step.logger:
-        updaters = {s.function for s in counting} if cause.link == "counted" else {guard.function}
-        cause = replace(cause, function=guard.function if updaters == {guard.function} else "")
-    return _explain_copy(cause, code, counting) or with_sentence(
-        cause, "This condition itself may be correct, and other code may be wrong or missing."
-    )
-
-
-def _explain_early_exit(
-    cause: Cause, flow: ControlFlow, code: Instrumented, inside: Statement, which: str
-) -> Cause | None:
-    if (branch := flow.find_early_exit(inside)) is None:
-        return None
-    sentence = f"The loop {which} ends early: {describe(branch, code)}."
-    return with_sentence(replace(cause, reasons=()), sentence, branch.jump)
-
-
-def _explain_copy(cause: Cause, code: Instrumented, changes: Sequence[Statement]) -> Cause | None:
-    for change in changes:
-        if declaration := find_lost_copy(change):
-            sentence = (
-                f"{cite(change, code)} changes only a copy, because {cite(declaration, code)} "
-                "declares no reference (`&`)."
-            )
-            return with_sentence(replace(cause, reasons=()), sentence, declaration)
-    return None
-
-
-def _explain_uncalled(
-    cause: Cause,
-    code: Instrumented,
-    calls: CallGraph,
-    step: MissingStep,
-    matching: Sequence[Statement],
-) -> Cause | None:
-    """Report the only function that leads to a `matching` statement but has no caller, if any."""
-    with_step = {statement.function for statement in matching}
-    uncalled = [
-        body
-        for body in code.statements
-        if body.parent is None and not calls.callers[body.function]
-        if not _CALLED_BY_DRIVER.fullmatch(body.function)
-        if with_step & calls.reachable_from(body.function)
-    ]
-    if len(uncalled) != 1:
-        return None
-    [body] = uncalled
-    sentence = f"{body.function} ({body.place}) {step.does}, but nothing calls it."
-    function = "" if cause.function == body.function else cause.function
-    return with_sentence(replace(cause, reasons=(), function=function), sentence)
-
-
-def _find_relevant_blockers(
-    flow: ControlFlow,
-    calls: CallGraph,
-    live: LiveRun,
-    step: MissingStep,
-    targets: Sequence[Statement],
-    functions: set[str],
-) -> Iterator[tuple[Statement, tuple[Branch, Statement]]]:
-    """Find the C++ conditions and jumps that kept the statements in `targets` from running.
-
-    Each item is `(branch.statement, (branch, skipped statement))`, so that `dict()` removes
-    duplicates. Conditions that just select the handler for a message are left out.
-    """
-    for target in targets:
-        found = [] if flow.has_run(target) else [*flow.find_blockers(target, functions)]
-        relevant = [
-            (branch, target) for branch in found if not conditions.is_dispatch(branch, live)
-        ]
-        if step.has_shared_helper and not relevant:
-            # The line is in a helper that served another purpose, so look at its other callers.
-            callers = (c for c in calls.callers[target.function] if c.function in functions)
-            relevant = [
-                (branch, caller)
-                for caller in callers
-                if not flow.has_run(caller)
-                for branch in flow.find_blockers(caller, functions)
-                if not conditions.is_dispatch(branch, live)
-            ]
-        for branch, skipped in relevant:
-            yield branch.statement, (branch, skipped)
+    for branch, skipped in others:
+        text += f" The code at {skipped.place} is also skipped, because {describe(branch, code)}."
+    return text

@@ -91,12 +91,14 @@ def _may_change(statement: Statement, variable: str, trace: Trace) -> bool:
 
 def _find_returned(trace: Trace, use: Origin) -> Origin | None:
     call = re.fullmatch(r"(?:\w+(?:\.|->))*(\w+)\s*\((?:[^()]|\([^()]*\))*\)", use.expression)
-    for step in range(use.step + 1, len(trace.order)) if call else ():
+    if call is None:
+        return None
+    for step in range(use.step + 1, len(trace.order)):
         statement = trace.order[step][1]
         if statement.body is use.statement.body:
             break
         returned = re.fullmatch(r"return\b(.*);", statement.code, re.DOTALL)
-        if call and returned and statement.function == call[1]:
+        if returned and statement.function == call[1]:
             is_this_call = trace.find_call(step) == use.step
             return Origin(step, statement, returned[1].strip()) if is_this_call else None
     return None

@@ -15,7 +15,7 @@ from ringscope.grader.causes.branches.questions import WrongStep
 from ringscope.grader.causes.branches.trace import CallGraph, Trace, record_trace
 from ringscope.grader.causes.branches.values import Origin, trace_value
 from ringscope.grader.causes.live_run import LiveRun
-from ringscope.grader.logs.records import ResultRecord
+from ringscope.grader.logs.records import Record, ResultRecord
 from ringscope.nodes.cpp.statements import Span, Statement
 from ringscope.nodes.cpp.tracing import Instrumented
 
@@ -36,25 +36,38 @@ def explain_wrong_step(cause: Cause, live: LiveRun, code: Instrumented, step: Wr
     """Trace the run, and add to `cause` why the code of `step` logged what it did."""
     turns = (turn for turn in live.turns[step.peer] if turn.tick in step.ticks)
     logged = [record for turn in turns for record in turn.logged]
-    record = next((r for r in logged if cause.line and r.line.number == cause.line.line), None)
-    place = live.logger(record) if record else step.place
-    calls = [s for s in code.statements if s.covers(place) and re.search(r"\blog[A-Z]", s.code)]
+    record = _find_quoted_record(cause, logged)
+    calls = _find_log_calls(code, live.logger(record) if record else step.place)
     trace = record_trace(live, code, step.peer, step.ticks) if calls else None
     if trace is None:
         return cause
     # One line of code often logs for several operations in a tick.
     executions = [index for index, (_, ran) in enumerate(trace.order) if ran in calls]
-    written = [r for r in logged if any(call.covers(live.logger(r)) for call in calls)]
+    written = _written_by(calls, logged, live)
     if not executions or len(executions) != len(written):
         return cause
-    call = _LogCall(cause, live, trace, executions[written.index(record) if record else 0])
-    if not isinstance(record, ResultRecord) or cause.id in _WRONG_TIMES:
-        return call.explain_time(is_success=isinstance(record, ResultRecord) and record.ok)
-    if cause.id in _ARGUMENTS:
-        return call.explain_argument(record)
-    if cause.id == defects.WRONG_KIND.id:
-        return call.explain_kind(record)
-    return call.explain_outcome(record)
+    execution = executions[written.index(record) if record else 0]
+    return _LogCall(cause, live, trace, execution).explain(record)
+
+
+def _find_quoted_record(cause: Cause, logged: Sequence[Record]) -> Record | None:
+    if cause.line is None:
+        return None
+    return next((record for record in logged if record.line.number == cause.line.line), None)
+
+
+def _find_log_calls(code: Instrumented, place: str) -> list[Statement]:
+    return [
+        statement
+        for statement in code.statements
+        if statement.covers(place) and re.search(r"\blog[A-Z]", statement.code)
+    ]
+
+
+def _written_by(
+    calls: Sequence[Statement], logged: Sequence[Record], live: LiveRun
+) -> list[Record]:
+    return [record for record in logged if any(call.covers(live.logger(record)) for call in calls)]
 
 
 class _LogCall:
@@ -65,13 +78,25 @@ class _LogCall:
         self._code, self._statement = trace.code, trace.order[step][1]
         self._flow = ControlFlow(trace, CallGraph(trace.code.statements))
 
+    def explain(self, record: Record | None) -> Cause:
+        """Explain the wrong line `record`, which is None if the cause quotes no line."""
+        if not isinstance(record, ResultRecord):
+            return self.explain_time(is_success=False)
+        if self._cause.id in _WRONG_TIMES:
+            return self.explain_time(is_success=record.ok)
+        if self._cause.id in _ARGUMENTS:
+            return self.explain_argument(record)
+        if self._cause.id == defects.WRONG_KIND.id:
+            return self.explain_kind(record)
+        return self.explain_outcome(record)
+
     def explain_time(self, *, is_success: bool) -> Cause:
         """Explain a line that is logged too early, too late or again."""
         cause, guards = self._cause, self._guards(self._step)
         limits = [guard for guard in guards if conditions.is_threshold(guard)]
         if not limits:
             return cause
-        timeout = next(filter(conditions.is_about_time, limits), None)
+        timeout = next((limit for limit in limits if conditions.is_about_time(limit)), None)
         if cause.id == defects.REPEATED_RESULTS.id:
             return self._with_guard(limits[0], is_faulty=False, note=_CLOSE_OPERATION)
         # A late success needs code that logs it before the timeout, so the condition may be right.
@@ -87,20 +112,25 @@ class _LogCall:
                 "in every tick, even if no message arrives."
             )
             return self._with_guard(timeout, is_faulty=False, note=note)
+        return self._blame_timeout(timeout)
+
+    def _blame_timeout(self, timeout: Branch) -> Cause:
         cause = self._with_guard(timeout, is_faulty=True)
-        for name in filter(str.isidentifier, conditions.operand_ranges(timeout)):
+        operands = conditions.operand_ranges(timeout)
+        for name in filter(str.isidentifier, operands):
             source = trace_value(self._trace, self._step, name).statement
             if source is not self._statement and source.body is timeout.statement.body:
                 cause = with_sentence(cause, f"`{name}` comes from {cite(source, self._code)}.")
         # Once the student sees both the age and the limit, it is clear which of the two is wrong.
-        is_settled = cause.id == defects.TOO_SOON.id and len(conditions.operand_ranges(timeout)) > 1
+        is_settled = cause.id == defects.TOO_SOON.id and len(operands) > 1
         return replace(cause, reasons=()) if is_settled else cause
 
     def explain_argument(self, record: ResultRecord) -> Cause:
         """Explain a line with the wrong key or value."""
         name, index = _ARGUMENTS[self._cause.id]
         logger = f"log{record.kind.title()}{'Success' if record.ok else 'Fail'}"
-        if len(arguments := self._statement.arguments_of(logger)) <= index:
+        arguments = self._statement.arguments_of(logger)
+        if len(arguments) <= index:
             return self._cause
         origin = trace_value(self._trace, self._step, arguments[index])
         is_swapped = origin.expression.lower().endswith("value" if name == "key" else "key")
@@ -110,7 +140,7 @@ class _LogCall:
             and (name == "key" or record.kind != "read")
             and re.fullmatch(rf"(?i)\w*(?:msg|message|reply)(?:\.|->){name}", origin.expression)
         )
-        is_faulty = is_swapped or is_not_in_reply or (origin.is_literal and not origin.is_initial)
+        is_faulty = is_swapped or is_not_in_reply or _is_assigned_literal(origin)
         return self._with_origin(f"The logged {name}", origin, is_faulty=bool(is_faulty))
 
     def explain_kind(self, record: ResultRecord) -> Cause:
@@ -125,7 +155,8 @@ class _LogCall:
         case = next((statement for statement in cases if _KIND.search(statement.code)), None)
         if case is None:
             return self._cause
-        is_faulty = _KIND.findall(case.code) == [self._live.log.test.upper()] != [kind]
+        expected = self._live.log.test.upper()
+        is_faulty = _KIND.findall(case.code) == [expected] and kind != expected
         sentence = f"The call at {self._statement.place} belongs to {cite(case, self._code)}."
         if not is_faulty:
             sentence += " Check where the tested type is set."
@@ -141,37 +172,33 @@ class _LogCall:
             return self._explain_count(record, guards, flag)
         source = flag.statement if flag else self._statement
         guard = next((guard for guard in guards if _is_choice_of(guard, source)), None)
-        if flag and not (guard and flag.is_literal and not flag.is_initial):
-            is_faulty = _COMPARES.search(flag.expression) or flag.is_literal
-            cause = self._with_origin(
-                "The result", flag, is_faulty=bool(is_faulty) and not flag.is_initial
-            )
-            return replace(cause, function=source.function if is_faulty or flag.is_initial else "")
+        if flag and not (guard and _is_assigned_literal(flag)):
+            return self._explain_flag(flag)
         if guard is None:
             sentence = f"The result is logged by {cite(source, self._code)}."
             return with_sentence(self._cause, sentence)
         return self._with_guard(guard, is_faulty=bool(_COMPARES.search(guard.statement.code)))
 
+    def _explain_flag(self, flag: Origin) -> Cause:
+        """Explain a wrong result by the origin of the variable that selected the log call."""
+        is_decision = flag.is_literal or _COMPARES.search(flag.expression) is not None
+        cause = self._with_origin("The result", flag, is_faulty=is_decision and not flag.is_initial)
+        function = flag.statement.function if is_decision or flag.is_initial else ""
+        return replace(cause, function=function)
+
     def _explain_count(
         self, record: ResultRecord, guards: Sequence[Branch], flag: Origin | None
     ) -> Cause:
         limits = [guard for guard in guards if conditions.is_threshold(guard)]
-        for guard in limits[:1]:
-            if (count := conditions.find_reply_count(guard)) is None:
-                is_faulty = conditions.is_about_time(guard) and not record.ok
-            elif record.ok:
-                is_faulty = count == 1 and record.key != INVALID_KEY
-            else:  # If the condition is true, it may rightly react to a count of failures.
-                is_faulty = count >= QUORUM and not guard.outcome and _has_else(guard)
-            if is_faulty:
-                return replace(self._with_guard(guard, is_faulty=True), reasons=())
-        if flag and flag.is_literal and not flag.is_initial and record.ok:
-            is_counted = any(conditions.find_reply_count(guard) is not None for guard in limits)
-            if not is_counted:
-                return self._with_origin("The result", flag, is_faulty=True)
+        if limits and _is_wrong_limit(limits[0], record):
+            return replace(self._with_guard(limits[0], is_faulty=True), reasons=())
+        if flag and record.ok and _is_assigned_literal(flag) and not _counts_replies(limits):
+            return self._with_origin("The result", flag, is_faulty=True)
         if flag and not (flag.is_literal and limits):
             return self._with_origin("The result", flag, is_faulty=False)
-        return self._with_guard((limits or guards)[0], is_faulty=False) if guards else self._cause
+        if not guards:
+            return self._cause
+        return self._with_guard(limits[0] if limits else guards[0], is_faulty=False)
 
     def _guards(self, step: int) -> list[Branch]:
         guards = self._flow.find_enablers(self._trace.order[step][1], step)
@@ -181,12 +208,14 @@ class _LogCall:
         """Return the source of `ok`, if `if (ok)` or `ok ? ... : ...` selected the log call."""
         if flag := re.match(rf"\(?{_FLAG}\)?\s*\?", self._statement.code):
             return trace_value(self._trace, self._step, flag[1])
-        for guard in guards[:1]:
-            tests = [tested for tested in guard.evaluations if not _KIND.search(tested.test.text)]
-            if tests and (flag := re.fullmatch(_FLAG, tests[-1].test.text)):
-                steps = range(self._step, -1, -1)
-                step = next(at for at in steps if self._trace.order[at][1] is guard.statement)
-                return trace_value(self._trace, step, flag[1])
+        if not guards:
+            return None
+        guard = guards[0]
+        tests = [tested for tested in guard.evaluations if not _KIND.search(tested.test.text)]
+        if tests and (flag := re.fullmatch(_FLAG, tests[-1].test.text)):
+            steps = range(self._step, -1, -1)
+            step = next(at for at in steps if self._trace.order[at][1] is guard.statement)
+            return trace_value(self._trace, step, flag[1])
         return None
 
     def _with_guard(self, guard: Branch, *, is_faulty: bool, note: str = _MAY_BE_CORRECT) -> Cause:
@@ -214,6 +243,25 @@ class _LogCall:
                 "Check the code that provides this value."
             )
         return with_sentence(self._cause, sentence, origin.statement if is_faulty else None)
+
+
+def _is_assigned_literal(origin: Origin) -> bool:
+    return origin.is_literal and not origin.is_initial
+
+
+def _counts_replies(limits: Sequence[Branch]) -> bool:
+    return any(conditions.find_reply_count(limit) is not None for limit in limits)
+
+
+def _is_wrong_limit(limit: Branch, record: ResultRecord) -> bool:
+    """Return whether the threshold `limit` led to the wrong result from plausible values."""
+    count = conditions.find_reply_count(limit)
+    if count is None:
+        return conditions.is_about_time(limit) and not record.ok
+    if record.ok:
+        return count == 1 and record.key != INVALID_KEY
+    # If the condition is true, it may rightly react to a count of failures.
+    return count >= QUORUM and not limit.outcome and _has_else(limit)
 
 
 def _has_else(guard: Branch) -> bool:
