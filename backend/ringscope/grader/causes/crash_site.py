@@ -35,7 +35,12 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
         if any(warning.startswith(f"{crash.place}:") for warning in live.code.warnings()):
             return crash
         return in_function
-    if not (crashed := [s for s in statements if s.covers(crash.place) and s.kind != "block"]):
+    crashed = [
+        statement
+        for statement in statements
+        if statement.covers(crash.place) and statement.kind != "block"
+    ]
+    if not crashed:
         return in_function
     for loop in (crashed[-1], *crashed[-1].ancestors()):
         if counter := _UNSIGNED_COUNTDOWN.match(loop.code):

@@ -61,7 +61,8 @@ def explain_crash(crash: Cause, live: LiveRun, checks: Sequence[Check] = ()) -> 
     earlier = None
     if live.is_plain:
         earlier = diagnose_before_crash(live) if is_membership else find_empty_ring(live, crash)
-        earlier = earlier or _find_earlier_loss(checks, live, crash.tick or 0)
+        if earlier is None:
+            earlier = _find_earlier_loss(checks, live, crash.tick or 0)
     if earlier:
         cause = _to_cause(Found(id_of(heartbeat if is_membership else operation), earlier), live)
         return with_crash_note(cause, crash.finding)
@@ -121,16 +122,15 @@ def _find_causes(lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
         for found in stage.causes(lost, live):
             yield found
             if stage.settles:
-                yield from stage.besides.causes(lost, live) if stage.besides else ()
+                if stage.besides:
+                    yield from stage.besides.causes(lost, live)
                 return
 
 
 def _to_cause(found: Found, live: LiveRun | None) -> Cause:
     """Convert a detector's result to the `Cause` stored in a grade, escaping invalid UTF-8."""
     detector, loss = found
-    lines = [shown.line if isinstance(shown, Record) else shown for shown in loss.telling]
-    line = next((LogEvidence(at, tick, escape_undecoded(text)) for at, tick, text in lines), None)
-    peers = [shown.peer for shown in loss.telling if isinstance(shown, Record)] or loss.peers
+    line, peer = _find_line_and_peer(loss)
     cause = loss.defect.cause(
         escape_undecoded(loss.finding),
         reasons=tuple(str(reason) for reason in loss.reasons if _is_possible(reason, live)),
@@ -138,9 +138,9 @@ def _to_cause(found: Found, live: LiveRun | None) -> Cause:
         kind=loss.kind,
         place=loss.faulty,
         shows_at=loss.place,
-        key="".join(loss.keys[:1]) if detector == id_of(operation) else "",
+        key=loss.keys[0] if detector == id_of(operation) and loss.keys else "",
         tick=line.tick if line else loss.tick,
-        peer=peers[0] if peers and peers[0] != UNNAMED else None,
+        peer=None if peer == UNNAMED else peer,
         detector=detector,
     )
     is_proven = detector in (id_of(heartbeat), id_of(operation)) or loss.defect == DEBUG_OUTPUT
@@ -152,10 +152,24 @@ def _to_cause(found: Found, live: LiveRun | None) -> Cause:
     return cause
 
 
+def _find_line_and_peer(loss: LossCause) -> tuple[LogEvidence | None, int | None]:
+    """Return the log line to quote for `loss`, and the peer at which the problem shows."""
+    peer = loss.peers[0] if loss.peers else None
+    if not loss.telling:
+        return None, peer
+    shown = loss.telling[0]
+    if isinstance(shown, Record):
+        peer = shown.peer
+        shown = shown.line
+    return LogEvidence(shown.number, shown.tick, escape_undecoded(shown.text)), peer
+
+
 def _is_possible(reason: str, live: LiveRun | None) -> bool:
     if live is None:
         return True
-    return live.names.is_cpp if isinstance(reason, OfCpp) else not isinstance(reason, OfLog)
+    if isinstance(reason, OfCpp):
+        return live.names.is_cpp
+    return not isinstance(reason, OfLog)
 
 
 def _choose_evidence(

@@ -40,6 +40,8 @@ _LOGGING_RECORDS = wire.TEXT, wire.MEMBER, wire.RESULT
 _MAX_HELPER_DEPTH = 2
 #: The template's functions that call the student's code. They are not worth naming as callers.
 _MAIN_LOOP_FUNCTIONS = "nodeStart", "nodeLoop", "checkMessages"
+#: The turn and the call stack of a log line that the student's code did not write.
+_NO_WRITER = None, b""
 
 
 class LiveCppRun(LiveRun):
@@ -103,14 +105,18 @@ class LiveCppRun(LiveRun):
         tick, peer, turns = call.tick, call.peer, self.turns[call.peer]
         handled = self._messages.get(call.handled[2]) if call.handled else None
         view = turns[-1].after if turns else UNSEEN
-        turns.append(turn := Turn(tick, peer, call.transaction, handled, view, view))
-        if handled:
-            handled.turn = handled.turn or turn
+        turn = Turn(tick, peer, call.transaction, handled, view, view)
+        turns.append(turn)
+        if handled and handled.turn is None:
+            handled.turn = turn
         for _, target, raw in call.sent:
             if not (self._has_mp1 or raw.channel == wire.MP2):
                 continue
             sent = Sent(tick, peer, target, raw.kind, raw.transaction, raw.payload, raw.stack, turn)
-            (self.store_messages if raw.channel == wire.MP2 else self.gossip).append(sent)
+            if raw.channel == wire.MP2:
+                self.store_messages.append(sent)
+            else:
+                self.gossip.append(sent)
             turn.sent.append(sent)
             self._messages[raw] = sent
         for record in call.records:
@@ -144,7 +150,8 @@ class LiveCppRun(LiveRun):
 
     def turn_of(self, record: Record) -> Turn | None:
         """Return the call into the student's code that logged `record`, or None if none did."""
-        return self._logged.get(record.line.number, (None,))[0]
+        turn, _ = self._logged.get(record.line.number, _NO_WRITER)
+        return turn
 
     def fields_of(self, message: Sent) -> dict[str, str]:
         """Parse the payload as the text of the course's `Message` class, and return its fields.
@@ -167,10 +174,10 @@ class LiveCppRun(LiveRun):
         is defined, the result has no source location.
         """
         for name in self._FUNCTIONS[task]:
+            # The first group matches if the body is empty, or is a `return` without a call.
+            definition = rf"\b{name}\s*\([^;{{]*\{{(\s*(return[^;(]*;\s*)?\}})?"
             for file, text in self._source_texts.items():
-                if found := re.search(
-                    rf"\b{name}\s*\([^;{{]*\{{(\s*(return[^;(]*;\s*)?\}})?", text
-                ):
+                if found := re.search(definition, text):
                     place = place_of(file, text, found.start())
                     return Function(name.partition("::")[2], place, bool(found[1]))
         return Function(self._FUNCTIONS[task][0].partition("::")[2])
@@ -209,7 +216,9 @@ class LiveCppRun(LiveRun):
         for place in dropwhile(lambda at: str(at) != sender, self.code.lines.of(message.stack)):
             bodies = parse_functions(place.file, self._source_texts[place.file])
             calls = [s for body in bodies for s in body.walk() if s.covers(str(place))]
-            for statement in (calls[-1], *calls[-1].predecessors()) if calls else ():
+            if not calls:
+                continue
+            for statement in (calls[-1], *calls[-1].predecessors()):
                 if statement.kind == "simple" and re.search(pattern, statement.code):
                     return statement.place
         return ""
@@ -227,15 +236,17 @@ class LiveCppRun(LiveRun):
         Helper functions that send messages for several callers are skipped.
         """
         stacks = {sent.stack for sent in (*self.gossip, *self.store_messages)} | {message.stack}
-        places, others = self.code.lines.of(message.stack), [*map(self.code.lines.of, stacks)]
+        places = self.code.lines.of(message.stack)
+        others = [self.code.lines.of(stack) for stack in stacks]
         for depth, place in enumerate(places[:_MAX_HELPER_DEPTH], 1):
-            if all(
-                other[: depth + 1] == places[: depth + 1]
-                for other in others
-                if other[:depth] == places[:depth]
-            ):
+            through_place = [other for other in others if other[:depth] == places[:depth]]
+            has_one_caller = all(
+                other[: depth + 1] == places[: depth + 1] for other in through_place
+            )
+            if has_one_caller:
                 return str(place)
-        return "".join(map(str, places[: _MAX_HELPER_DEPTH + 1][-1:]))
+        candidates = places[: _MAX_HELPER_DEPTH + 1]
+        return str(candidates[-1]) if candidates else ""
 
     def writer(self, message: Sent) -> str:
         """Return the `file:line` that passed `message` to the network, skipping header files."""
@@ -245,23 +256,31 @@ class LiveCppRun(LiveRun):
 
     def logger(self, record: Record) -> str:
         """Return the student's `file:line` that logged `record`, or "" if it is unknown."""
-        stack = self._logged.get(record.line.number, (None, b""))[1]
-        return "".join(map(str, self.code.lines.of(stack)[:1]))
+        _, stack = self._logged.get(record.line.number, _NO_WRITER)
+        places = self.code.lines.of(stack)
+        return str(places[0]) if places else ""
 
     def decider(self, record: Record) -> str:
         """Return the `file:line` that decided the result logged in `record`, or "" if unknown.
 
         If a shared logging helper wrote the record, this is the line that called the helper.
         """
-        places = self.code.lines.of(self._logged.get(record.line.number, (None, b""))[1])
-        others = map(self.code.lines.of, {stack for _, stack in self._logged.values()})
+        _, stack = self._logged.get(record.line.number, _NO_WRITER)
+        places = self.code.lines.of(stack)
+        if not places:
+            return ""
         if len(places) > 1 and places[1].function != self.function("serve").name:
-            alike = (
-                other for other in others if other[1:] and other[0].function == places[0].function
-            )
-            if len({other[1] for other in alike}) > 1:
+            if self._logs_for_several_callers(places[0].function):
                 return str(places[1])
-        return "".join(map(str, places[:1]))
+        return str(places[0])
+
+    def _logs_for_several_callers(self, function: str) -> bool:
+        callers = set()
+        for stack in {stack for _, stack in self._logged.values()}:
+            places = self.code.lines.of(stack)
+            if len(places) > 1 and places[0].function == function:
+                callers.add(places[1])
+        return len(callers) > 1
 
     def caller(self, place: str) -> str:
         """Return the `file:line` from which the function that sends at `place` was called.
@@ -275,8 +294,10 @@ class LiveCppRun(LiveRun):
         callers = {
             outer for stack in stacks for inner, outer in pairwise(stack) if str(inner) == place
         }
-        only = callers.pop() if len(callers) == 1 else None
-        return str(only) if only and only.function not in _MAIN_LOOP_FUNCTIONS else ""
+        if len(callers) != 1:
+            return ""
+        [caller] = callers
+        return "" if caller.function in _MAIN_LOOP_FUNCTIONS else str(caller)
 
     def lines_with(self, pattern: str) -> Sequence[Line]:
         """Return the student's source lines that match the regular expression `pattern`.
@@ -307,8 +328,9 @@ class LiveCppRun(LiveRun):
         """
         if any(record.line.number == line.line for record in self.log.records.of(StartedRecord)):
             return "", ""  # The template logs this line, not the student.
-        turn, stack = self._logged.get(line.line, (None, b""))
-        if not (turn and (where := self.code.lines.origin(stack))):
+        turn, stack = self._logged.get(line.line, _NO_WRITER)
+        where = self.code.lines.origin(stack) if turn else ""
+        if not turn or not where:
             return "", ""
         sent = turn.handled
         doing = f", while the peer handles {sent.name} from peer {sent.source}" if sent else ""

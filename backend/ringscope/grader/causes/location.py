@@ -78,16 +78,19 @@ def _choose_function(cause: Cause, live: LiveRun, shown: Function) -> str:
 
 def describe_related_code(cause: Cause, live: LiveRun) -> str:
     """Return the sentence about `cause.shows_at` that ends a finding, with a leading space."""
-    caller = cause.link in ("sent", "answered") and live.caller(cause.shows_at)
+    caller = live.caller(cause.shows_at) if cause.link in ("sent", "answered") else ""
     called = f", and is called from {caller}" if caller else ""
     return f" The related code is at {cause.shows_at}{called}."
 
 
 def _with_origin_of_log_line(cause: Cause, live: LiveRun) -> Cause:
-    shows_at, sentence = live.origin(cause.line) if cause.line else ("", "")
+    origin, sentence = live.origin(cause.line) if cause.line else ("", "")
+    shows_at = origin
+    if not origin and cause.task:
+        shows_at = live.function(cause.task).place
     return replace(
         cause,
         finding=f"{cause.finding} {sentence}".strip(),
-        place=shows_at if cause.id == defects.DEBUG_OUTPUT.id else "",
-        shows_at=shows_at or (live.function(cause.task).place if cause.task else ""),
+        place=origin if cause.id == defects.DEBUG_OUTPUT.id else "",
+        shows_at=shows_at,
     )

@@ -32,6 +32,8 @@ from ringscope.phrasing import capitalize, join_words, peer_set, pluralize, pron
 INTRODUCER = 1
 #: The maximum number of failed peers for which missing removals are reported.
 MAX_UNNOTICED = 3
+#: The maximum number of peers whose missing joins are listed.
+_MAX_EXAMPLES = 4
 
 
 _UNLOGGED_JOIN = OfCpp(
@@ -114,35 +116,40 @@ def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
 def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that some peers never log adding another peer, although the rest do."""
     group = lost.log.group
-    joins = group.joins
-    lonely = [peer for peer in group.members if not set(joins.get(peer, {})) - {peer}]
+    lonely = [peer for peer in group.members if not set(group.joins.get(peer, {})) - {peer}]
     if not lonely or len(lonely) == group.peers:
         return
-    added = {m for observer, members in joins.items() for m in members if m != observer}
-    known = [peer for peer in lonely if peer in added]
-    starts = [s for s in lost.log.records.of(StartedRecord) if s.peer in lonely]
+    text, reasons = _explain_lonely_peers(lost, lonely)
+    if any(peer in group.joins and len(_self_joins(lost, peer)) > 1 for peer in lonely):
+        reasons.append(
+            OfCpp("logNodeAdd gets the same address twice, or its addresses are swapped")
+        )
+    starts = [start for start in lost.log.records.of(StartedRecord) if start.peer in lonely]
+    yield LossCause(defects.JOINS_MISSING, f"{text}.", reasons, starts, lonely)
+
+
+def _explain_lonely_peers(lost: LostCheck, lonely: list[int]) -> tuple[str, list[str]]:
+    """Return the finding and the possible reasons for peers that never log another peer's join."""
+    group = lost.log.group
     text = f"{capitalize(peer_set(lonely))} never logged that another peer joined"
-    reasons = [_NO_UPDATES, _NOT_ADDED, _UNLOGGED_JOIN]
     if lonely == [INTRODUCER]:
-        reasons = [OfCpp("the introducer does not call logNodeAdd when it handles a JOINREQ")]
-    elif known == lonely:
-        text += f", although other peers added {pronoun(lonely)}"
+        return text, [OfCpp("the introducer does not call logNodeAdd when it handles a JOINREQ")]
+    added = {member for peer, joins in group.joins.items() for member in joins if member != peer}
+    if added.isdisjoint(lonely):
+        text += f", and no other peer added {pronoun(lonely)}"
+        return text, [OfCpp("the JOINREQ does not arrive or is not understood"), _UNLOGGED_JOIN]
+    if added.issuperset(lonely):
         if set(lonely) == set(group.members) - {INTRODUCER}:
             text = f"Only the introducer, peer {INTRODUCER}, logged that other peers joined"
+        else:
+            text += f", although other peers added {pronoun(lonely)}"
         if any(set(group.removals.get(peer, ())) - {peer} for peer in lonely):
             text += (
                 ". The other peers do add members to their lists, because at least one of them "
                 "logged a removal"
             )
-            reasons = [_UNLOGGED_JOIN]
-    elif not known:
-        text += f", and no other peer added {pronoun(lonely)}"
-        reasons = [OfCpp("the JOINREQ does not arrive or is not understood"), _UNLOGGED_JOIN]
-    if any(peer in joins and len(_self_joins(lost, peer)) > 1 for peer in lonely):
-        reasons.append(
-            OfCpp("logNodeAdd gets the same address twice, or its addresses are swapped")
-        )
-    yield LossCause(defects.JOINS_MISSING, f"{text}.", reasons, starts, lonely)
+            return text, [_UNLOGGED_JOIN]
+    return text, [_NO_UPDATES, _NOT_ADDED, _UNLOGGED_JOIN]
 
 
 def _self_joins(lost: LostCheck, peer: int) -> list[JoinedRecord]:
@@ -152,47 +159,51 @@ def _self_joins(lost: LostCheck, peer: int) -> list[JoinedRecord]:
 def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
     """Detect peers that log the joins of some other peers, but not of all."""
     group = lost.log.group
-    known = {
-        peer: {member for member in added if member in group.members} | {peer}
-        for peer, added in sorted(group.joins.items())
-        if peer in group.members and set(added) - {peer}
-    }
-    incomplete = {peer: added for peer, added in known.items() if len(added) < group.peers}
-    if not incomplete:
-        return
     all_peers = set(group.members)
-    examples = list(incomplete)[:4]
-    pairs = join_words(
-        f"peer {p} did not log the join of {peer_set(all_peers - incomplete[p], 4)}"
-        for p in examples
+    unlogged = _unlogged_joins(lost)
+    if not unlogged:
+        return
+    examples = join_words(
+        f"peer {peer} did not log the join of {peer_set(members, 4)}"
+        for peer, members in islice(unlogged.items(), _MAX_EXAMPLES)
     )
-    text = f"Some joins were never logged: {pairs}"
-    text += (
-        f". In total, {len(incomplete)} peers have missing joins." if len(incomplete) > 4 else "."
-    )
-    absent = all_peers.difference(*incomplete.values())
-    if absent and len(incomplete) > 1:
+    text = f"Some joins were never logged: {examples}."
+    if len(unlogged) > _MAX_EXAMPLES:
+        text += f" In total, {len(unlogged)} peers have missing joins."
+    absent = all_peers.intersection(*unlogged.values())
+    if absent and len(unlogged) > 1:
         text += f" None of these peers logged the join of {peer_set(absent)}."
     reasons = [_NO_UPDATES, _NOT_ADDED, _UNLOGGED_JOIN]
-    if any(set(group.removals.get(peer, ())) & (all_peers - known[peer]) for peer in incomplete):
+    if any(members & set(group.removals.get(peer, ())) for peer, members in unlogged.items()):
         text += (
             " Some of these members are removed later in the run. So they were in the member "
             "list, although their joins were not logged."
         )
         reasons = [_UNLOGGED_JOIN]
-    elif absent == {INTRODUCER} and len(incomplete) == group.peers - 1:
+    elif absent == {INTRODUCER} and len(unlogged) == group.peers - 1:
         text += f" Peer {INTRODUCER} is the introducer."
         reasons = [
             "the introducer does not include itself in the member lists that it sends",
             _UNLOGGED_JOIN,
         ]
-    last = _last_joins(lost, list(incomplete))
-    yield LossCause(defects.JOINS_MISSING, text, reasons, last, list(incomplete))
+    last = _last_joins(lost, list(unlogged))
+    yield LossCause(defects.JOINS_MISSING, text, reasons, last, list(unlogged))
+
+
+def _unlogged_joins(lost: LostCheck) -> dict[int, set[int]]:
+    """Map each peer that logs the joins of some other peers, but not all, to the missing ones."""
+    group = lost.log.group
+    unlogged = {}
+    for peer, added in sorted(group.joins.items()):
+        logs_others = peer in group.members and set(added) - {peer}
+        if logs_others and (missing := set(group.members) - set(added) - {peer}):
+            unlogged[peer] = missing
+    return unlogged
 
 
 def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
     wanted = set(observers)
-    last = {r.peer: r for r in lost.log.records.of(JoinedRecord) if r.peer in wanted}
+    last = {join.peer: join for join in lost.log.records.of(JoinedRecord) if join.peer in wanted}
     return [record.line for record in last.values()]
 
 
@@ -295,14 +306,15 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Detect failed peers that are removed later than the test allows."""
     log = lost.log
     failed = log.group.failed
+    limit = log.conditions.detection_limit
     late = [
-        r
+        removal
         for removals in log.group.removals.values()
-        for r in removals.values()
-        if r.member in failed and r.tick - failed[r.member].tick > log.conditions.detection_limit
+        for removal in removals.values()
+        if removal.member in failed and removal.tick - failed[removal.member].tick > limit
     ]
     if late:
-        slowest = max(late, key=lambda r: r.tick)
+        slowest = max(late, key=lambda removal: removal.tick)
         delay = slowest.tick - failed[slowest.member].tick
         yield LossCause(
             defects.REMOVED_LATE,
@@ -344,14 +356,13 @@ def added_again(lost: LostCheck) -> Iterator[LossCause]:
         return
     first = back[0]
     removed = removals[first.peer][first.member]
+    total = f" ({pluralize(len(back), 'time')} in total)" if len(back) > 1 else ""
     yield LossCause(
         defects.REMOVED_AGAIN,
         f"Peer {first.peer} removed the failed peer {first.member} at tick {removed.tick} and "
-        f"added it again at tick {first.tick}{at_lines([removed, first])}"
-        + (f" ({pluralize(len(back), 'time')} in total)" if len(back) > 1 else "")
-        + ".",
+        f"added it again at tick {first.tick}{at_lines([removed, first])}{total}.",
         _COMES_BACK,
-        [r for j in back for r in (removals[j.peer][j.member], j)],
+        [record for join in back for record in (removals[join.peer][join.member], join)],
         sorted({joined.peer for joined in back} | {joined.member for joined in back}),
         telling=[first],
     )
@@ -361,27 +372,27 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that a peer which fails later is removed while it is still alive."""
     failed = lost.log.group.failed
     early = [
-        r
-        for r in lost.log.records.of(RemovedRecord)
-        if r.member in failed and r.tick < failed[r.member].tick
+        removal
+        for removal in lost.log.records.of(RemovedRecord)
+        if removal.member in failed and removal.tick < failed[removal.member].tick
     ]
+    if not early:
+        return
     # The official rules count an early removal as the removal of the failed peer. So it costs
     # points only if the removal is logged again.
-    if early and (
-        not lost.is_official or (counts_repetitions(lost) and _is_any_repeated(lost, early))
-    ):
-        yield LossCause(
-            defects.LIVE_REMOVED,
-            f"{capitalize(peer_set(r.peer for r in early))} removed "
-            f"{peer_set(r.member for r in early)}{ticks_of([r.line for r in early])}"
-            f"{at_lines(early)}. "
-            "This was before the failure at tick "
-            f"{failed[early[0].member].tick}, so the removed peer was "
-            "still alive.",
-            _WHY_REMOVED,
-            early,
-            sorted({r.peer for r in early} | {r.member for r in early}),
-        )
+    if lost.is_official and not (counts_repetitions(lost) and _is_any_repeated(lost, early)):
+        return
+    peers = {removal.peer for removal in early}
+    members = {removal.member for removal in early}
+    yield LossCause(
+        defects.LIVE_REMOVED,
+        f"{capitalize(peer_set(peers))} removed {peer_set(members)}"
+        f"{ticks_of([removal.line for removal in early])}{at_lines(early)}. This was before the "
+        f"failure at tick {failed[early[0].member].tick}, so the removed peer was still alive.",
+        _WHY_REMOVED,
+        early,
+        sorted(peers | members),
+    )
 
 
 def _is_any_repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
@@ -394,29 +405,30 @@ def _is_any_repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
 def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     """Detect removals of members that never failed."""
     group = lost.log.group
-    failed = group.failed
-    false = [r for r in group.false_removals if r.member not in failed]
+    false = [removal for removal in group.false_removals if removal.member not in group.failed]
     if not false:
         return
-    first = min(false, key=lambda r: (r.tick, r.line))
-    pairs = {(r.peer, r.member) for r in false}
-    text = (
-        f"Peer {first.peer} removed peer {first.member} at tick {first.tick}{at_lines([first])}, "
-        f"although peer {first.member} never failed"
+    first = min(false, key=lambda removal: (removal.tick, removal.line))
+    pairs = {(removal.peer, removal.member) for removal in false}
+    removed = (
+        f"removed peer {first.member} at tick {first.tick}{at_lines([first])}, although peer "
+        f"{first.member} never failed"
     )
     if len(pairs) > 1:
         text = (
             f"There were {pluralize(len(false), 'removal')} of members that never failed. First, "
-            f"{text[0].lower()}{text[1:]}"
+            f"peer {first.peer} {removed}"
         )
-    logged = [r.tick for r in lost.log.records if r.peer == first.member and r.tick > first.tick]
-    if len(pairs) == 1 and logged:
-        text += f". Peer {first.member} still logged a line at tick {max(logged)}"
+    else:
+        text = f"Peer {first.peer} {removed}"
+        ticks = [record.tick for record in lost.log.records if record.peer == first.member]
+        if ticks and max(ticks) > first.tick:
+            text += f". Peer {first.member} still logged a line at tick {max(ticks)}"
     pattern, reasons = _describe_pattern(lost, pairs)
     if _is_listed_twice(lost, first):
         pattern += f" Peer {first.peer} had logged the join of peer {first.member} twice."
         reasons = ["the member is in the list twice, and the extra entry times out", *reasons]
-    victims = sorted({r.member for r in false})
+    victims = sorted({removal.member for removal in false})
     yield LossCause(defects.LIVE_REMOVED, f"{text}.{pattern}", reasons, false, victims)
 
 
@@ -437,33 +449,38 @@ def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str
     `pairs` has (removing peer, removed member). Returns (a sentence or "", possible mistakes).
     """
     group = lost.log.group
-    observers, victims = ({pair[side] for pair in pairs} for side in (0, 1))
-    unnoticed = all(group.failed.keys() - group.removals[peer].keys() for peer in observers)
-    if unnoticed and all(
-        removal.tick > (group.first_failure or 0) for removal in group.false_removals
-    ):
-        reasons = wording.OTHER_ADDRESS, *_WHY_REMOVED
-        return (
+    removers = {peer for peer, _ in pairs}
+    victims = {member for _, member in pairs}
+    if _removes_instead_of_failed(lost, removers):
+        pattern = (
             " Each peer that removes a live member also does not log the removal of at least one "
-            "failed peer.",
-            reasons,
+            "failed peer."
         )
-    many = len(pairs) >= max(2, (group.peers - 1) // 2)
-    if many and len(observers) == 1:
-        return (
-            f" Peer {min(observers)} made all these removals, as if no gossip reached it.",
-            _WHY_REMOVED,
-        )
-    if many and len(victims) == 1:
-        return (
+        return pattern, (wording.OTHER_ADDRESS, *_WHY_REMOVED)
+    are_many = len(pairs) >= max(2, (group.peers - 1) // 2)
+    if are_many and len(removers) == 1:
+        pattern = f" Peer {min(removers)} made all these removals, as if no gossip reached it."
+        return pattern, _WHY_REMOVED
+    if are_many and len(victims) == 1:
+        pattern = (
             f" The removed member is always peer {min(victims)}, as if its messages reached no "
             "peer."
-        ), _WHY_REMOVED
+        )
+        return pattern, _WHY_REMOVED
     if not any(removal.member in group.failed for removal in lost.log.records.of(RemovedRecord)):
         return " No failed peer is ever removed.", (wording.OTHER_ADDRESS, *_WHY_REMOVED)
     mutual = {peer for peer, member in pairs if peer != member and (member, peer) in pairs}
-    is_general = len(pairs) > 2 * (group.peers - 1) and 2 * len(mutual) > group.peers
-    return " Most peers remove each other." if is_general else "", _WHY_REMOVED
+    if len(pairs) > 2 * (group.peers - 1) and 2 * len(mutual) > group.peers:
+        return " Most peers remove each other.", _WHY_REMOVED
+    return "", _WHY_REMOVED
+
+
+def _removes_instead_of_failed(lost: LostCheck, removers: set[int]) -> bool:
+    """Return whether all `removers` miss a failed peer, and all wrong removals follow a failure."""
+    group = lost.log.group
+    if not all(group.failed.keys() - group.removals[peer].keys() for peer in removers):
+        return False
+    return all(removal.tick > (group.first_failure or 0) for removal in group.false_removals)
 
 
 def debug_removals(lost: LostCheck) -> Iterator[LossCause]:
@@ -473,37 +490,43 @@ def debug_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that a peer removes the same failed member in several different ticks."""
-    seen: dict[tuple[int, int], list[RemovedRecord]] = {}
-    for removed in lost.log.records.of(RemovedRecord):
-        seen.setdefault((removed.peer, removed.member), []).append(removed)
-    group = lost.log.group
-    # Removing a live peer twice is a different defect.
-    seen = {
-        pair: [removal for removal in records if not group.is_alive(removal.member, removal.tick)]
-        for pair, records in seen.items()
-    }
-    twice = [records for records in seen.values() if len({r.tick for r in records}) > 1]
-    if twice and counts_repetitions(lost):
-        first = twice[0]
-        reasons = [
-            OfCpp("gossip adds the failed peer's entry again, without a call to logNodeAdd"),
-            "the entry is not erased when its removal is logged",
-            "the member is in the list twice",
-        ]
-        yield LossCause(
-            defects.REMARK if any(added_again(lost)) else defects.REMOVED_AGAIN,
-            f"Peer {first[0].peer} removed peer {first[0].member} more than once"
-            f"{ticks_of([r.line for r in first])}{at_lines(first)}"
-            + (
-                f". In total, this happened for {pluralize(len(twice), 'pair')} of peers"
-                if len(twice) > 1
-                else ""
-            )
-            + (". The grader counts each of these lines." if lost.is_official else "."),
-            () if any(added_again(lost)) else reasons,
-            [record for records in twice for record in records],
-            telling=first[1:],
-        )
+    twice = _repeated_removals(lost)
+    if not twice or not counts_repetitions(lost):
+        return
+    first = twice[0]
+    finding = (
+        f"Peer {first[0].peer} removed peer {first[0].member} more than once"
+        f"{ticks_of([removal.line for removal in first])}{at_lines(first)}."
+    )
+    if len(twice) > 1:
+        finding += f" In total, this happened for {pluralize(len(twice), 'pair')} of peers."
+    if lost.is_official:
+        finding += " The grader counts each of these lines."
+    evidence = [removal for removals in twice for removal in removals]
+    if any(added_again(lost)):  # That detector gives the reason.
+        yield LossCause(defects.REMARK, finding, (), evidence, telling=first[1:])
+        return
+    reasons = [
+        OfCpp("gossip adds the failed peer's entry again, without a call to logNodeAdd"),
+        "the entry is not erased when its removal is logged",
+        "the member is in the list twice",
+    ]
+    yield LossCause(defects.REMOVED_AGAIN, finding, reasons, evidence, telling=first[1:])
+
+
+def _repeated_removals(lost: LostCheck) -> list[list[RemovedRecord]]:
+    """Return the lines of each peer that removes the same failed member in several ticks."""
+    by_pair: dict[tuple[int, int], list[RemovedRecord]] = {}
+    for removal in lost.log.records.of(RemovedRecord):
+        of_pair = by_pair.setdefault((removal.peer, removal.member), [])
+        # Removing a live peer twice is a different defect.
+        if not lost.log.group.is_alive(removal.member, removal.tick):
+            of_pair.append(removal)
+    repeated = []
+    for removals in by_pair.values():
+        if len({removal.tick for removal in removals}) > 1:
+            repeated.append(removals)
+    return repeated
 
 
 def added_twice(lost: LostCheck) -> Iterator[LossCause]:
@@ -539,24 +562,25 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
     too.
     """
     log = lost.log
-    removed = {(r.peer, r.member) for r in log.records.of(RemovedRecord)}
+    removed = {(removal.peer, removal.member) for removal in log.records.of(RemovedRecord)}
     failed, survivors = sorted(log.group.failed), log.group.survivors
-    about = {member: sum(1 for _, m in removed if m == member) for member in failed}
-    short = {member: seen for member, seen in about.items() if seen < len(survivors)}
+    removers = Counter(member for _, member in removed)
+    short = [member for member in failed if removers[member] < len(survivors)]
     if lost.is_official and log.test == "multifailure" and short and removed:
-        counts = join_words(
-            (f"peer {m} was removed by {pluralize(n, 'peer')}" for m, n in short.items()), 6
-        )
+        phrases = [
+            f"peer {member} was removed by {pluralize(removers[member], 'peer')}"
+            for member in short
+        ]
         wanted = len(survivors) * (len(failed) - 1)
         yield LossCause(
             defects.REMARK,
             "The grader does one check for each failed peer. In each check, it counts the "
             f"removals of all the other failed peers, and expects exactly {wanted}. So each "
             f"failed peer must be removed by {pluralize(len(survivors), 'surviving peer')}. In "
-            f"this run, {counts}.",
+            f"this run, {join_words(phrases, 6)}.",
             (),
             log.records.of(RemovedRecord),
-            sorted(short),
+            short,
         )
 
 
@@ -585,28 +609,31 @@ def unnoticed(lost: LostCheck) -> Iterator[LossCause]:
         removal.member in group.failed for removal in removals
     ):
         return
-    found = (
-        (failure, [p for p in group.survivors if failure.peer not in group.removals.get(p, {})])
-        for failure in group.failed.values()
-    )
-    for failure, missing in islice((pair for pair in found if pair[1]), MAX_UNNOTICED):
-        yield _missing_removal_cause(lost, failure, missing)
+    reported = 0
+    for failure in group.failed.values():
+        missing = [
+            peer for peer in group.survivors if failure.peer not in group.removals.get(peer, {})
+        ]
+        if missing:
+            yield _missing_removal_cause(lost, failure, missing)
+            reported += 1
+            if reported == MAX_UNNOTICED:
+                return
 
 
 def _missing_removal_cause(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> LossCause:
     group = lost.log.group
     joins, removals = group.joins, group.removals
-    done = [r for table in removals.values() for m, r in table.items() if m == failure.peer]
+    done = [removed[failure.peer] for removed in removals.values() if failure.peer in removed]
     text = (
         f"{capitalize(peer_set(missing))} never removed peer {failure.peer}, which failed at tick "
         f"{failure.tick}{at_lines([failure])}. "
     )
-    text += (
-        f"{pluralize(len(done), 'other peer')} removed peer "
-        f"{failure.peer}{ticks_of([r.line for r in done])}"
-        if done
-        else f"No other peer removed peer {failure.peer} either"
-    )
+    if done:
+        ticks = ticks_of([removal.line for removal in done])
+        text += f"{pluralize(len(done), 'other peer')} removed peer {failure.peer}{ticks}"
+    else:
+        text += f"No other peer removed peer {failure.peer} either"
     unknown = [peer for peer in missing if failure.peer not in joins.get(peer, {})]
     likely = ["the search for timed-out entries skips an entry, or erases the wrong entry"]
     if unknown:
@@ -616,9 +643,7 @@ def _missing_removal_cause(lost: LostCheck, failure: FailedRecord, missing: list
         likely.insert(0, _NEVER_LISTED)
     elif not any(peer in removals for peer in missing):
         text += f". {capitalize(peer_set(missing))} logged no removal in the whole run"
-    elif not done and any(
-        member in group.failed for table in removals.values() for member in table
-    ):
+    elif not done and any(removed.keys() & group.failed.keys() for removed in removals.values()):
         text += ". Other failed peers were removed"
     if done:
         likely.append(

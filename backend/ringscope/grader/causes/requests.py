@@ -9,8 +9,9 @@ official grader counts the lines in a step's *window*, which lasts until the nex
 """
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import combinations
+from typing import NamedTuple
 
 from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
 from ringscope.course.report import MAX_EVIDENCE
@@ -25,6 +26,7 @@ from ringscope.grader.causes.store_defects import logged_copies, ring_defects
 from ringscope.grader.causes.wording import OfCpp
 from ringscope.grader.logs.course_log import ANSWER_DUE, ANSWER_LIMIT, STEPS, LoggedRequest
 from ringscope.grader.logs.records import (
+    FailedRecord,
     JoinedRecord,
     Record,
     RemovedRecord,
@@ -59,6 +61,8 @@ _WHY_SILENT = (
     "a replica does not handle or log the request",
     wording.NETWORK_FULL,
 )
+_RING_KEEPS = OfCpp("updateRing seems to keep removed members in the ring")
+_GARBLED_REQUEST = "the value is written to the request incorrectly, or read from it incorrectly"
 _WHY_LATE = (
     "the result is logged only after a timeout, instead of as soon as a quorum has replied",
     wording.BAD_COUNTER,
@@ -128,19 +132,11 @@ def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
     The sign is extra lines for the key that come after the real answers, with a transaction number
     that belongs to no client request.
     """
-    answers = request.replies[: lost.log.copies]
-    if not answers or not lost.may_have_surplus(request):
+    replies = request.replies[: lost.log.copies]
+    if not replies or not lost.may_have_surplus(request):
         return
-    answers = [reply for reply in answers if reply.tick <= answers[0].tick + 1]
-    same_key = lost.log.requests.for_key(request.operation.kind, request.key)[-len(STEPS) :]
-    known = {reply.transaction for reply in answers}
-    known |= {line.transaction for other in same_key for line in other.replies[:1]}
-    later = [record for record in request.lines()[1:] if isinstance(record, ResultRecord)]
-    later = [
-        record
-        for record in later
-        if record.tick > answers[0].tick and record.transaction not in known
-    ]
+    answers = [reply for reply in replies if reply.tick <= replies[0].tick + 1]
+    later = _later_lines_without_client(lost, request, answers)
     counted = [record for record in later if lost.is_counted(request, record)]
     if counted and any(record.role == "server" for record in later):
         first = counted[0]
@@ -153,37 +149,60 @@ def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
         )
 
 
+def _later_lines_without_client(
+    lost: LostCheck, request: LoggedRequest, answers: Sequence[ResultRecord]
+) -> list[ResultRecord]:
+    """Return the lines of `request` after its real `answers` that have an unknown transaction."""
+    same_key = lost.log.requests.for_key(request.operation.kind, request.key)[-len(STEPS) :]
+    known = {reply.transaction for reply in answers}
+    known |= {other.replies[0].transaction for other in same_key if other.replies}
+    results = [record for record in request.lines()[1:] if isinstance(record, ResultRecord)]
+    return [
+        result
+        for result in results
+        if result.tick > answers[0].tick and result.transaction not in known
+    ]
+
+
 def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that a replica or the coordinator logs several answers to the same request."""
     if not lost.may_have_surplus(request):
         return
-    replies = [] if has_one_address(request) else request.replies
-    coordinator_results = [
-        result for result in request.results if result.peer == request.coordinator
-    ]
-    for results, role in (replies, "replica"), (coordinator_results, "coordinator"):
-        # With another transaction number, a line may be the late answer to an earlier request.
-        times = Counter((r.peer, r.transaction) for r in results if lost.is_counted(request, r))
-        lines = [result for result in results if times[result.peer, result.transaction] > 1]
-        if lines:
-            peers = {line.peer for line in lines}
-            reasons = list(_WHY_REPEATED[role])
-            if role == "coordinator" and not request.replies:
-                reasons.append(
-                    OfCpp(
-                        "replicas log with the coordinator's address, and pass true for "
-                        "isCoordinator"
-                    )
-                )
-            yield request_cause(
-                request,
-                defects.REPEATED_REPLIES if role == "replica" else defects.REPEATED_RESULTS,
-                f"{capitalize(peer_set(peers))} logged {'up to ' * (len(peers) > 1)}"
-                f"{max(times.values())} answers to {name} as {role}{at_lines(lines)}.",
-                reasons,
-                lines[1:],
-            )
+    if not has_one_address(request):
+        if cause := _find_repetition(lost, request, name, request.replies, "replica"):
+            yield cause
             return
+    results = [result for result in request.results if result.peer == request.coordinator]
+    if cause := _find_repetition(lost, request, name, results, "coordinator"):
+        yield cause
+
+
+def _find_repetition(
+    lost: LostCheck, request: LoggedRequest, name: str, answers: Sequence[ResultRecord], role: str
+) -> LossCause | None:
+    """Diagnose a peer with several lines among `answers`. `role` is "replica" or "coordinator"."""
+    # With another transaction number, a line may be the late answer to an earlier request.
+    times = Counter(
+        (answer.peer, answer.transaction) for answer in answers if lost.is_counted(request, answer)
+    )
+    lines = [answer for answer in answers if times[answer.peer, answer.transaction] > 1]
+    if not lines:
+        return None
+    reasons = list(_WHY_REPEATED[role])
+    if role == "coordinator" and not request.replies:
+        reasons.append(
+            OfCpp("replicas log with the coordinator's address, and pass true for isCoordinator")
+        )
+    peers = {line.peer for line in lines}
+    up_to = "up to " if len(peers) > 1 else ""
+    return request_cause(
+        request,
+        defects.REPEATED_REPLIES if role == "replica" else defects.REPEATED_RESULTS,
+        f"{capitalize(peer_set(peers))} logged {up_to}{max(times.values())} answers to {name} as "
+        f"{role}{at_lines(lines)}.",
+        reasons,
+        lines[1:],
+    )
 
 
 def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
@@ -193,8 +212,8 @@ def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         return
     for earlier, later in combinations(steps, 2):
         number = earlier.replies[0].transaction
-        late = [r for r in later.replies if r.transaction == number and len(later.transactions) > 1]
-        if late and request in (earlier, later):
+        late = [reply for reply in later.replies if reply.transaction == number]
+        if late and len(later.transactions) > 1 and request in (earlier, later):
             yield LossCause(
                 defects.LATE_REPLIES,
                 f"Peer {late[0].peer} did not answer the request from tick {earlier.tick} until "
@@ -222,10 +241,14 @@ def success_without_quorum(
             defects.NO_QUORUM,
             f"The coordinator, peer {first.peer}, logged success for {name} at tick "
             f"{first.tick}{at_lines([first])}. But two of the three replicas had just failed, and "
-            f"{'only ' * bool(accepted)}{peer_set(accepted)} had succeeded. That is not a quorum.",
+            f"{_only(accepted)} had succeeded. That is not a quorum.",
             _why_success(request, first),
             [first],
         )
+
+
+def _only(peers: Collection[int]) -> str:
+    return f"only {peer_set(peers)}" if peers else peer_set(peers)
 
 
 def _why_success(request: LoggedRequest, success: ResultRecord) -> list[str]:
@@ -233,7 +256,9 @@ def _why_success(request: LoggedRequest, success: ResultRecord) -> list[str]:
     replies = [reply for reply in request.replies if reply.tick < success.tick]
     if not replies and success.tick <= request.tick + 1:
         return ["the coordinator does not wait for the replies"]
-    reasons = [wording.NEGATIVE_COUNTED] * any(not reply.ok for reply in replies)
+    reasons: list[str] = []
+    if any(not reply.ok for reply in replies):
+        reasons.append(wording.NEGATIVE_COUNTED)
     if not replies or success.tick > replies[-1].tick + 2:
         return [*reasons, wording.TIMEOUT_SUCCEEDS, wording.BAD_COUNTER]
     if any(reply.ok for reply in replies):
@@ -287,15 +312,7 @@ def wrong_result_of_other_key(
         return
     if _lacks_quorum(lost, request) != must_fail:
         return  # The replicas are at fault, not the coordinator.
-    expected = request.coordinator, "coordinator", request.operation.kind
-    end = _window_end(lost, request) or request.tick + ANSWER_LIMIT
-    results = [
-        result
-        for result in log.requests.unmatched
-        if (result.peer, result.role, result.kind) == expected
-        and (result.transaction in request.transactions or not request.transactions)
-        and request.tick <= result.tick < end
-    ]
+    results = _results_with_other_key(lost, request)
     if not results or any(result.ok != must_fail for result in results):
         return
     first = results[0]
@@ -314,64 +331,94 @@ def wrong_result_of_other_key(
     yield LossCause(defect, finding, reasons, evidence, telling=[first])
 
 
+def _results_with_other_key(lost: LostCheck, request: LoggedRequest) -> list[ResultRecord]:
+    """Return the coordinator's lines that match no request, but could be about `request`."""
+    expected = request.coordinator, "coordinator", request.operation.kind
+    end = _window_end(lost, request) or request.tick + ANSWER_LIMIT
+    return [
+        result
+        for result in lost.log.requests.unmatched
+        if (result.peer, result.role, result.kind) == expected
+        and request.tick <= result.tick < end
+        and _may_share_transaction(request, result)
+    ]
+
+
+def _may_share_transaction(request: LoggedRequest, result: ResultRecord) -> bool:
+    return result.transaction in request.transactions or not request.transactions
+
+
 def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that the coordinator does not log a fail in time when two replicas are down."""
     if not lost.must_fail(request):
         return
     end = _window_end(lost, request)
-    if end is None or any(result.tick < end or not lost.is_official for result in request.results):
+    if end is None:
         return
-    late = [
-        result
-        for result in lost.log.records.of(ResultRecord)
-        if (result.peer, result.role, result.key)
-        == (request.coordinator, "coordinator", request.key)
-        and result.tick >= end
-        and not result.ok
-        and (result.transaction in request.transactions or not request.transactions)
-    ][:1]
-    log, coordinator = lost.log, request.coordinator
-    finding = (
-        f"The coordinator of {name}, peer {coordinator}, logged no result in time. Two of the "
-        "three replicas had just failed, so their replies never arrive."
+    # Only the official grader ignores a result after the end of the step.
+    if any(result.tick < end or not lost.is_official for result in request.results):
+        return
+    yield (
+        _find_late_failure(lost, request, name, end)
+        or _find_misnamed_failure(lost, request, name)
+        or _blame_missing_timeout(request, name)
     )
-    reasons = [
-        "the transaction never times out; it needs a timeout that logs a failure within the 50 "
-        "ticks that the grader allows",
-        "the timeout is checked only when a message arrives, and not in every tick",
-    ]
-    defect = defects.NO_FAIL
-    others = [
-        result
-        for result in log.requests.unmatched
-        if result.transaction in request.transactions
-        and not result.ok
-        and result.tick > request.tick
-    ]
-    if late:
-        finding = (
-            f"The failure of {name} was logged at tick {late[0].tick}{at_lines(late)}, but the "
-            f"grader counts only ticks {request.tick} to {end - 1}."
-        )
-        reasons = [
-            "the timeout is too long",
-            "the timeout is checked only when a message arrives or the ring changes, not in every "
-            "tick",
-        ]
-    elif late := others[:1]:
-        defect = defects.WRONG_TIMEOUT
-        finding = (
-            f"{capitalize(name)} failed, but the failure was logged as another operation: "
-            f"{quote_line(late[0].line)}{at_lines(late)}."
-        )
-        reasons = [
-            OfCpp(
-                "the timeout code calls the log function for a different kind of operation, or "
-                "passes a different key"
+
+
+def _find_late_failure(
+    lost: LostCheck, request: LoggedRequest, name: str, end: int
+) -> LossCause | None:
+    expected = request.coordinator, "coordinator", request.key
+    for result in lost.log.records.of(ResultRecord):
+        if (result.peer, result.role, result.key) != expected or result.ok:
+            continue
+        if result.tick >= end and _may_share_transaction(request, result):
+            return LossCause(
+                defects.NO_FAIL,
+                f"The failure of {name} was logged at tick {result.tick}{at_lines([result])}, but "
+                f"the grader counts only ticks {request.tick} to {end - 1}.",
+                [
+                    "the timeout is too long",
+                    "the timeout is checked only when a message arrives or the ring changes, not "
+                    "in every tick",
+                ],
+                [*request.lines(), result],
+                [request.coordinator],
+                telling=[result],
             )
-        ]
-    yield LossCause(
-        defect, finding, reasons, [*request.lines(), *late], [coordinator], telling=late
+    return None
+
+
+def _find_misnamed_failure(lost: LostCheck, request: LoggedRequest, name: str) -> LossCause | None:
+    for result in lost.log.requests.unmatched:
+        is_later_failure = not result.ok and result.tick > request.tick
+        if is_later_failure and result.transaction in request.transactions:
+            return LossCause(
+                defects.WRONG_TIMEOUT,
+                f"{capitalize(name)} failed, but the failure was logged as another operation: "
+                f"{quote_line(result.line)}{at_lines([result])}.",
+                OfCpp(
+                    "the timeout code calls the log function for a different kind of operation, "
+                    "or passes a different key"
+                ),
+                [*request.lines(), result],
+                [request.coordinator],
+                telling=[result],
+            )
+    return None
+
+
+def _blame_missing_timeout(request: LoggedRequest, name: str) -> LossCause:
+    return request_cause(
+        request,
+        defects.NO_FAIL,
+        f"The coordinator of {name}, peer {request.coordinator}, logged no result in time. Two of "
+        "the three replicas had just failed, so their replies never arrive.",
+        [
+            "the transaction never times out; it needs a timeout that logs a failure within the 50 "
+            "ticks that the grader allows",
+            "the timeout is checked only when a message arrives, and not in every tick",
+        ],
     )
 
 
@@ -394,10 +441,17 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
     ]
     if false:
         first = false[0]
-        other = _why_missing(lost, request)[1] if request.refused else _WHY_SILENT
+        if request.refused:
+            defect = defects.KEY_MISSING
+            did = "had the key for"
+            _, other = _why_missing(lost, request)
+        else:
+            defect = defects.TOO_FEW_ANSWER
+            did = "answered"
+            other = list(_WHY_SILENT)
         yield LossCause(
-            defects.KEY_MISSING if request.refused else defects.TOO_FEW_ANSWER,
-            f"Too few replicas {'had the key for' if request.refused else 'answered'} {name}. At "
+            defect,
+            f"Too few replicas {did} {name}. At "
             f"tick {first.tick} peer {first.peer} had removed peer {first.member}, which had not "
             f"failed{at_lines(false)}.",
             [
@@ -417,46 +471,95 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     if not _lacks_replicas(lost, request):
         return
     failures = [crash for crash in log.group.failed.values() if crash.tick < repaired.tick]
-    removed = log.group.removals.get(coordinator, {})
-    kept = [f for f in failures if f.peer not in removed or removed[f.peer].tick > request.tick]
-    answering = repaired.accepted | repaired.refused
-    stays = OfCpp("updateRing seems to keep removed members in the ring")
-    telling: Sequence[Record] = [request.operation]
-    if kept:
-        finding = (
-            f"had not logged the removal of {peer_set(crash.peer for crash in kept)}, which "
-            f"had failed by tick {max(crash.tick for crash in kept)}{at_lines(kept)}"
-        )
-        reasons = ["the membership protocol does not remove a failed peer within 50 ticks"]
-        if not all(crash.peer in removed for crash in kept):
-            reasons.append(
-                OfCpp(f"the failed peer is removed without a call to logNodeRemove, and {stays}")
-            )
-    elif back := _added_again(lost, request):
-        finding = f"had added the failed peer {back[0].member} again{at_lines(back)}"
-        reasons, telling = ["the membership protocol brings removed peers back into the ring"], back
-    elif failures and answering <= log.requests.creators(repaired.key):
-        finding = (
-            f"had removed the failed {peer_set(crash.peer for crash in failures)}, but no new "
-            "replica answered the request"
-        )
-        reasons = [stays, OfCpp("MP1Node logs a removal, but keeps the entry in memberList")]
-        if not any(other.refused for other in log.requests.of(request.operation.kind)):
-            reasons.append(
-                "the new replicas do not have the key, and they log nothing when a key is missing"
-            )
-    else:
+    sign = (
+        _find_unremoved(lost, request, failures)
+        or _find_added_again(lost, request)
+        or _find_unreplaced(lost, request, failures, repaired)
+    )
+    if sign is None:
         return
+    reasons = list(sign.reasons)
     holders = log.requests.creators(request.key) - request.accepted - request.refused
     if any(log.group.is_alive(peer, request.tick + 1) for peer in holders):
         reasons.append(wording.NETWORK_FULL)
     yield LossCause(
         defects.STALE_RING,
-        f"Too few replicas answered {name}. Its coordinator, peer {coordinator}, {finding}.",
+        f"Too few replicas answered {name}. Its coordinator, peer {coordinator}, {sign.had_done}.",
         reasons,
         [*request.lines(), *failures],
-        telling=telling,
+        telling=sign.telling,
     )
+
+
+class _StaleRingSign(NamedTuple):
+    """A sign in the log that a coordinator still has a failed peer in its ring.
+
+    Attributes:
+        had_done: A phrase that says what the coordinator had done before the request.
+        telling: The lines that show the problem best.
+    """
+
+    had_done: str
+    reasons: Sequence[str]
+    telling: Sequence[Record]
+
+
+def _find_unremoved(
+    lost: LostCheck, request: LoggedRequest, failures: Sequence[FailedRecord]
+) -> _StaleRingSign | None:
+    removed = lost.log.group.removals.get(request.coordinator, {})
+    kept = [
+        crash
+        for crash in failures
+        if crash.peer not in removed or removed[crash.peer].tick > request.tick
+    ]
+    if not kept:
+        return None
+    had_done = (
+        f"had not logged the removal of {peer_set(crash.peer for crash in kept)}, which "
+        f"had failed by tick {max(crash.tick for crash in kept)}{at_lines(kept)}"
+    )
+    reasons = ["the membership protocol does not remove a failed peer within 50 ticks"]
+    if not all(crash.peer in removed for crash in kept):
+        reasons.append(
+            OfCpp(f"the failed peer is removed without a call to logNodeRemove, and {_RING_KEEPS}")
+        )
+    return _StaleRingSign(had_done, reasons, [request.operation])
+
+
+def _find_added_again(lost: LostCheck, request: LoggedRequest) -> _StaleRingSign | None:
+    joins = _added_again(lost, request)
+    if not joins:
+        return None
+    had_done = f"had added the failed peer {joins[0].member} again{at_lines(joins)}"
+    reasons = ["the membership protocol brings removed peers back into the ring"]
+    return _StaleRingSign(had_done, reasons, joins)
+
+
+def _find_unreplaced(
+    lost: LostCheck,
+    request: LoggedRequest,
+    failures: Sequence[FailedRecord],
+    repaired: LoggedRequest,
+) -> _StaleRingSign | None:
+    """Check whether only the key's first replicas answered `repaired`, the request of step 3.2."""
+    requests = lost.log.requests
+    new_replicas = (repaired.accepted | repaired.refused) - requests.creators(repaired.key)
+    if not failures or new_replicas:
+        return None
+    had_done = (
+        f"had removed the failed {peer_set(crash.peer for crash in failures)}, but no new "
+        "replica answered the request"
+    )
+    reasons: list[str] = [
+        _RING_KEEPS,
+        OfCpp("MP1Node logs a removal, but keeps the entry in memberList"),
+    ]
+    if not any(other.refused for other in requests.of(request.operation.kind)):
+        reasons.append(
+            "the new replicas do not have the key, and they log nothing when a key is missing"
+        )
+    return _StaleRingSign(had_done, reasons, [request.operation])
 
 
 def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
@@ -477,24 +580,22 @@ def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
 
 def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Yield a diagnosis if no peer logged an answer to `request`, which it describes as `name`."""
-    if not request.replies and not request.results:
-        yield request_cause(
-            request,
-            defects.TOO_FEW_ANSWER,
-            f"No replica logged an answer to {name}. The coordinator, peer {request.coordinator}, "
-            "did not log an answer either.",
-            (
-                [
-                    (
-                        "the replicas and the coordinator do not log a failure for an unknown "
-                        "key; each of them must log one"
-                    )
-                ]
-                if request.key == INVALID_KEY
-                else []
-            )
-            + ["the coordinator's ring is empty or has only failed peers", *_WHY_SILENT],
+    if request.replies or request.results:
+        return
+    reasons = ["the coordinator's ring is empty or has only failed peers", *_WHY_SILENT]
+    if request.key == INVALID_KEY:
+        reasons.insert(
+            0,
+            "the replicas and the coordinator do not log a failure for an unknown key; each of "
+            "them must log one",
         )
+    yield request_cause(
+        request,
+        defects.TOO_FEW_ANSWER,
+        f"No replica logged an answer to {name}. The coordinator, peer {request.coordinator}, "
+        "did not log an answer either.",
+        reasons,
+    )
 
 
 def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
@@ -514,7 +615,9 @@ def replies_after_failure(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
     """Detect replies that are logged with the address of a replica that has already failed."""
-    late = [r for r in request.replies if not lost.log.group.is_alive(r.peer, r.tick)]
+    late = [
+        reply for reply in request.replies if not lost.log.group.is_alive(reply.peer, reply.tick)
+    ]
     if late and lost.may_have_surplus(request):
         failed = {reply.peer for reply in late}
         yield request_cause(
@@ -548,14 +651,16 @@ def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> It
     """Detect that the coordinator logs success for a request whose key does not exist."""
     if request.key == INVALID_KEY and request.successes:
         first = request.successes[0]
+        if request.replies:
+            reasons = _why_success(request, first)
+        else:
+            reasons = [wording.NEGATIVE_COUNTED, wording.BAD_COUNTER]
         yield request_cause(
             request,
             defects.NO_QUORUM,
             f"The coordinator, peer {first.peer}, logged success for {name}{at_lines([first])}, "
             "but that key does not exist.",
-            _why_success(request, first)
-            if request.replies
-            else [wording.NEGATIVE_COUNTED, wording.BAD_COUNTER],
+            reasons,
             [first],
             [first.peer],
         )
@@ -566,12 +671,7 @@ def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
     written = request.operation.value
     if written is None or request.operation.kind in ("delete", "create"):
         return
-    wrong = [r for r in (*request.replies, *request.results) if r.ok and r.value != written]
-    if lost.is_official:  # The official grader accepts the value as a substring.
-        wrong = [result for result in wrong if written not in (result.value or "")]
-    # The coordinator has no value to log in this case.
-    if request.refused and _lacks_quorum(lost, request):
-        wrong = [result for result in wrong if result.role == "server"]
+    wrong = _lines_with_wrong_value(lost, request, written)
     if wrong and lost.wants_outcome(request, wrong[0]):
         same = [result for result in wrong if result.value == wrong[0].value]
         peers = sorted({result.peer for result in same})
@@ -585,6 +685,19 @@ def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
             same,
             peers,
         )
+
+
+def _lines_with_wrong_value(
+    lost: LostCheck, request: LoggedRequest, written: str
+) -> list[ResultRecord]:
+    lines = (*request.replies, *request.results)
+    wrong = [line for line in lines if line.ok and line.value != written]
+    if lost.is_official:  # The official grader accepts the value as a substring.
+        wrong = [line for line in wrong if written not in (line.value or "")]
+    # The coordinator has no value to log in this case.
+    if request.refused and _lacks_quorum(lost, request):
+        wrong = [line for line in wrong if line.role == "server"]
+    return wrong
 
 
 def _explain_value(
@@ -618,25 +731,34 @@ def _explain_value(
                 0, "the coordinator logs the value from a replica that does not have the key"
             )
         return " The coordinator logged this line.", reasons
-    garbled = "the value is written to the request incorrectly, or read from it incorrectly"
-    if request.operation.kind != "read":
-        return "", [garbled, OfCpp("the text passed to the logger is not the request's value")]
+    if request.operation.kind == "read":
+        return _explain_value_of_replica(lost, request, wrong)
+    return "", [_GARBLED_REQUEST, OfCpp("the text passed to the logger is not the request's value")]
+
+
+def _explain_value_of_replica(
+    lost: LostCheck, request: LoggedRequest, wrong: ResultRecord
+) -> tuple[str, list[str]]:
+    """Like `_explain_value`, for a line in which a replica answers a read."""
+    log = lost.log
+    if_empty = [] if wrong.value else ["a replica that does not have the key logs success"]
     holders = {reply.peer for reply in request.replies if reply.ok and reply.value == wrong.value}
-    creators = lost.log.requests.creators(request.key)
+    creators = log.requests.creators(request.key)
+    if creators and not holders & creators:
+        reasons = ["stabilisation copies the value incorrectly", *if_empty]
+        return " Only new replicas have the wrong value.", reasons
     reasons = [
         "the value is stored or looked up incorrectly",
         OfCpp("the text passed to the logger is not the value that was found"),
+        *if_empty,
     ]
-    if not value:
-        reasons.append("a replica that does not have the key logs success")
-    if creators and not holders & creators:
-        copied = ["stabilisation copies the value incorrectly", *reasons[2:]]
-        return " Only new replicas have the wrong value.", copied
-    if request.tick > (lost.log.group.first_failure or request.tick):
+    if request.tick > (log.group.first_failure or request.tick):
         reasons.append("stabilisation overwrites the value")
+    written = request.operation.value or ""
+    creates = log.requests.for_key("create", request.key)
     if all(reply.value == written for create in creates for reply in create.replies):
         return " The replicas logged the correct value when the key was created.", reasons
-    return "", [garbled, *reasons]
+    return "", [_GARBLED_REQUEST, *reasons]
 
 
 def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
@@ -647,12 +769,13 @@ def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
     counted = [result for result in (*request.results, *request.replies) if result.ok]
     if late := [result for result in counted if result.tick >= end]:
         ticks = {result.tick for result in late}
+        answers = "An answer" if len(late) == 1 else f"{len(late)} answers"
+        or_later = " or later" if len(ticks) > 1 else ""
         yield request_cause(
             request,
             defects.LATE_RESULTS,
-            f"{'An answer' if len(late) == 1 else f'{len(late)} answers'} to {name} came at tick "
-            f"{min(ticks)}{' or later' * (len(ticks) > 1)}{at_lines(late)}, but the grader counts "
-            f"only ticks {request.tick} to {end - 1}.",
+            f"{answers} to {name} came at tick {min(ticks)}{or_later}{at_lines(late)}, but the "
+            f"grader counts only ticks {request.tick} to {end - 1}.",
             _WHY_LATE,
             late,
         )
@@ -776,7 +899,8 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
         return " No peer had logged that it stored the key.", [
             "creating this key failed; fix the create operation first"
         ]
-    if (former_holders := creators & request.refused) and len(creators) > 1:
+    former_holders = creators & request.refused
+    if former_holders and len(creators) > 1:
         return (f" {capitalize(peer_set(former_holders))} had stored the key earlier."), [
             "stabilisation erases a key and does not put it back",
             "an earlier request, or a duplicate of this request, erased the key",
@@ -785,7 +909,7 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
         ]
     # `ring_defects` reads all creates, so call it only for the few test steps.
     is_step = request in log.steps.values()
-    rings = (is_step and ring_defects(log)) or []
+    rings = ring_defects(log) if is_step else []
     if (log.group.first_failure or request.tick) >= request.tick:
         stored = f" The key was stored at {peer_set(creators)}."
         return stored, rings or [wording.RINGS_DIFFER, wording.wrong_targets_reason(lost.names)]
@@ -799,26 +923,23 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
 
 def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect success that is logged before a quorum replied. The official grader ignores this."""
-    if lost.is_official:
+    if lost.is_official or not request.successes:
         return
     quorum = lost.log.conditions.quorum(request.operation.kind)
-    for result in request.successes[:1]:
-        accepted = request.accepted_by(result.tick)
-        if len(accepted) < quorum and not has_one_address(request):
-            yield request_cause(
-                request,
-                defects.NO_QUORUM,
-                f"The coordinator, peer {result.peer}, logged success for {name} at tick "
-                f"{result.tick}{at_lines([result])}. It must wait until "
-                f"{pluralize(quorum, 'replica')} {verb(quorum, 'has', 'have')} succeeded, but by "
-                f"that tick {'only ' * bool(accepted)}{peer_set(accepted)} had logged success.",
-                [
-                    *_why_success(request, result),
-                    "a replica succeeds, but does not log its success",
-                ],
-                [result],
-                [result.peer],
-            )
+    result = request.successes[0]
+    accepted = request.accepted_by(result.tick)
+    if len(accepted) < quorum and not has_one_address(request):
+        yield request_cause(
+            request,
+            defects.NO_QUORUM,
+            f"The coordinator, peer {result.peer}, logged success for {name} at tick "
+            f"{result.tick}{at_lines([result])}. It must wait until "
+            f"{pluralize(quorum, 'replica')} {verb(quorum, 'has', 'have')} succeeded, but by "
+            f"that tick {_only(accepted)} had logged success.",
+            [*_why_success(request, result), "a replica succeeds, but does not log its success"],
+            [result],
+            [result.peer],
+        )
 
 
 def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
@@ -985,9 +1106,8 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
     wanted = lost.log.copies
     if request.key == INVALID_KEY or not _lacks_replicas(lost, request) or has_one_address(request):
         return
-    holders = {
-        p for p in lost.log.requests.creators(request.key) if group.is_alive(p, request.tick + 1)
-    }
+    creators = lost.log.requests.creators(request.key)
+    holders = {peer for peer in creators if group.is_alive(peer, request.tick + 1)}
     silent = holders - request.accepted - request.refused
     if silent:
         yield request_cause(

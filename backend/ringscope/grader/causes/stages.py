@@ -58,9 +58,11 @@ class Stage(Generic[D]):
         raise NotImplementedError
 
     def _select_detectors(self, lost: LostCheck, of_any_part: bool = False) -> list[D]:
+        if not self.applies(lost):
+            return []
         return [
             detector
-            for detector, parts in (self.detectors.items() if self.applies(lost) else ())
+            for detector, parts in self.detectors.items()
             if of_any_part or not parts or lost.part in parts
         ]
 

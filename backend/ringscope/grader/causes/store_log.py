@@ -71,16 +71,18 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
         return  # The early stop of the program is the cause.
     if requests and len(requests) < len(STEPS):
         last = requests[-1].operation
+        finding = (
+            f"Only {len(requests)} of the six {log.test} operations are in the log. The last one "
+            f"is at tick {last.tick}{at_lines([last])}."
+        )
+        if lost.is_official:
+            finding += (
+                " The grader needs all six, because it uses their ticks to decide which log lines "
+                "belong to each step."
+            )
         yield LossCause(
             defects.OTHER_SCENARIO if log.stopped_at is None else defects.REMARK,
-            f"Only {len(requests)} of the six {log.test} operations are in the log. The last one "
-            f"is at tick {last.tick}{at_lines([last])}"
-            + (
-                ". The grader needs all six, because it uses their ticks to decide which log "
-                "lines belong to each step."
-                if lost.is_official
-                else "."
-            ),
+            finding,
             (),
             [request.operation.line for request in requests],
         )
