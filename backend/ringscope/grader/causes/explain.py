@@ -181,11 +181,15 @@ def _choose_evidence(
     """
     first = [line for cause in causes for line in cause.lines[:LINES_PER_CAUSE]]
     rest = [line for cause in causes for line in cause.lines[LINES_PER_CAUSE:]]
-    wanted = [*first, *((e.line, e.tick, e.text) for e in others), *rest]
-    found = {line[0]: LogEvidence(*line) for line in reversed(wanted)}
-    order = list(dict.fromkeys(line[0] for line in wanted))
-    shown = sorted(order[:MAX_EVIDENCE])
-    return tuple(found[number] for number in shown), len(order) - len(shown)
+    by_number: dict[int, LogEvidence] = {}
+    for line in first:
+        by_number.setdefault(line.number, LogEvidence(*line))
+    for other in others:
+        by_number.setdefault(other.line, other)
+    for line in rest:
+        by_number.setdefault(line.number, LogEvidence(*line))
+    shown = sorted(list(by_number)[:MAX_EVIDENCE])
+    return tuple(by_number[number] for number in shown), len(by_number) - len(shown)
 
 
 # --- Hints for checks whose causes the log does not show ------------------------------------------

@@ -139,10 +139,10 @@ class LostCheck(NamedTuple):
                 if (request := log.steps[step]) is not None:
                     yield request, f"step {step} ({_describe_request(request)})"
             return
-        invalid = self.part in ("2", "invalid.replicas", "invalid.coordinator")
+        is_about_invalid_key = self.part in ("2", "invalid.replicas", "invalid.coordinator")
         for request in log.requests.of(log.operation_kind or "create"):
             # The official count of all successes includes those for the invalid key.
-            if (request.key == INVALID_KEY) == invalid or self.part == "1":
+            if (request.key == INVALID_KEY) == is_about_invalid_key or self.part == "1":
                 yield request, _describe_request(request)
 
     def must_fail(self, request: LoggedRequest) -> bool:
@@ -177,7 +177,8 @@ class LostCheck(NamedTuple):
             return 0
         after_failure = request in (log.steps["2"], log.steps["5"])
         is_lenient = self.is_official and log.test in ("read", "update")
-        return log.copies - (after_failure or is_lenient or self.part in ("value", "stored"))
+        may_lack_one = after_failure or is_lenient or self.part in ("value", "stored")
+        return log.copies - 1 if may_lack_one else log.copies
 
     def may_have_surplus(self, request: LoggedRequest) -> bool:
         """Return whether extra result lines for `request` could be why this check failed."""
@@ -186,7 +187,8 @@ class LostCheck(NamedTuple):
         most = RESULT_LINES
         if self.log.test in ("read", "update"):
             most = {"2": RESULT_LINES - 1, "3.1": 1}.get(self.part, RESULT_LINES)
-        return sum(self.is_counted(request, r) for r in (*request.replies, *request.results)) > most
+        lines = (*request.replies, *request.results)
+        return sum(self.is_counted(request, line) for line in lines) > most
 
     def lines_containing(self, phrase: str) -> list[LogLine]:
         """Return the log lines that contain `phrase`, ignoring case. Pass it in lower case."""

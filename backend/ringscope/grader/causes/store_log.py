@@ -116,6 +116,7 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
         request.tick for request in lost.log.requests.all if request.operation.kind == lost.log.test
     ]
     if sorted(ticks) != sorted(ticks, key=str):
+        operations = lost.log.records.of(OperationRecord)
         yield LossCause(
             defects.OTHER_SCENARIO,
             "The grader sorts the ticks of the operations as text, not as numbers. So it puts "
@@ -123,7 +124,7 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
             f"{join_words(sorted(ticks, key=str), 7)}. All these ticks must have the same number "
             "of digits.",
             (),
-            [o.line for o in lost.log.records.of(OperationRecord) if o.kind == lost.log.test],
+            [operation.line for operation in operations if operation.kind == lost.log.test],
         )
 
 
@@ -185,7 +186,7 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
     found = lost.log.requests.stale_results()
     if found:
         update, first = found[0]
-        stale = [r for _, r in found if (r.key, r.value) == (first.key, first.value)]
+        stale = [line for _, line in found if (line.key, line.value) == (first.key, first.value)]
         yield LossCause(
             defects.OLD_VALUES,
             f"{capitalize(peer_set(result.peer for result in stale))} stored or read "
@@ -215,9 +216,10 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
     wrong = [create for create in creates if has_one_address(create)]
     if wrong:
         first = wrong[0]
+        named = join_words((create.key for create in wrong), 4)
         yield LossCause(
             defects.WRONG_ADDRESS,
-            f"The log does not show which peers stored {join_words((o.key for o in wrong), 4)}. "
+            f"The log does not show which peers stored {named}. "
             "All 'server' lines for the create operation have the address of the coordinator, "
             f"peer {first.coordinator}{at_lines(first.replies)}.",
             wording.ONE_ADDRESS,
@@ -242,9 +244,10 @@ def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
     unmatched = [result for result in log.requests.unmatched if result.kind == log.test]
     # The official grader counts successes in its first check, and fails of the invalid key in its
     # second.
-    if lost.is_official:
-        unmatched = [r for r in unmatched if r.ok == (lost.part == "1")]
-        unmatched = [r for r in unmatched if r.ok or r.key == INVALID_KEY]
+    if lost.is_official and lost.part == "1":
+        unmatched = [result for result in unmatched if result.ok]
+    elif lost.is_official:
+        unmatched = [result for result in unmatched if not result.ok and result.key == INVALID_KEY]
     if not unmatched or log.test not in ("create", "delete"):
         return
     first = unmatched[0]

@@ -39,17 +39,20 @@ def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:
 
 
 def _find_failed_step(trace: OperationTrace) -> LossCause | None:
-    if (cause := placement.find_send_defect(trace)) or not trace.requests:
+    if cause := placement.find_send_defect(trace):
         return cause
+    if not trace.requests:
+        return None
     is_correct = coordinator.has_correct_result(trace)
     # A reply that is taken for a request causes further log lines, so it is examined first.
     if not is_correct and (cause := replicas.find_reply_type_defect(trace)):
         return cause
-    if (
-        cause := replicas.find_queue_defect(trace)
+    cause = (
+        replicas.find_queue_defect(trace)
         or replicas.find_store_defect(trace)
         or replicas.find_log_defect(trace)
-    ):
+    )
+    if cause:
         return cause
     if is_correct:
         return None
