@@ -8,6 +8,7 @@ unchanged, and `conf_syntax` reports the error.
 import re
 import unicodedata
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -146,43 +147,68 @@ class _Speller:
 
     def respell(self, line: str, number: int) -> str:
         self._number = number
-        if not (self._in_comment or self._needs_value) and self._takes_as_plain(line):
+        is_continuation = self._in_comment or self._needs_value
+        if not is_continuation and self._takes_as_plain(line):
             self.has_begun = True
             return line
-        text = line.lstrip()
-        indent, text = line[: len(line) - len(text)], text.lstrip(ZERO_WIDTH + " \t")
+        unindented = line.lstrip()
+        indent = line[: len(line) - len(unindented)]
+        text = unindented.lstrip(ZERO_WIDTH + " \t")
         if not text or (text.startswith("#") and not self._in_comment):
             return indent + text
         if self._in_comment or text.startswith("/*"):
-            _, closing, rest = text.partition("*/")
-            self._in_comment = not closing and number < self._last_closing
-            if rest.strip():
-                raise ScenarioError(
-                    f"{shown(rest.strip())} follows a comment; move it to a separate line"
-                )
+            self._read_block_comment(text)
             return f"# {line}"
-        if self._needs_value and not self._keys.typed.match(text):
-            self._needs_value = text.strip() == ":"
-            return line
-        self._needs_value = text.strip() in self._known
-        if self._needs_value:
-            self.has_begun = True
+        if self._is_part_of_split_setting(text):
             return line
         if _NO_CONTENT.match(text):
             return f"# {line}"
+        if plain := self._settings_or_action(text):
+            self.has_begun = True
+            return indent + plain
+        return self._prose(line, text)
+
+    def _read_block_comment(self, text: str) -> None:
+        """Record whether the `/* ... */` comment in this line continues in the next one."""
+        _, closing, rest = text.partition("*/")
+        self._in_comment = not closing and self._number < self._last_closing
+        if rest.strip():
+            raise ScenarioError(
+                f"{shown(rest.strip())} follows a comment; move it to a separate line"
+            )
+
+    def _is_part_of_split_setting(self, text: str) -> bool:
+        """Return whether `text` is only the key, the colon or the value of a setting.
+
+        This also records whether the value is still to come.
+        """
+        if self._needs_value and not self._keys.typed.match(text):
+            self._needs_value = text.strip() == ":"
+            return True
+        self._needs_value = text.strip() in self._known
+        if self._needs_value:
+            self.has_begun = True
+        return self._needs_value
+
+    def _settings_or_action(self, text: str) -> str:
+        """Return `text` in the strict syntax, or "" if it has neither a setting nor an action."""
         for inner in dict.fromkeys((_unwrapped(text), text)):
             plain = self._settings(inner) or self._action(inner)
             # For example, the line may have full-width letters.
             if not plain and not inner.isascii():
                 plain = self._settings(unicodedata.normalize("NFKC", normalize(inner)))
             if plain:
-                self.has_begun = True
-                return indent + plain
-        if text[0] in QUOTES and _unwrapped(text).startswith("#"):
-            return _unwrapped(text)
-        self._check_prose(_unwrapped(text))
+                return plain
+        return ""
+
+    def _prose(self, line: str, text: str) -> str:
+        """Return the text to store for a `line` that has neither a setting nor an action."""
+        inner = _unwrapped(text)
+        if text[0] in QUOTES and inner.startswith("#"):
+            return inner
+        self._check_prose(inner)
         if not self.has_begun and not self._keys.plain.search(text):
-            self.title.append(number)
+            self.title.append(self._number)
         return line
 
     def _takes_as_plain(self, line: str) -> bool:
@@ -197,48 +223,58 @@ class _Speller:
 
     def _settings(self, text: str) -> str:
         """Turn a setting such as `seed = 7;` into `SEED: 7`. Return "" for any other line."""
-        plain, position = "", 0
+        plain = ""
+        position = 0
         while key := self._keys.typed.match(text, position):
-            name, plain_key = self._keys.names[folded(key["name"])], self._keys.plain
-            is_plain = plain_key.fullmatch(key[0].rstrip())
-            value = None if plain_key.match(text, key.end()) else _VALUE.match(text, key.end())
+            name = self._keys.names[folded(key["name"])]
+            is_plain = self._keys.plain.fullmatch(key[0].rstrip())
+            is_next_key = self._keys.plain.match(text, key.end())
+            value = None if is_next_key else _VALUE.match(text, key.end())
             if not is_plain and not self._is_setting(name, key, value):
                 break
-            if key["name"] == "NODES" and name in self._given and value and value[0][0].isalpha():
-                raise ScenarioError(f"NODES is the number of peers; did you mean NODE: {value[0]}?")
+            if key["name"] == "NODES" and name in self._given:
+                _refuse_name_of_node(value)
             self._given.add(name)
             plain += key[0] if is_plain else f"{name}: "
-            position = key.end()
             if value is None:
-                self._needs_value = text[position : position + 1] in ("", "#")
-                return plain + text[position:]
-            word = _one_word(value["value"])
-            # Validate the original text, so that a blank in a node's value is not silently turned
-            # into a hyphen.
-            if self._known[name] is not SETTINGS.get(name):
-                self._known[name].read(value["value"])
-            if name == "ALLOW":
-                word = ",".join(re.findall(r"\b(?!and\b)\w+", value["value"])) or word
-            position = value.end()
-            while text[position : position + 1].isspace():
-                position += 1
-            needs_gap = word != value[0] and position < len(text)
-            plain += word + (text[value.end() : position] or " " * needs_gap)
-        rest = text[position:]
-        if not plain or not rest:
-            return plain
+                rest = text[key.end() :]
+                self._needs_value = not rest or rest.startswith("#")
+                return plain + rest
+            word = self._plain_value(name, value["value"])
+            position, gap = _gap_after(value, word)
+            plain += word + gap
+        if not plain:
+            return ""
+        return self._with_rest(plain, text[position:])
+
+    def _plain_value(self, name: str, typed: str) -> str:
+        """Return the value `typed` of the setting `name` as one word."""
+        word = _one_word(typed)
+        # Validate the original text, so that a blank in a node's value is not silently turned into
+        # a hyphen.
+        if self._known[name] is not SETTINGS.get(name):
+            self._known[name].read(typed)
+        if name == "ALLOW":
+            return ",".join(re.findall(r"\b(?!and\b)\w+", typed)) or word
+        return word
+
+    def _with_rest(self, settings: str, rest: str) -> str:
+        """Return the rewritten `settings` of a line, with the comment or action that follows."""
+        if not rest:
+            return settings
         if re.match(rf";\s*({_NAME}\s*[:=]|AT\s+\d)", rest):
             raise ScenarioError(
                 f"it is unclear whether {shown(rest)} is a comment; if it is, begin it with #, "
                 "and if it is not, move it to a new line"
             )
         if rest.startswith("#") or _NO_CONTENT.match(rest):
-            blank = "" if plain[-1].isspace() else " "
-            return plain + blank + (rest if rest.startswith("#") else f"# {rest}")
+            blank = "" if settings[-1].isspace() else " "
+            comment = rest if rest.startswith("#") else f"# {rest}"
+            return settings + blank + comment
         if action := self._action(rest):
-            return plain + action
+            return settings + action
         self._check_prose(rest)
-        return plain + rest
+        return settings + rest
 
     def _is_setting(self, name: str, key: re.Match[str], value: re.Match[str] | None) -> bool:
         """Return whether a line really sets `name`, and is not prose such as `node 3 fails`.
@@ -251,80 +287,155 @@ class _Speller:
         # If a node has a constant DELAY, then `DELAY 3` could also be a fault without its tick.
         if name in VERBS and not has_sign:
             return False
-        if value is None or (name in self._given and folded(key["name"]) != folded(name)):
+        if value is None:
             return False
-        rest = key.string[value.end() : value.end() + 200].strip()
-        if rest and not (rest[0] == "#" or _NO_CONTENT.match(rest) or self._keys.typed.match(rest)):
+        is_repeated_by_alias = name in self._given and folded(key["name"]) != folded(name)
+        if is_repeated_by_alias or self._is_followed_by_prose(value):
             return False
         word = _one_word(value["value"])
         if name == "NODE":
             return (has_sign or key["name"].isupper()) and not word.isdecimal()
-        try:
+        return self._is_meant_as_value(name, word, has_sign=has_sign)
+
+    def _is_followed_by_prose(self, value: re.Match[str]) -> bool:
+        rest = value.string[value.end() : value.end() + 200].strip()
+        if not rest or rest.startswith("#"):
+            return False
+        return not (_NO_CONTENT.match(rest) or self._keys.typed.match(rest))
+
+    def _is_meant_as_value(self, name: str, word: str, *, has_sign: bool) -> bool:
+        """Return whether `word` is a value of the setting `name`, or a mistake to report as one."""
+        with suppress(ScenarioError):
             self._known[name].read(word)
-        except ScenarioError:
-            if name not in RESERVED_SETTINGS and not word[0].isdecimal() and not self.has_begun:
-                return False  # A title such as "Period: long" may begin with a node's constant.
-            return word[0].isdecimal() or (has_sign and name not in self._later)
-        return True
+            return True
+        if word[0].isdecimal():
+            return True
+        if name not in RESERVED_SETTINGS and not self.has_begun:
+            return False  # A title such as "Period: long" may begin with a node's constant.
+        return has_sign and name not in self._later
 
     def _action(self, text: str) -> str:
         """Rewrite a timeline line as `AT <tick> ...`. Return an empty string for any other line."""
-        tick, plain = _TICK.match(text), _PLAIN_TICK.match(text)
-        if plain and tick and plain.end() == tick.end():
-            head, action = plain[0], text[plain.end() :]
-        elif tick and _is_action(action := text[tick.end() :], bool(tick["at"])):
-            head = f"AT {_one_word(tick['tick'])} "
-            if not tick["at"] and _is_operation(action) and not action[:4].isupper():
-                raise ScenarioError(
-                    f"{shown(text)} could be an operation or a comment; begin an operation with "
-                    "AT, and a comment with #"
-                )
-        elif (last := _TICK_LAST.search(text)) and _is_action(
-            action := text[: last.start()] + text[last.end() :]
-        ):
-            if _is_operation(action) and not action[:4].isupper():
+        timed = _split_leading_tick(text)
+        if timed is None:
+            timed = _split_later_tick(text)
+            if timed is None:
+                return text if re.match(r"AT(\s|$)|(?i:at)[ \t]+\d", text) else ""
+            if _is_operation_or_prose(timed.action):
                 return ""
-            head = f"AT {last[1]} "
-        else:
-            return text if re.match(r"AT(\s|$)|(?i:at)[ \t]+\d", text) else ""
-        respelled = respell_action(action, VERBS, self._style)
-        has_texts = _is_operation(action) or respelled.partition(" ")[0].upper() not in VERBS
+        respelled = respell_action(timed.action, VERBS, self._style)
+        self._note_doubts(timed.action, respelled)
+        return timed.head + respelled
+
+    def _note_doubts(self, action: str, respelled: str) -> None:
+        """Add a note if the user may have meant a key or a value of `action` differently."""
+        is_operation = _is_operation(action)
+        has_texts = is_operation or respelled.partition(" ")[0].upper() not in VERBS
         if has_texts and respelled.replace('"', "") != action.replace('"', ""):
             self._complaints.note(f"read as {shown(respelled)}", self._number)
-        if _is_operation(action) and (peer := _LIKE_A_PEER.match(respelled)):
+        if is_operation and (peer := _LIKE_A_PEER.match(respelled)):
             note = (
                 f"{shown(peer[1])} is treated as a value; to send the request to that peer, write "
                 f"VIA {peer[2]}"
             )
             self._complaints.note(note, self._number)
-        return head + respelled
 
     def _check_prose(self, text: str) -> None:
         """Raise `ScenarioError` if `text` looks like a malformed action or setting, not prose."""
-        is_prose = _is_operation(text) and (
-            not text[:4].isupper() or re.search(r"(?i)\b(test|scenario)", text)
-        )
-        is_short = re.fullmatch(r"[A-Za-z]+ (peer |node )?\d+\s*", text) and self.has_begun
-        is_verb = re.split(r"[\s(]", text, maxsplit=1)[0].upper() in VERBS
-        if not is_prose and (is_verb or is_short) and _is_action(text):
+        if self._is_action_without_tick(text):
             raise ScenarioError(
                 f"{shown(text.strip())} has no tick; write AT and a tick before it, as in AT 120 "
                 "FAIL 3, or begin the line with # if it is a comment"
             )
         if self._keys.plain.search(text):
             return
-        if pair := _ASSIGNMENT.fullmatch(normalize(text[:200])):
-            # A title may resemble a node's constant by chance.
-            known = self._known if self.has_begun or "=" in text else RESERVED_SETTINGS
-            is_near = suggest_key(pair[1], known) not in ("", *self._later, *self._given)
-            if (is_near and re.search(r"=|\d", text)) or (pair[2] and pair[1].isupper()):
-                raise unknown_key(pair[1], self._known)
+        self._check_misspelled_key(text)
         if inner := re.search(rf"\b({_NAMES}|^{_NAME}) ?=", text):
             raise ScenarioError(
                 f"{inner[1]} appears in the middle of other text; move the setting to a separate "
                 "line, or begin the line with # if it is a comment",
                 keys=[inner[1]],
             )
+
+    def _is_action_without_tick(self, text: str) -> bool:
+        if _is_operation_or_prose(text):
+            return False
+        if _is_operation(text) and re.search(r"(?i)\b(test|scenario)", text):
+            return False  # This is a title such as "READ test".
+        is_short = re.fullmatch(r"[A-Za-z]+ (peer |node )?\d+\s*", text) and self.has_begun
+        is_verb = re.split(r"[\s(]", text, maxsplit=1)[0].upper() in VERBS
+        return bool(is_verb or is_short) and _is_action(text)
+
+    def _check_misspelled_key(self, text: str) -> None:
+        pair = _ASSIGNMENT.fullmatch(normalize(text[:200]))
+        if pair is None:
+            return
+        key, sign = pair.groups()
+        # A title may resemble a node's constant by chance.
+        known = self._known if self.has_begun or "=" in text else RESERVED_SETTINGS
+        is_near = suggest_key(key, known) not in ("", *self._later, *self._given)
+        is_typo = is_near and re.search(r"=|\d", text)
+        is_written_as_key = sign and key.isupper()
+        if is_typo or is_written_as_key:
+            raise unknown_key(key, self._known)
+
+
+def _refuse_name_of_node(value: re.Match[str] | None) -> None:
+    """Raise `ScenarioError` if the `value` of a second `NODES` line is a name."""
+    if value and value[0][0].isalpha():
+        raise ScenarioError(f"NODES is the number of peers; did you mean NODE: {value[0]}?")
+
+
+def _gap_after(value: re.Match[str], word: str) -> tuple[int, str]:
+    """Return where the line continues after `value`, and the white space to put after `word`.
+
+    `word` replaces `value`. It may lack a comma that has separated the value from the next key.
+    """
+    line = value.string
+    position = value.end()
+    while line[position : position + 1].isspace():
+        position += 1
+    gap = line[value.end() : position]
+    needs_gap = word != value[0] and position < len(line)
+    if needs_gap and not gap:
+        return position, " "
+    return position, gap
+
+
+class _TimedAction(NamedTuple):
+    """A timeline line, as a `head` such as "AT 120 " and the `action` as the user wrote it."""
+
+    head: str
+    action: str
+
+
+def _split_leading_tick(text: str) -> _TimedAction | None:
+    """Split a line such as `t=120: fail 3`. Return None if no tick comes before an action."""
+    tick = _TICK.match(text)
+    if tick is None:
+        return None
+    action = text[tick.end() :]
+    plain = _PLAIN_TICK.match(text)
+    if plain and plain.end() == tick.end():
+        return _TimedAction(plain[0], action)
+    if not _is_action(action, has_tick=bool(tick["at"])):
+        return None
+    head = f"AT {_one_word(tick['tick'])} "
+    if not tick["at"] and _is_operation_or_prose(action):
+        raise ScenarioError(
+            f"{shown(text)} could be an operation or a comment; begin an operation with AT, and a "
+            "comment with #"
+        )
+    return _TimedAction(head, action)
+
+
+def _split_later_tick(text: str) -> _TimedAction | None:
+    """Split a line such as `fail 3 at 120`. Return None if it is no action with such a tick."""
+    tick = _TICK_LAST.search(text)
+    if tick is None:
+        return None
+    action = text[: tick.start()] + text[tick.end() :]
+    return _TimedAction(f"AT {tick[1]} ", action) if _is_action(action) else None
 
 
 def _unwrapped(text: str) -> str:
@@ -355,19 +466,27 @@ def _is_operation(text: str) -> bool:
     return bool(verb and issubclass(VERBS.get(verb[0].upper(), object), ClientOperation))
 
 
+def _is_operation_or_prose(text: str) -> bool:
+    """Return whether `text` could be both, like `read the manual`. Capitals rule out prose."""
+    return _is_operation(text) and not text[:4].isupper()
+
+
 def _is_action(text: str, has_tick: bool = False) -> bool:
     """Guess whether `text` is meant as an action, and is not prose like `partition of racks`."""
     words = re.findall(r"[^\W\d_]+|\d+", re.split("#|//", text[:200])[0])
     if not words or not text.startswith(words[0]):
         return False
     verb = words[0].upper()
+    is_in_capitals = words[0].isupper()
     if verb not in VERBS:
         is_short = len(words) < 4 and (has_tick or words[-1].isdecimal())
-        return (words[0].isupper() or is_short) and bool(suggest_verb(verb))
-    if has_tick or " ".join(words[:2]).upper() in VERBS.keys() - {verb}:
+        return (is_in_capitals or is_short) and bool(suggest_verb(verb))
+    has_two_word_verb = len(words) > 1 and f"{verb} {words[1].upper()}" in VERBS
+    if has_tick or has_two_word_verb:
         return True
     if _is_operation(text):
-        return len(words) > 1 and (words[0].isupper() or len(words) < 4)
+        return len(words) > 1 and (is_in_capitals or len(words) < 4)
     if len(words) == 1:
         return not VERBS[verb].parameters()
-    return any(word.isdecimal() for word in words[1:3]) and (words[0].isupper() or len(words) < 10)
+    has_early_number = any(word.isdecimal() for word in words[1:3])
+    return has_early_number and (is_in_capitals or len(words) < 10)
