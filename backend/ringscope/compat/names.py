@@ -481,6 +481,7 @@ ALIASES = {
     "ringscope.protocol.store.recovery": {"Recovery": "OutageRecovery"},
     "ringscope.protocol.store.roster": {"Roster": "PeerRoster"},
     "ringscope.scenario.capabilities": {"habits_under": "features_under"},
+    "ringscope.scenario.scenario": {"code_for": "scenario._node_loading:code_for"},
     "ringscope.server.commands.scenario_choice": {"STRIPPED": "LOST_LINE_ENDS_MESSAGE"},
     "ringscope.server.jobs.cpp_inspection": {"look_into": "read_peer_variables"},
     "ringscope.server.jobs.job": {"Jobs.__init__(...)": "compat.wrappers.calls:convert_jobs"},

@@ -1,10 +1,13 @@
-"""`Scenario`, the parsed, validated and immutable content of a `.conf` file."""
+"""`Scenario`, the parsed, validated and immutable content of a `.conf` file.
+
+`Scenario._read` lists the steps of parsing. `_conf_reader` reads and checks the lines, and
+`_node_loading` loads the user's node.
+"""
 
 from __future__ import annotations
 
 import os
-import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import InitVar, dataclass, field, fields
 from functools import lru_cache
@@ -12,42 +15,36 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from ringscope.actions.action import Action
-from ringscope.actions.line_parser import ScenarioError, Token
-from ringscope.actions.operations import ClientOperation, Delete, Read
+from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.param_types import MAX_TICKS
-from ringscope.faults.registry import check_verbs, parse_line, parse_tokens, split_tick, validate
+from ringscope.faults.registry import validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.intake import IntakeError, read_file
 from ringscope.intake.recognition import describe_if_code
-from ringscope.intake.values import shown, suggest
+from ringscope.intake.values import suggest
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.nodes.constants import ConstantValue
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import OWN_POSITIONS, ForeignPlacement, Placement
+from ringscope.scenario._conf_reader import ConfReader, find_unreadable_text
 from ringscope.scenario.capabilities import (
     STORE_CAPABILITIES,
     Capabilities,
-    features_under,
     node_capabilities,
 )
 from ringscope.scenario.conf_syntax import (
     MAX_ERRORS,
-    ConfEntry,
     ErrorCollector,
     normalize_text,
-    parse_entries,
     unknown_key,
     with_final_newline,
     with_timeline,
     with_value,
 )
-from ringscope.scenario.ineffective_lines import IdleWords, is_level
+from ringscope.scenario.ineffective_lines import IdleWords
 from ringscope.scenario.node_settings import _find_node_and_rules, settings_in, settings_with
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import (
-    MAX_NODE_PEERS,
-    MAX_PEERS,
-    MAX_POSITIONS,
     RESERVED_SETTINGS,
     SETTINGS,
     ScenarioSettings,
@@ -57,7 +54,6 @@ from ringscope.scenario.settings import (
 from ringscope.scenario.spelling import respell
 from ringscope.scenario.stored_text import as_saved
 from ringscope.testcases import shipped
-from ringscope.yielding import in_slices
 
 if TYPE_CHECKING:
     from ringscope.faults.palette import ConfWord
@@ -137,13 +133,7 @@ class Scenario(ScenarioSettings):
         text, known = self.text, {key.field: key.name for key in self.settings.values()}
         for field_name, value in values.items():
             if field_name not in known:
-                meant = field_name.lower()
-                advice = (
-                    f"write {meant}" if meant in known else f"the settings are {', '.join(known)}"
-                )
-                from ringscope.tracebacks import brief
-
-                raise brief(TypeError(f"a scenario has no setting {field_name}; {advice}"))
+                raise _unknown_setting(field_name, known)
             text = with_value(text, known[field_name], None if value is None else word_of(value))
         if timeline is not None:
             text = with_timeline(text, map(str, timeline))
@@ -178,7 +168,8 @@ class Scenario(ScenarioSettings):
         version, for example for its operations. The first version that fits the text is used.
         """
         is_newest = self.rules == NEWEST_RULES
-        for reference in [versions.current] if is_newest else versions.since(self.rules):
+        references = [versions.current] if is_newest else versions.since(self.rules)
+        for reference in references:
             if reference == self.node:
                 break
             with suppress(ScenarioError):
@@ -270,9 +261,11 @@ class Scenario(ScenarioSettings):
     def message_kinds(self) -> Sequence[str] | None:
         """The kinds of messages that can be sent, including membership ones, or None if unknown."""
         kinds, gossip = self.capabilities.messages, self.capabilities.gossip
-        if kinds is None or self.membership == "NODE":
-            return kinds if kinds is None else [*dict.fromkeys([*kinds, *gossip])]
-        return [*dict.fromkeys([*kinds, *(kind.name for kind in PROTOCOLS[self.membership].kinds)])]
+        if kinds is None:
+            return None
+        if self.membership != "NODE":
+            gossip = [kind.name for kind in PROTOCOLS[self.membership].kinds]
+        return list(dict.fromkeys([*kinds, *gossip]))
 
     @property
     def workload(self) -> DeclaredWorkload | None:
@@ -345,7 +338,7 @@ class Scenario(ScenarioSettings):
         assumed = [note for _, note in sorted(complaints.notes.items())]
         vars(self)["notes"] = (*assumed[:_MAX_LISTED], *self.idle_words[:_MAX_LISTED])
         # Without a RULES line, nothing shows which release the text was written for.
-        if self._versions and _find_node_and_rules(typed, NEWEST_RULES)[1] < NEWEST_RULES:
+        if self._versions and _has_older_rules(typed):
             if complaints.errors:  # Correcting the spelling may have dropped a wrong line.
                 vars(self)["text"] = typed
             if self._choose_version(self._versions):
@@ -356,112 +349,115 @@ class Scenario(ScenarioSettings):
 
     def _read(self, complaints: ErrorCollector) -> None:
         """Set all fields from the text."""
-        text = self.text
-        if "\0" in text:
-            return complaints.add(
-                ScenarioError("is not plain text; save it as plain text in UTF-8")
-            )
-        if not text.removeprefix("\ufeff").strip():
-            return complaints.add(
-                ScenarioError("is empty; it needs at least a line such as MAX_NNB: 10")
-            )
-        settings = settings_in(text, self.rules)
-        text = vars(self)["text"] = respell(text, complaints, settings)
-        found = list(in_slices(parse_entries(text, complaints, settings)))
-        values: dict[str, Any] = {}
-        lines: dict[str, int] = {}
-        for entry in found:
-            if entry.key is not None:
-                key = settings[entry.key]
-                lines[key.field] = entry.line
-                with complaints.at_line(entry.line):
-                    values[key.field] = key.read(entry.value)
-        by_name = {name: values[key.field] for name, key in settings.items() if key.field in values}
-        values = {
-            SETTINGS[name].field: value
-            for name, value in by_name.items()
-            if settings[name] is SETTINGS.get(name)  # A node's constant may have replaced it.
-        }
-        if "peers" not in lines and not any("MAX_NNB" in error.keys for error in complaints.errors):
-            advice = "add a line such as MAX_NNB: 10"
-            if values.get("node", "").isdecimal():
-                advice = (
-                    "NODE selects the code that the peers run; did you mean MAX_NNB: "
-                    f"{values['node']}?"
-                )
-            complaints.add(ScenarioError(f"MAX_NNB is missing; {advice}"))
-        if "peers" not in values:
-            for entry in found:  # Check each line as far as that is possible on its own.
-                with complaints.at_line(entry.line):
-                    if entry.key is None and "node" not in lines:
-                        parse_line(entry.value, MAX_PEERS)
-            return None
-        if "replicas" in values:  # Quorums default to a majority of the replicas.
-            majority = values["replicas"] // 2 + 1
-            values = {"read_quorum": majority, "write_quorum": majority} | values
-        vars(self).update(values)
-        # If TICKS is invalid, use the maximum, so that no action is reported as too late.
-        if "ticks" in lines:
-            vars(self)["ticks"] = values.get("ticks", MAX_TICKS)
-        else:
+        if problem := find_unreadable_text(self.text):
+            complaints.add(ScenarioError(problem))
+            return
+        settings = settings_in(self.text, self.rules)
+        vars(self)["text"] = respell(self.text, complaints, settings)
+        conf = ConfReader(self.text, settings, complaints)
+        if "peers" not in conf.values:
+            conf.report_errors_without_peers()
+            return
+        self._set_settings(conf)
+        self._set_node(conf, complaints)
+        self._check_relations(conf)
+        if self._node_failed_to_load:
+            return  # The timeline cannot be parsed without the node's operations.
+        placed = conf.read_timeline(self.validator(), self.ticks, self.workload)
+        vars(self)["timeline"] = tuple(action for action, _ in placed)
+        vars(self)["lines"] = tuple(line for _, line in placed)
+        given = [entry.key for entry in conf.entries if entry.key]
+        vars(self)["idle_words"] = tuple(self._words.note_all(given, complaints.notes))
+
+    def _set_settings(self, conf: ConfReader) -> None:
+        """Set the built-in settings of the text, and the defaults that depend on them."""
+        if "replicas" in conf.values:  # Quorums default to a majority of the replicas.
+            majority = conf.values["replicas"] // 2 + 1
+            vars(self).update(read_quorum=majority, write_quorum=majority)
+        vars(self).update(conf.values)
+        if "ticks" not in conf.lines:
             vars(self)["ticks"] = self.ticks + self.schedule_delay
-        with complaints.at_line(lines.get("node") or lines.get("membership", 0)):
-            vars(self).update(_node_settings(self, "membership" in values, found))
+        elif "ticks" not in conf.values:
+            # TICKS is invalid. With the maximum, no action is reported as too late.
+            vars(self)["ticks"] = MAX_TICKS
+
+    def _set_node(self, conf: ConfReader, complaints: ErrorCollector) -> None:
+        """Load the user's node, if there is one, and set its constants and its defaults."""
+        with complaints.at_line(conf.lines.get("node") or conf.lines.get("membership", 0)):
+            if self.node is not None:
+                # This imports all code for nodes.
+                from ringscope.scenario._node_loading import load_node
+
+                vars(self).update(load_node(self, conf, is_course_test=self.has_course_schedule))
+            elif self.membership == "NODE":
+                raise ScenarioError(
+                    "MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip"
+                )
         for name, value in self.capabilities.default_settings:
-            if SETTINGS[name].field not in lines:
+            if SETTINGS[name].field not in conf.lines:
                 vars(self)[SETTINGS[name].field] = value
         if not self._node_failed_to_load:
-            self._set_constants(by_name, lines, complaints)
-        if self.capabilities.assumptions.declared and "starts_per_tick" not in lines:
+            self._set_constants(conf, complaints)
+        if self.capabilities.assumptions.declared and "starts_per_tick" not in conf.lines:
             # Otherwise what the first peers send in `start` would be lost on the last ones.
             vars(self)["starts_per_tick"] = max(self.starts_per_tick, self.peers)
         if self.code and self.code.notes:
             complaints.note("; ".join(self.code.notes))
-        # Skip this check if one of these values was invalid, because it would blame the default.
-        if {"t_fail", "t_cleanup", "replicas"} & {*lines} <= {*values}:
-            _check_relations(self, lines, complaints)
-        if (
-            self._node_failed_to_load
-        ):  # The timeline cannot be parsed without the node's operations.
-            return None
-        placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
-        vars(self)["timeline"] = tuple(action for action, _ in placed)
-        vars(self)["lines"] = tuple(line for _, line in placed)
-        _note_similar_keys(placed, complaints)
-        given = [entry.key for entry in found if entry.key]
-        vars(self)["idle_words"] = tuple(self._words.note_all(given, complaints.notes))
-        return None
 
-    def _set_constants(
-        self, values: Mapping[str, Any], lines: Mapping[str, int], complaints: ErrorCollector
-    ) -> None:
+    def _check_relations(self, conf: ConfReader) -> None:
+        """Report the settings that are valid on their own, but do not fit together."""
+        if any(map(conf.is_invalid, ("t_fail", "t_cleanup", "replicas"))):
+            return  # The checks would blame the default that stands in for that value.
+        constants = self.capabilities.constants
+        # A node may set T_CLEANUP equal to T_FAIL, for example to show why the cleanup period is
+        # needed.
+        if "T_CLEANUP" not in constants or self.value_of("T_CLEANUP") < self.value_of("T_FAIL"):
+            conf.check_timeouts(self)
+        conf.check_quorums(self, constants)
+        conf.check_virtual_nodes(self)
+        if self.schedule_delay and self.has_course_schedule:
+            conf.check_test_begins(self, INSERT_TICK + self.schedule_delay)
+
+    def _set_constants(self, conf: ConfReader, complaints: ErrorCollector) -> None:
         """Store the values that the scenario gives to the constants of the node's class.
-
-        `values` has the settings by name, and `lines` their line numbers for error messages.
 
         If a changed constant is also a built-in setting, such as `T_FAIL`, that setting changes
         too. The class's default is not copied, because a node must not choose the deadlines that it
         is checked against.
         """
+        values = conf.values_by_name
         constants = self.capabilities.constants
         # These names may be constants of another version of the node.
         for name in sorted(values.keys() - constants.keys() - SETTINGS.keys()):
-            complaints.add(unknown_key(name, self.settings), lines[name.lower()])
-        if not (given := sorted(values.keys() & constants.keys())):
+            complaints.add(unknown_key(name, self.settings), conf.lines[name.lower()])
+        given = sorted(values.keys() & constants.keys())
+        if not given:
             return
         vars(self)["constants"] = tuple((name, values[name]) for name in given)
         try:
             changed = self.changed_constants
         except ValueError as error:
             vars(self)["constants"] = ()
-            complaints.add(
-                ScenarioError(f"with these values, {error}"), _last_line_of(lines, given)
-            )
+            complaints.add(ScenarioError(f"with these values, {error}"), conf.last_line_of(given))
             return
         for name in changed.keys() & constants.keys() & RESERVED_SETTINGS.keys():
             # A formula in the class may give a fraction, which the setting rejects.
             with suppress(ScenarioError):
                 vars(self)[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))
+
+
+def _has_older_rules(text: str) -> bool:
+    _, rules = _find_node_and_rules(text, NEWEST_RULES)
+    return rules < NEWEST_RULES
+
+
+def _unknown_setting(name: str, known: Collection[str]) -> TypeError:
+    from ringscope.tracebacks import brief
+
+    advice = f"the settings are {', '.join(known)}"
+    if name.lower() in known:
+        advice = f"write {name.lower()}"
+    return brief(TypeError(f"a scenario has no setting {name}; {advice}"))
 
 
 def check_is_scenario(given: object) -> None:
@@ -471,10 +467,6 @@ def check_is_scenario(given: object) -> None:
 
         found = type(given).__name__
         raise brief(TypeError(f"expected a Scenario, found {found}; pass the result of rs.load"))
-
-
-def _last_line_of(lines: Mapping[str, int], names: Iterable[str]) -> int:
-    return max(lines.get(name.lower(), 0) for name in names)
 
 
 def parse_scenario(
@@ -553,188 +545,8 @@ def read_conf(path: Path) -> str:
 
 def _missing(path: Path) -> ScenarioError:
     files = sorted(path.parent.glob("*.[cC][oO][nN][fF]*")) if path.name else []
-    known = {name: name for name in shipped()} | {f.name.split(".")[0]: str(f) for f in files}
+    known = {name: name for name in shipped()}
+    known.update({file.name.split(".")[0]: str(file) for file in files})
     close = suggest(path.name.split(".")[0], known)
     advice = f"did you mean {known[close]}?" if close else "check the path"
     return ScenarioError(f"{path}: does not exist; {advice}")
-
-
-def code_for(code: NodeCode, entries: Iterable[ConfEntry]) -> NodeCode:
-    """Return the version of a node's `code` that fits the `.conf` with these `entries`.
-
-    This is normally `code` itself. But some shipped examples have an older version that takes the
-    key-value operations (create, read, update, delete) instead of their own. That version is
-    returned if the `.conf` uses these operations and none of the example's own.
-    """
-    if code.workload is None:
-        return code
-    own_verbs, is_for_store = {*code.workload.operations} - {"read"}, False
-    for entry in entries:
-        verb, first = [*entry.value.lower().partition("#")[0].split(), *[""] * 4][2:4]
-        if entry.key is None and verb in own_verbs:
-            return code
-        has_key = verb in ("create", "read", "update", "delete") and first not in ("", "via")
-        is_for_store |= entry.key == "CRUD_TEST" or (entry.key is None and has_key)
-    from ringscope.nodes.loading.files import before_workloads
-
-    return before_workloads(code) if is_for_store else code
-
-
-def _node_settings(
-    scenario: Scenario, names_membership: bool, entries: Sequence[ConfEntry]
-) -> dict[str, object]:
-    """Load the scenario's node, and check that the other settings are compatible with it.
-
-    Returns new values for `code`, `node`, `membership` and `_versions`, or an empty dict if there
-    is no node. `names_membership` says whether the text has a `MEMBERSHIP` line.
-    """
-    if scenario.node is None:
-        if scenario.membership == "NODE":
-            raise ScenarioError("MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip")
-        return {}
-    from ringscope.nodes.loading.files import find_node
-    from ringscope.nodes.loading.versions import find_versions
-
-    code, membership, versions = find_node(scenario.node), scenario.membership, None
-    if "@" not in scenario.node:
-        code = code_for(code, entries)
-        versions = find_versions(code)
-    if not (names_membership or node_capabilities(code, membership, scenario.rules).needs_protocol):
-        membership = "NODE"
-    if code.workload:
-        check_verbs(code.workload, needs_kill=not code.assumptions.power_cuts)
-    offered = node_capabilities(code, membership, scenario.rules)
-    keeps_members = features_under(code, scenario.rules).keeps_members
-    if keeps_members and membership != "NODE" and not offered.may_borrow_lists:
-        keeps = offered.words.keeps_members
-        raise ScenarioError(
-            f"{code.name} {keeps} itself, so MEMBERSHIP cannot be used with it; remove that setting"
-        )
-    if scenario.has_course_schedule and not offered.has_course_points:
-        raise ScenarioError(
-            f"{code.name} has its own timing, so it cannot run the course's scenarios or earn "
-            "their points; run it without a scenario, or with a scenario that lists its actions "
-            "in AT lines"
-        )
-    fixed = dict(offered.fixed_settings)
-    if any(getattr(scenario, SETTINGS[key].field) != value for key, value in fixed.items()):
-        raise ScenarioError(
-            f"{code.name} uses the course's fixed ring, so {' and '.join(fixed)} cannot be "
-            "changed; remove these settings"
-        )
-    if scenario.store != Scenario.store:
-        raise ScenarioError(
-            f"{code.name} runs instead of the built-in store; remove the STORE line"
-        )
-    if scenario.peers > MAX_NODE_PEERS:
-        raise ScenarioError(f"at most {MAX_NODE_PEERS} peers can run a node; lower MAX_NNB")
-    return {"code": code, "node": code.reference, "membership": membership, "_versions": versions}
-
-
-def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: ErrorCollector) -> None:
-    offered, value_of = scenario.capabilities, scenario.value_of
-    # A node may set T_CLEANUP equal to T_FAIL, for example to show why the cleanup period is
-    # needed.
-    is_node_constant = "T_CLEANUP" in offered.constants and value_of("T_CLEANUP") >= value_of(
-        "T_FAIL"
-    )
-    if scenario.t_cleanup <= scenario.t_fail and not is_node_constant:
-        at_line = _last_line_of(lines, ("T_FAIL", "T_CLEANUP"))
-        complaints.add(
-            ScenarioError(
-                f"T_CLEANUP must be more than T_FAIL, but T_CLEANUP is {scenario.t_cleanup} and "
-                f"T_FAIL is {scenario.t_fail}; write for example T_CLEANUP: {2 * scenario.t_fail}"
-            ),
-            at_line,
-        )
-    for key, quorum in (
-        ("READ_QUORUM", scenario.read_quorum),
-        ("WRITE_QUORUM", scenario.write_quorum),
-    ):
-        if quorum > scenario.replicas and key not in offered.constants:
-            at_line = _last_line_of(lines, ("REPLICAS", key))
-            complaints.add(
-                ScenarioError(
-                    f"{key} must be at most REPLICAS, but {key} is {quorum} and REPLICAS is "
-                    f"{scenario.replicas}; write for example {key}: {scenario.replicas // 2 + 1}"
-                ),
-                at_line,
-            )
-
-    most = max(1, MAX_POSITIONS // scenario.peers)
-    if scenario.virtual_nodes > most:
-        complaints.add(
-            ScenarioError(
-                f"VIRTUAL_NODES must be at most {most} for {scenario.peers} peers, found "
-                f"{scenario.virtual_nodes}; a ring has at most {MAX_POSITIONS} positions"
-            ),
-            lines.get("virtual_nodes", 0),
-        )
-
-    first = INSERT_TICK + scenario.schedule_delay
-    if scenario.schedule_delay and scenario.has_course_schedule and scenario.ticks <= first:
-        complaints.add(
-            ScenarioError(
-                f"TICKS must be more than {first}, found {scenario.ticks}. The course's test only "
-                f"begins at that tick, because {scenario.peers} peers need that long to form a "
-                "stable group. Remove TICKS, or let more peers start at once, as in "
-                "STARTS_PER_TICK: 100"
-            ),
-            lines.get("ticks", 0),
-        )
-
-
-def _note_similar_keys(placed: Sequence[tuple[Action, int]], complaints: ErrorCollector) -> None:
-    """Add a note for each key that is never created and is probably a mistake.
-
-    The key may differ from a created key only in case or punctuation, or be the first word of a key
-    that needs quotes.
-    """
-
-    def letters(key: str) -> str:
-        return re.sub(r"^key=|[\W_]", "", key.casefold()) or key
-
-    operations = (action for action, _ in placed if isinstance(action, ClientOperation))
-    created = [
-        operation.key for operation in operations if operation.stores and not operation.needs_key
-    ]
-    exact, similar = set(created), {letters(key): key for key in in_slices(created)}
-    for action, line in in_slices(placed):
-        key = vars(action).get("key")
-        if key and key not in exact and (other := similar.get(letters(key))):
-            complaints.note(
-                f"the key {shown(key)} is never created, but the similar key {shown(other)} is "
-                "created",
-                line,
-            )
-        elif key not in exact and isinstance(action, Read | Delete) and _may_be_key(action.value):
-            complaints.note(
-                f"only {shown(action.key)} is read as the key; put a key that contains spaces in "
-                'quotes, as in "my key"',
-                line,
-            )
-
-
-def _may_be_key(word: str | None) -> bool:
-    return bool(word and not is_level(word))
-
-
-def _timeline(
-    found: Sequence[ConfEntry], scenario: Scenario, complaints: ErrorCollector
-) -> list[tuple[Action, int]]:
-    """Parse the `AT` lines in order of tick and check that they do not contradict each other.
-
-    The order matters because a JOIN adds a peer for the lines after it.
-    """
-    timed: list[tuple[int, list[Token], ConfEntry]] = []
-    for entry in found:
-        with complaints.at_line(entry.line):
-            timed.append((*split_tick(entry.value), entry))
-    cluster = scenario.validator()
-    actions: list[tuple[Action, int]] = []
-    for tick, words, entry in sorted(timed, key=lambda item: item[0]):
-        with complaints.at_line(entry.line):
-            action = parse_tokens(words, tick, cluster.peers, scenario.ticks, scenario.workload)
-            validate(cluster, action, entry.line)
-            actions.append((action, entry.line))
-    return actions

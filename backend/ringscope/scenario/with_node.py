@@ -12,10 +12,11 @@ from ringscope.nodes.loading.code import NodeCode, from_class
 from ringscope.nodes.loading.files import find_node, load_node
 from ringscope.nodes.loading.versions import find_versions
 from ringscope.nodes.runaway import scale_of
+from ringscope.scenario._node_loading import code_for
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries, with_timeline, with_value
 from ringscope.scenario.node_settings import _find_node_and_rules, settings_for
 from ringscope.scenario.rules import NEWEST_RULES, RUN_LIMITS
-from ringscope.scenario.scenario import Scenario, code_for, parse_scenario, read_conf
+from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
 from ringscope.scenario.spelling import respell
 from ringscope.testcases import COURSE_SCENARIOS, CPP_MAIN, Named, is_node_file, look_up, shipped
 from ringscope.workloads.draws import USUAL_KEY, Draws, translated
@@ -73,7 +74,11 @@ def course_scenarios(code: NodeCode) -> list[Scenario]:
     tests = [parse_with_node(read_conf(files[name]), name, name, code) for name in COURSE_SCENARIOS]
     is_store = _is_store(code)
     is_mp1 = code.keeps_members and (tests[0].capabilities.is_graded_as_both or not is_store)
-    fitting = [test for test in tests if (is_store if test.single_failure is None else is_mp1)]
+    fitting = []
+    for test in tests:
+        applies = is_store if test.single_failure is None else is_mp1
+        if applies:
+            fitting.append(test)
     if not fitting:
         raise ScenarioError(
             f"the course's tests have nothing to grade in {code.name}; set self.members for MP1, "
@@ -95,12 +100,14 @@ def limit_scale(code: NodeCode, scenario: Scenario) -> int:
 
     The factor grows with the number of peers and operations. It is 0 if the run has no limits.
     """
-    if not (code.has_limits and scenario.rules >= RUN_LIMITS and can_be_graded(scenario)):
+    is_limited = code.has_limits and scenario.rules >= RUN_LIMITS and can_be_graded(scenario)
+    if not is_limited:
         return 0
-    peers = max(
-        [scenario.peers, *(action.peer for action in scenario.timeline if isinstance(action, Join))]
-    )
-    return scale_of(peers, len(scenario.timeline) + scenario.keys * bool(scenario.crud_test))
+    joining = [action.peer for action in scenario.timeline if isinstance(action, Join)]
+    operations = len(scenario.timeline)
+    if scenario.crud_test:
+        operations += scenario.keys
+    return scale_of(max([scenario.peers, *joining]), operations)
 
 
 def _is_store(code: NodeCode) -> bool:
@@ -122,8 +129,9 @@ def parse_with_node(
         text = with_timeline(text, map(str, translated(timeline, code.workload)))
     named, rules = _find_node_and_rules(text, NEWEST_RULES)
     settings = settings_for(code, rules)
+    complaints = ErrorCollector(source)
     try:
-        text = respell(text, complaints := ErrorCollector(source), settings)
+        text = respell(text, complaints, settings)
         code = code_for(code, parse_entries(text, complaints, settings))
         text = with_value(text, "NODE", code.reference)
     except ScenarioError:
@@ -143,7 +151,10 @@ def with_version_of_rules(scenario: Scenario, named: str | None, *, is_by_name: 
     that a stored run keeps its id.
     """
     code = scenario.code
-    if code is None or named == code.reference or (code.sources and not is_by_name):
+    if code is None or named == code.reference:
+        return scenario
+    is_users_file = code.sources and not is_by_name
+    if is_users_file:
         return scenario
     return scenario._with_versions(find_versions(code))
 
