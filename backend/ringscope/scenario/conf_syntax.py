@@ -246,7 +246,10 @@ def _is_remark(text: str, position: int) -> bool:
         name = re.sub(r"[\s-]+", "_", keylike[1]).upper()
         from difflib import get_close_matches
 
-        if keylike[1].isupper() or {*get_close_matches(name, SETTINGS, 1, 0.7)} - LATER_KEYS:
+        if keylike[1].isupper():
+            return False
+        closest = get_close_matches(name, SETTINGS, n=1, cutoff=0.7)
+        if not LATER_KEYS.issuperset(closest):
             return False
     word = _WORD.match(text, position)
     return word is None or word[0].strip(":").upper() not in SETTINGS.keys() - LATER_KEYS
@@ -283,9 +286,10 @@ def _stray_text_error(text: str, position: int, settings: Mapping[str, Setting])
             "with #"
         )
     name = keylike[1]
-    if name not in settings and len(name.split()) > 1 and name.split()[-1] in settings:
+    *earlier_words, last_word = name.split()
+    if name not in settings and earlier_words and last_word in settings:
         return ScenarioError(
-            f"expected a key, found {shown(word)} before {name.split()[-1]}; give each key one "
+            f"expected a key, found {shown(word)} before {last_word}; give each key one "
             "value and begin comments with #"
         )
     if name.upper() in settings:
@@ -307,10 +311,12 @@ def with_value(text: str, key: str, value: str | None) -> str:
     entries = in_slices(parse_entries(text, ErrorCollector("")))
     found = next((entry for entry in entries if entry.key == key), None)
     text = normalize_text(text)
-    if found is not None:
-        start = found.start if value is not None else found.key_start
-        return with_final_newline(text[:start] + (value or "") + text[found.end :])
-    return with_final_newline(text) + (f"{key}: {value}\n" if value is not None else "")
+    if found is None:
+        added = "" if value is None else f"{key}: {value}\n"
+        return with_final_newline(text) + added
+    if value is None:
+        return with_final_newline(text[: found.key_start] + text[found.end :])
+    return with_final_newline(text[: found.start] + value + text[found.end :])
 
 
 def with_timeline(text: str, lines: Iterable[str]) -> str:

@@ -74,7 +74,8 @@ class IdleWords(NamedTuple):
             if sentence := self._describe_action(action, line in noted):
                 first.setdefault(sentence, line)
         chosen = (name for name in given if self._is_chosen(name, given))
-        return [*self.note_settings(chosen), *(f"line {n}: {text}" for text, n in first.items())]
+        about_lines = [f"line {line}: {sentence}" for sentence, line in first.items()]
+        return self.note_settings(chosen) + about_lines
 
     def _describe_action(self, action: Action, is_noted: bool) -> str:
         offered, replicas = self.offered, self.settings.replicas
@@ -90,12 +91,16 @@ class IdleWords(NamedTuple):
             )
         if not isinstance(action, Read | Delete) or not action.value:
             return ""
+        return self._describe_unused_value(action, action.value, is_noted=is_noted)
+
+    def _describe_unused_value(self, action: Read | Delete, value: str, *, is_noted: bool) -> str:
+        offered = self.offered
         logged = (
-            f"the value {shown(action.value)} in this {action.kind.upper()} line is only written "
+            f"the value {shown(value)} in this {action.kind.upper()} line is only written "
             "to the log and has no other effect"
         )
-        if not is_level(action.value):
-            return "" if is_noted or _DRIVER_VALUE.fullmatch(action.value) else logged
+        if not is_level(value):
+            return "" if is_noted or _DRIVER_VALUE.fullmatch(value) else logged
         quorum = "WRITE_QUORUM" if action.writes else "READ_QUORUM"
         if quorum in offered.unread:
             return f"{logged}; the code of {offered.name} decides how many replicas must answer"
@@ -114,7 +119,8 @@ class IdleWords(NamedTuple):
             usual.append(self.settings.replicas // 2 + 1)
         if name == "MSG_DROP_PROB" and "DROP_MSG" in given:
             usual.append(_USUAL_LOSS)
-        if (value := getattr(self.settings, field)) in usual:
+        value = getattr(self.settings, field)
+        if value in usual:
             return False
         is_raised = name == "T_CLEANUP" and value > ScenarioSettings.t_cleanup
         if is_raised and offered.unread.get(name) and "T_FAIL" not in given:
@@ -126,19 +132,7 @@ class IdleWords(NamedTuple):
 
     def _unread_settings(self) -> Mapping[str, str]:
         """Map settings known to have no effect to a reason, such as "which raft never reads"."""
-        offered, unread = self.offered, dict[str, str]()
-        for name in filter(SETTINGS.__contains__, offered.unread):
-            definition = find_constant(self.code, (name, *_CONSTANTS.get(name, ())))
-            parts = f"which {offered.name} never reads", offered.unread[name], definition
-            unread[name] = "; ".join(filter(None, parts))
-        for name, constant in offered.constants.items():
-            if location := constant.bypass:
-                unread[name] = (
-                    f"but {location} still uses the value defined in the class; write self.{name} "
-                    "there to get the scenario's value"
-                )
-            elif not constant.is_read and name not in RESERVED_SETTINGS:
-                unread[name] = f"which {offered.name} never reads"
+        unread = self._unread_by_code()
         aims_at_replicas = self.settings.crud_test in ("READ", "UPDATE") or any(
             isinstance(action, FailReplicas | FailBystander) for action in self.timeline
         )
@@ -153,16 +147,39 @@ class IdleWords(NamedTuple):
             unread["KEYS"] = "which has no effect without CRUD_TEST"
         if not self.settings.drop_messages:
             unread["MSG_DROP_PROB"] = "which has no effect without DROP_MSG: 1"
-        allowed, declared = (self.settings.allow or "").split(","), offered.assumptions.declared
-        others = [name for name in allowed if name and name not in declared]
-        if not declared:
-            unread["ALLOW"] = f"but {offered.name} declares no assumptions, so ALLOW has no effect"
-        # `ALLOW: ALL` is stored as the list of all names, and needs no note.
-        elif others and len(allowed) < len(ASSUMPTION_NAMES):
-            unread["ALLOW"] = (
-                f"but {offered.name} declares no assumption about {join_words(others)}"
-            )
+        if reason := self._explain_unused_allow():
+            unread["ALLOW"] = reason
         return unread
+
+    def _unread_by_code(self) -> dict[str, str]:
+        offered = self.offered
+        unread = {}
+        for name, clause in offered.unread.items():
+            if name in SETTINGS:
+                definition = find_constant(self.code, (name, *_CONSTANTS.get(name, ())))
+                parts = f"which {offered.name} never reads", clause, definition
+                unread[name] = "; ".join(filter(None, parts))
+        for name, constant in offered.constants.items():
+            if constant.bypass:
+                unread[name] = (
+                    f"but {constant.bypass} still uses the value defined in the class; write "
+                    f"self.{name} there to get the scenario's value"
+                )
+            elif not constant.is_read and name not in RESERVED_SETTINGS:
+                unread[name] = f"which {offered.name} never reads"
+        return unread
+
+    def _explain_unused_allow(self) -> str | None:
+        offered = self.offered
+        declared = offered.assumptions.declared
+        if not declared:
+            return f"but {offered.name} declares no assumptions, so ALLOW has no effect"
+        allowed = (self.settings.allow or "").split(",")
+        others = [name for name in allowed if name and name not in declared]
+        # `ALLOW: ALL` is stored as the list of all names, and needs no note.
+        if others and len(allowed) < len(ASSUMPTION_NAMES):
+            return f"but {offered.name} declares no assumption about {join_words(others)}"
+        return None
 
 
 def is_level(word: str) -> bool:

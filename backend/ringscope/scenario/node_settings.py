@@ -94,16 +94,17 @@ def _find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
     A missing `NODE` gives None. A missing `RULES` (the simulator's version) gives `rules`.
     """
     # This is much faster than the pattern, which would block a server on a long text.
-    if "node" not in (lowered := text.casefold()) and "rules" not in lowered:
+    lowered = text.casefold()
+    if "node" not in lowered and "rules" not in lowered:
         return None, rules
     found: dict[str | None, str] = {}
     with suppress(ScenarioError):  # The full parse reports any error later.
         lines = "\n".join(_NODE_OR_RULES.findall(text.replace("\r\n", "\n").replace("\r", "\n")))
         ignored = ErrorCollector("", keep=True)
-        found.update(
-            (entry.key, entry.value) for entry in parse_entries(respell(lines, ignored), ignored)
-        )
-        rules = SETTINGS["RULES"].read(found["RULES"]) if "RULES" in found else rules
+        for entry in parse_entries(respell(lines, ignored), ignored):
+            found[entry.key] = entry.value
+        if "RULES" in found:
+            rules = SETTINGS["RULES"].read(found["RULES"])
     return found.get("NODE"), rules
 
 
@@ -158,7 +159,8 @@ def _setting(constant: Constant, words: Collection[str]) -> Setting:
 
 def _read_word(text: str, words: Collection[str]) -> str:
     """Parse one word. If it matches one of the `words` in the node's code, use that spelling."""
-    if not WORD.fullmatch(word := read_word(text)):
+    word = read_word(text)
+    if not WORD.fullmatch(word):
         raise UnreadableError("one word", text)
     with suppress(UnreadableError):
         return read_choice(word, words)

@@ -57,7 +57,10 @@ def as_saved(text: str) -> NotedText:
     """
     plain = normalize_text(text)
     is_saved = _SAVED.search(plain) and re.search(r"\bSEED\s*:", plain)
-    if not is_saved or (stored := as_stored(text)) == text:
+    if not is_saved:
+        return NotedText(text)
+    stored = as_stored(text)
+    if stored == text:
         return NotedText(text)
     note = (
         "is a run saved by an older release, so its keys and comments are read exactly as "

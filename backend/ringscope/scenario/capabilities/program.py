@@ -23,8 +23,11 @@ def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
     `membership` names the membership protocol, and `rules` is the version of the simulator.
     """
     offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
-    unchecked = [*(() if program.judges_lists else _MEMBERSHIP_PROPERTIES), "convergence"]
-    unchecked += ["progress"] if program.pace.settled is None else []
+    unchecked = ["convergence"]
+    if not program.judges_lists:
+        unchecked += _MEMBERSHIP_PROPERTIES
+    if program.pace.settled is None:
+        unchecked.append("progress")
     implied = [name for name in offered.properties or () if name not in unchecked]
     fixes = {"completeness": program.unjudged} if program.unjudged else {}
     # `KEEP` always has an effect, because it keeps the program's files.

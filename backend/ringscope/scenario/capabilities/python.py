@@ -106,7 +106,9 @@ def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeCon
     """
     if rules < NODE_SETTINGS:
         return NodeConstants()
-    shared = (*_STORE_SETTINGS, *(_MEMBERSHIP_SETTINGS if membership == "NODE" else ()))
+    shared = list(_STORE_SETTINGS)
+    if membership == "NODE":
+        shared += _MEMBERSHIP_SETTINGS
     return code.constants.only(
         lambda constant: (
             is_free_name(constant.name)
@@ -121,7 +123,9 @@ def _ring_defaults(code: "NodeCode", unread: Collection[str]) -> list[tuple[str,
     That is assumed if it has its own ring layout and ignores (`unread`) these three settings.
     """
     names = ("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")
-    return [(name, 1) for name in names if code.layout and {*names} <= {*unread}]
+    if code.layout and set(names).issubset(unread):
+        return [(name, 1) for name in names]
+    return []
 
 
 def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[str, str]:
@@ -190,12 +194,19 @@ def _words(code: "NodeCode") -> PeerWords:
 
 def _node_properties(code: "NodeCode", features: "FeatureUse") -> Sequence[str]:
     """Return the guarantees to check, such as "consistency". Infer them if the node lists none."""
-    if (named := code.cls.properties) is not None:
+    named = code.cls.properties
+    if named is not None:
         return [named] if isinstance(named, str) else named
-    can_check_consistency = code.workload or {"create", "read"} <= {*code.operations}
-    of_store = ["consistency"] if can_check_consistency else []
-    # A consistent store need not converge: its copies may differ forever if its reads allow for
-    # that.
+    properties = []
+    can_check_consistency = code.workload or {"create", "read"}.issubset(code.operations)
+    if can_check_consistency:
+        properties.append("consistency")
     if code.operations:
-        of_store += ["progress"] if of_store else ["progress", "convergence"]
-    return of_store + (["completeness", "accuracy", "agreement"] if features.keeps_members else [])
+        properties.append("progress")
+        # A consistent store need not converge: its copies may differ forever if its reads allow for
+        # that.
+        if not can_check_consistency:
+            properties.append("convergence")
+    if features.keeps_members:
+        properties += ["completeness", "accuracy", "agreement"]
+    return properties
