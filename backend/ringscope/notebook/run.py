@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
@@ -12,7 +11,7 @@ from html import escape
 from operator import index
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex, SupportsInt
+from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex
 
 import msgspec
 
@@ -49,35 +48,28 @@ from ringscope.history.plots import PLOTS
 from ringscope.history.properties import PropertySummary, faults, summarize_properties
 from ringscope.history.run_history import History
 from ringscope.intake import NotedText
-from ringscope.notebook.errors import brief, briefly, check_types, wrong_type
+from ringscope.notebook._loading import load_with_notes, with_lines
+from ringscope.notebook.errors import brief, briefly, check_types
 from ringscope.notebook.tables import table, table_of, with_summary
 from ringscope.output import check_output
 from ringscope.phrasing import quoted
 from ringscope.runs.engine import RunEngine, is_graded_live
-from ringscope.scenario import Scenario, ScenarioError, parse_scenario
-from ringscope.scenario.conf_syntax import normalize_text as plain_text
-from ringscope.scenario.conf_syntax import with_final_newline
+from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.scenario import check_is_scenario
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import check_determinism, check_played
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import Rerun
-from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
-from ringscope.testcases import Named
 
 if TYPE_CHECKING:
     from ringscope.notebook.ring_svg import SvgPicture
     from ringscope.summary import Summary
     from ringscope.why.explanation import Explanation
 
-#: Matches the text of a `.conf` but not a name: the text starts with a setting or has a newline.
-_TEXT = re.compile(r"\n|^\s*\w+\s*:\s|^\s*(?i:MAX_NNB)\s*[:=]\s*\d+(?![\w./])")
-#: The keyword arguments that are passed to `RunName`. The seed is not one of them, because a `Run`
-#: reads its seed from the scenario's text.
-_RUN_NAME_FIELDS = ("node", "membership", "rules")
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
+_CHANGE_NAMES = dict(zip(_CHANGES, ("joined", "suspected", "trusted", "removed"), strict=True))
 #: Events that `Run.events` leaves out, because other tables cover them.
 _IN_OTHER_TABLES = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)
 
@@ -121,77 +113,7 @@ def load_quietly(
     """
     if isinstance(scenario, Run):
         scenario = scenario.scenario
-    _check_source("scenario", scenario, "a name, a path, a text, a Scenario, a Run or a node class")
-    if node := values.get("node"):
-        _check_source("node", node, "a subclass of rs.Node, a name or a path")
-    if timeline:
-        check_types(str, 'one text with lines such as "AT 150 FAIL 3"', timeline=timeline)
-    known_notes, values = scenario.notes if isinstance(scenario, Scenario) else (), dict(values)
-    is_text = isinstance(scenario, str) and _TEXT.search(scenario)
-    name_values: dict[str, Any] = {}
-    # With `node=None`, the membership must not be checked against the node that is being removed.
-    if values.get("node", True) is not None:
-        name_values = {field: values.pop(field) for field in _RUN_NAME_FIELDS if values.get(field)}
-    source = ConfText("scenario", str(scenario)) if is_text else scenario
-    name = RunName.parse(source, name_values.pop("node", None), **name_values)
-    for remark in filter(None, (file.remark for file in name.files)):
-        logging.getLogger("ringscope.intake").warning("%s", remark)
-    # Errors in the user's own file or text keep their lines.
-    original = scenario if isinstance(scenario, Scenario) else name.scenario
-    try:
-        scenario = original = name.scenario
-        if values:
-            scenario = scenario.with_(**values)  # type: ignore[arg-type]
-    except ScenarioError as error:
-        from ringscope.notebook.added_lines import AddedLines
-
-        AddedLines(original).relocate_setting_error(error)
-        raise
-    last_notes = scenario.notes
-    if timeline:
-        scenario, last_notes = _with_lines(scenario, timeline, "timeline, line")
-    # Only the first parse has notes about spelling, because it normalizes the text.
-    notes = dict.fromkeys(
-        (*(note for note in original.notes if note not in original.idle_words), *last_notes)
-    )
-    return scenario, tuple(note for note in notes if note not in known_notes)
-
-
-def _check_source(name: str, source: object, expected: str) -> None:
-    """Raise `TypeError` unless the argument `name` can stand for a scenario or a node."""
-    if isinstance(source, str | Scenario | type | PathLike | Named | ConfText):
-        return
-    from ringscope.nodes.loading.code import NodeCode
-    from ringscope.nodes.node import Node
-
-    if isinstance(source, NodeCode):
-        return
-    if isinstance(source, Node):
-        raise brief(TypeError(f"pass the class {type(source).__name__} itself, without ()"))
-    # The class of a dashboard cannot be imported here, because its module imports this one.
-    if isinstance(getattr(type(source), "run", None), property):
-        raise brief(TypeError("a live dashboard is not a scenario; use live.run"))
-    raise wrong_type(name, source, expected)
-
-
-def _with_lines(scenario: Scenario, lines: str, label: str) -> tuple[Scenario, tuple[str, ...]]:
-    """Return `scenario` with `lines` appended, and the parser's warnings.
-
-    Errors and warnings call an added line by `label` and its number in `lines`.
-    """
-    from ringscope.notebook.added_lines import AddedLines
-
-    added = AddedLines(scenario, label)
-    text = with_final_newline(plain_text(scenario.text)) + with_final_newline(lines)
-    try:
-        extended = parse_scenario(text, scenario.name, rules=scenario.rules)
-    except ScenarioError as error:
-        added.relocate_action_error(error)
-        raise
-    notes = tuple(map(added.relocate_note, extended.notes))
-    appended = scenario._appended | (set(extended.timeline) - set(scenario.timeline))
-    extended = extended._with_attributes(_appended=appended)
-    return extended._with_versions(scenario._versions, chooses=False), notes
+    return load_with_notes(scenario, timeline, values)
 
 
 def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
@@ -210,6 +132,44 @@ def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
         TypeError: If a keyword is not the name of a setting.
     """
     return Run(load(scenario, timeline, **values))
+
+
+def _describe_properties(properties: Sequence[PropertySummary], *, has_users_code: bool) -> str:
+    """Return the end of a run's summary, such as "violates consistency"."""
+    open_properties = [prop for prop in properties if prop.standing == "open"]
+    missed_faults = "".join(
+        f". {prop.text}" for prop in open_properties if prop.name == faults.NAME
+    )
+    violated = [prop for prop in properties if not prop.kept]
+    if not violated:
+        gaps = _list_gaps(open_properties)
+        gaps += [
+            f"never exercises {quoted(prop.unchanged)}" for prop in properties if prop.unchanged
+        ]
+        return (", ".join(gaps) or "keeps all properties") + missed_faults
+    text = f"violates {', '.join(prop.name for prop in violated)}"
+    if has_users_code:
+        text += f". {violated[0].text}"
+        if missed_faults:
+            text = text.removesuffix(".")
+    return text + missed_faults
+
+
+def _list_gaps(open_properties: Sequence[PropertySummary]) -> list[str]:
+    """Return a clause about the undecided properties, and one about those that are not checked."""
+    undecided = []
+    unchecked = []
+    for prop in open_properties:
+        if not prop.is_unchecked:
+            undecided.append(prop.name)
+        elif prop.name != faults.NAME and not prop.unchanged:  # These get words of their own.
+            unchecked.append(prop.name)
+    clauses = []
+    if undecided:
+        clauses.append(f"leaves {', '.join(undecided)} open")
+    if unchecked:
+        clauses.append(f"does not check {', '.join(unchecked)}")
+    return clauses
 
 
 class _Played(NamedTuple):
@@ -258,31 +218,13 @@ class Run:
         """Summarize the run, with its verdict, its unsuccessful operations and its properties."""
         scenario, history = self.scenario, self.history
         unsuccessful = sum(operation.outcome != "success" for operation in history.operations)
-        summaries = summarize_properties(history.properties)
-        violated = [prop for prop in summaries if not prop.kept]
-        open_props = [prop for prop in summaries if prop.standing == "open"]
-        undecided = ", ".join(prop.name for prop in open_props if not prop.is_unchecked)
-        unchecked = ", ".join(
-            prop.name
-            for prop in open_props
-            if prop.is_unchecked and prop.name != faults.NAME and not prop.unchanged
+        properties = _describe_properties(
+            summarize_properties(history.properties), has_users_code=bool(scenario.code)
         )
-        missed = "".join(f". {prop.text}" for prop in open_props if prop.name == faults.NAME)
-        ends = [f"leaves {undecided} open"] if undecided else []
-        ends += [f"does not check {unchecked}"] if unchecked else []
-        ends += [
-            f"never exercises {quoted(prop.unchanged)}" for prop in summaries if prop.unchanged
-        ]
-        kept = ", ".join(ends) or "keeps all properties"
-        broken = ", ".join(prop.name for prop in violated)
-        if violated and scenario.code:
-            broken += f". {violated[0].text}".removesuffix("." if missed else "")
         return (
             f"Run {self.id} of {scenario.name}, seed {scenario.seed}, {self.verdict.outcome}: "
             f"{scenario.peers} peers, {scenario.ticks} ticks, {len(history.operations)} "
-            f"operations, {unsuccessful} of them unsuccessful, "
-            + (f"violates {broken}" if broken else kept)
-            + missed
+            f"operations, {unsuccessful} of them unsuccessful, {properties}"
         )
 
     def _repr_html_(self) -> str | None:
@@ -347,8 +289,9 @@ class Run:
     def _played(self) -> _Played:
         from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
 
+        changes = _AttributeChanges()
         # We do not keep the engine, because its cluster can take gigabytes of memory.
-        engine = RunEngine(self._inputs, self.scenario.name, also=[changes := _AttributeChanges()])
+        engine = RunEngine(self._inputs, self.scenario.name, also=[changes])
         with briefly(KeyboardInterrupt), deferred_gc():
             engine.finish()
         check_played(self.scenario, self.scenario.seed)
@@ -414,7 +357,8 @@ class Run:
         if self._is_played:
             rows = self._played.attributes
         else:
-            self._inputs.play([changes := _AttributeChanges()])
+            changes = _AttributeChanges()
+            self._inputs.play([changes])
             rows = changes.rows
         return table(("tick", "peer", "attribute", "value"), rows)
 
@@ -428,7 +372,7 @@ class Run:
         return table(
             ("tick", "observer", "member", "change"),
             (
-                (event.tick, int(observer), int(member), type(event).__name__[7:].lower())
+                (event.tick, int(observer), int(member), _CHANGE_NAMES[type(event)])
                 for event in self._events()
                 if isinstance(event, _CHANGES)
                 for observer, member in zip(event.observers, event.members, strict=True)
@@ -447,7 +391,8 @@ class Run:
             for event in self._events()
             if not isinstance(event, _IN_OTHER_TABLES + FOR_OBSERVERS)
         ]
-        columns = [*dict.fromkeys(["tick", "event", *(name for row in rows for name in row)])]
+        fields = [name for row in rows for name in row]
+        columns = list(dict.fromkeys(["tick", "event", *fields]))
         return table(columns, ([row.get(name) for name in columns] for row in rows))
 
     @property
@@ -500,7 +445,8 @@ class Run:
         if self._is_played and is_graded_live(self.scenario):
             log = self._played.judge.log
         else:
-            self._inputs.play([log := DebugLog(store=self.scenario.crud_test is not None)])
+            log = DebugLog(store=self.scenario.crud_test is not None)
+            self._inputs.play([log])
             warn_of_uninitialised_memory(self.scenario)
         return [
             check for section in grade_run(self.scenario, log.lines) for check in section.checks
@@ -564,63 +510,17 @@ class Run:
                 happened.
             TypeError: If the arguments do not form exactly one question.
         """
+        from ringscope.notebook._question import Question
         from ringscope.why.check import explain_check
-        from ringscope.why.queries import (
-            WhyDetection,
-            WhyKey,
-            WhyListed,
-            WhyMessage,
-            WhyOperation,
-            WhyProperty,
-        )
 
-        asked = [
-            argument
-            for argument in (what, suspect, removed, violated, listed, key, check)
-            if argument is not None
-        ]
-        needs_observer = (suspect, removed, listed) != (None, None, None)
-        if len(asked) != 1 or needs_observer == (by is None):
-            raise brief(
-                TypeError(
-                    "ask exactly one question, such as why(103), why('100m5') or "
-                    "why(suspect=3, by=5)"
-                )
-            )
-        peers = {"suspect": suspect, "removed": removed, "listed": listed, "by": by}
-        check_types(SupportsInt | None, "the number of a peer", **peers)
-        check_types(str | None, "a text", violated=violated, key=key, check=check)
-        check_types(
-            SupportsIndex | str | None, "an operation's number or a message's id", what=what
-        )
-        if needs_observer or key is not None:
-            check_types(SupportsInt | None, "the number of a tick", before=before)
-        elif before is not None:
-            logging.getLogger("ringscope").warning(
-                "before=%s is ignored, so the answer is about the whole run; only questions with "
-                "by= or key= can be limited to earlier ticks",
-                before,
-            )
-        if violated is not None:
-            return self._answer(WhyProperty(violated))
-        if key is not None:
-            return self._answer(WhyKey(key, before))
-        if check is not None:
-            from ringscope.grader import causes_of_check  # This import is slow and rarely needed.
+        question = Question(what, suspect, removed, by, before, violated, listed, key, check)
+        question.validate()
+        if check is None:
+            return self._answer(question.to_query())
+        from ringscope.grader import causes_of_check  # This import is slow and rarely needed.
 
-            ticks = self.scenario.ticks
-            return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))
-        if isinstance(what, str):
-            return self._answer(WhyMessage(what))
-        if what is not None:  # A number taken from a table is a numpy integer, not an `int`.
-            return self._answer(WhyOperation(index(what)))
-        assert by is not None
-        if listed is not None:
-            return self._answer(WhyListed(by, listed, before))
-        if suspect is not None:
-            return self._answer(WhyDetection("suspect", by, suspect, before))
-        assert removed is not None
-        return self._answer(WhyDetection("remove", by, removed, before))
+        ticks = self.scenario.ticks
+        return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))
 
     def _answer(self, query: Any) -> Explanation:
         from ringscope.why.programs import with_output
@@ -652,7 +552,7 @@ class Run:
                 )
             return run(self)
         lines = "".join(f"AT {tick} {action}\n" for action in actions)
-        branched, notes = _with_lines(self.scenario, lines, "action")
+        branched, notes = with_lines(self.scenario, lines, "action")
         new_notes = tuple(note for note in notes if note not in self.scenario.notes)
         return Run(_checked(branched, new_notes))
 
@@ -664,7 +564,9 @@ class Run:
         """
         check_types(Run, "a Run, such as the result of rs.run or live.run", other=other)
         until = min(self.scenario.ticks, other.scenario.ticks)
-        settings = changed_settings(*((run.scenario, run.scenario.seed) for run in (self, other)))
+        settings = changed_settings(
+            (self.scenario, self.scenario.seed), (other.scenario, other.scenario.seed)
+        )
         divergences = divergence_ticks(self.scenario.timeline, other.scenario.timeline)
         ticks = range(until + 1) if settings else [tick + 1 for tick in divergences if tick < until]
         differ_at = next((tick for tick in ticks if self._hash(tick) != other._hash(tick)), None)
