@@ -10,7 +10,7 @@ from itertools import groupby
 from numbers import Integral
 from os import PathLike
 from time import process_time
-from typing import Any, TypeVar, cast
+from typing import Any, BinaryIO, TypeVar, cast
 
 from ringscope.course.campaign import scenarios_to_grade
 from ringscope.events import to_json_value
@@ -186,58 +186,95 @@ def sweep_rows(
     With None, this machine is used. Raises `SweepStopped` on Ctrl-C.
     """
     share = share or _make_mapper(None, measures)
-    values, measures = dict(values), [*dict.fromkeys(measures)]
-    given_seed: Any = values.pop("seed", None)
-    if given_seed is not None:
-        if seeds is not DEFAULT_SEEDS:
-            raise ScenarioError("pass either the argument seed= or the argument seeds=, not both")
-        several = _distinct(given_seed) if _is_several(given_seed) else [given_seed]
-        seeds = [ScenarioSettings.seed if seed is None else seed for seed in several]
-    lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
-    if empty := [name for name, choices in lists.items() if not choices]:
+    measures = list(dict.fromkeys(measures))
+    plan = _Plan(scenario, seeds, values)
+    with briefly(OSError):
+        results = SweepResults(measures, resume)
+    with results:
+        missing = {run.run_id: run for run in plan.runs if run.run_id not in results}
+        if missing:
+            unused = results.keys() - {run.run_id for run in plan.runs}
+            if unused:
+                _warn_of_other_rules(list(missing.values()), unused)
+        try:
+            with closing(share(partial(measure_run, measures), list(missing.values()))) as measured:
+                for run, numbers in zip(missing, measured, strict=True):
+                    results.add(run, numbers)
+        except KeyboardInterrupt:
+            raise SweepStopped(*plan.tabulate(results)) from None
+        for note in note_empty(measures, [results[run.run_id] for run in plan.runs]):
+            logging.getLogger("ringscope").warning("%s", note)
+        return plan.tabulate(results)
+
+
+class _Plan:
+    """The runs of a sweep: one for each combination of `values` and each seed.
+
+    Creating the plan loads and checks all combinations, and logs each warning once.
+    """
+
+    def __init__(
+        self, scenario: ScenarioSource, seeds: Iterable[int] | str, values: Mapping[str, object]
+    ) -> None:
+        settings = dict(values)
+        seeds = _choose_seeds(seeds, settings.pop("seed", None))
+        self._varied = _find_varied(settings)
+        self._logged_notes = set(scenario.notes) if isinstance(scenario, Scenario) else set()
+        self.runs: list[RunInputs] = []
+        self._parameters: list[dict[str, object]] = []  # The first cells of each run's row.
+        labels = _labels([node for node in self._varied.get("node", ()) if isinstance(node, type)])
+        numbers = read_seeds(seeds)
+        for tried in combinations(self._varied):
+            loaded = self._load(scenario, settings | tried)
+            node = tried.get("node")
+            if isinstance(node, type):
+                tried["node"] = labels[node]
+            self.runs += [RunInputs.of(loaded, seed) for seed in numbers]
+            self._parameters += [tried | {"seed": seed} for seed in numbers]
+
+    def _load(self, scenario: ScenarioSource, settings: dict[str, Any]) -> Scenario:
+        timeline = settings.pop("timeline", "")
+        loaded, parser_notes = load_quietly(scenario, timeline, settings)
+        notes = dict.fromkeys([*parser_notes, *note_varied(loaded, self._varied)])
+        new_notes = tuple(note for note in notes if note not in self._logged_notes)
+        NotedText(loaded.text, new_notes).log_notes(loaded.name)
+        self._logged_notes.update(new_notes)
+        check_determinism(loaded)
+        return loaded
+
+    def tabulate(self, results: Mapping[str, Numbers]) -> tuple[list[str], list[list[object]]]:
+        """Return the column names, and a row for each run whose id is in `results`."""
+        rows = [
+            merge_columns([parameters, results[run.run_id]])
+            for parameters, run in zip(self._parameters, self.runs, strict=True)
+            if run.run_id in results
+        ]
+        measured = [name for row in rows for name in row]
+        names = _distinct([*self._varied, "seed", *measured])
+        return names, [list(map(row.get, names)) for row in rows]
+
+
+def _choose_seeds(seeds: Iterable[int] | str, setting: Any) -> Iterable[int] | str:
+    """Return the argument `seeds`, or the values of the `setting` that is passed as `seed=`."""
+    if setting is None:
+        return seeds
+    if seeds is not DEFAULT_SEEDS:
+        raise ScenarioError("pass either the argument seed= or the argument seeds=, not both")
+    given = _distinct(setting) if _is_several(setting) else [setting]
+    return [ScenarioSettings.seed if seed is None else seed for seed in given]
+
+
+def _find_varied(settings: Mapping[str, object]) -> dict[str, list[Any]]:
+    """Return the values to try for each setting that is given as a list. Warn if one is empty."""
+    varied = {name: _distinct(value) for name, value in settings.items() if _is_several(value)}
+    empty = [name for name, choices in varied.items() if not choices]
+    if empty:
         warning = (
             f"the argument {empty[0]}= has no value to try, so nothing is run and the table is "
             "empty"
         )
         logging.getLogger("ringscope").warning("%s", warning)
-    labels = _labels([node for node in lists.get("node", ()) if isinstance(node, type)])
-    chosen, runs, parameters = read_seeds(seeds), list[RunInputs](), list[dict[str, object]]()
-    reported_notes = {*scenario.notes} if isinstance(scenario, Scenario) else set()
-    for tried in combinations(lists):
-        combined: dict[str, Any] = values | tried
-        varied, notes = load_quietly(scenario, combined.pop("timeline", ""), combined)
-        new_notes = (
-            note for note in (*notes, *note_varied(varied, lists)) if note not in reported_notes
-        )
-        NotedText(varied.text, notes := tuple(dict.fromkeys(new_notes))).log_notes(varied.name)
-        reported_notes.update(notes)
-        check_determinism(varied)
-        if isinstance(node := tried.get("node"), type):
-            tried["node"] = labels[node]
-        runs += [RunInputs.of(varied, seed) for seed in chosen]
-        parameters += [tried | {"seed": seed} for seed in chosen]
-    with briefly(OSError):
-        results = SweepResults(measures, resume)
-    with results:
-
-        def finished() -> tuple[list[str], list[list[object]]]:
-            pairs = zip(parameters, (run.run_id for run in runs), strict=True)
-            rows = [merge_columns([about, results[run]]) for about, run in pairs if run in results]
-            names = _distinct([*lists, "seed", *(name for row in rows for name in row)])
-            return names, [[*map(row.get, names)] for row in rows]
-
-        missing = {run.run_id: run for run in runs if run.run_id not in results}
-        if missing and (unused := results.keys() - {run.run_id for run in runs}):
-            _warn_of_other_rules([*missing.values()], unused)
-        try:
-            with closing(share(partial(measure_run, measures), [*missing.values()])) as measured:
-                for run, numbers in zip(missing, measured, strict=True):
-                    results.add(run, numbers)
-        except KeyboardInterrupt:
-            raise SweepStopped(*finished()) from None
-        for note in note_empty(measures, [results[run.run_id] for run in runs]):
-            logging.getLogger("ringscope").warning("%s", note)
-        return finished()
+    return varied
 
 
 def _warn_of_other_rules(missing: Sequence[RunInputs], stored_ids: set[str]) -> None:
@@ -262,7 +299,9 @@ def _labels(nodes: Sequence[type]) -> dict[type, str]:
     labels = {}
     for node in nodes:
         alike = [other for other in nodes if other.__name__ == node.__name__]
-        labels[node] = node.__name__ + (f" {alike.index(node) + 1}" if len(alike) > 1 else "")
+        labels[node] = node.__name__
+        if len(alike) > 1:
+            labels[node] += f" {alike.index(node) + 1}"
     return labels
 
 
@@ -357,10 +396,8 @@ def map_on_demand(
     begun = process_time()
     for done, run in enumerate(runs):
         seconds = process_time() - begun
-        if (
-            seconds >= _TRIAL_SECONDS
-            and seconds * (len(runs) - done) > _MIN_PARALLEL_SECONDS * done
-        ):
+        would_take_long = seconds * (len(runs) - done) > _MIN_PARALLEL_SECONDS * done
+        if seconds >= _TRIAL_SECONDS and would_take_long:
             yield from map_runs(work, runs[done:], workers)
             return
         yield work(run)
@@ -399,25 +436,20 @@ class SweepResults(dict[str, Numbers]):
     ) -> None:
         super().__init__()
         self._names = [*map(fingerprint, measures)]
+        self._file: BinaryIO | None = None
         if path is not None:
             check_output(path, "sweep")
-        self._file = None if path is None else open(path, "a+b")  # noqa: SIM115  see __exit__
-        if self._file is not None:
-            self._file.seek(0)
-            text = self._file.read()
-            last = text.rpartition(b"\n")[2]
-            if b'[["'.startswith(last[:3]):  # The last line is empty or an unfinished result.
-                text = text.removesuffix(last)
-                self._file.truncate(len(text))
-            else:  # The user has written the last line, so we keep it.
-                self._file.write(b"\n")
-            for line in text.splitlines():
-                try:
-                    names, run, numbers = json.loads(line)
-                except (TypeError, ValueError):
-                    continue
-                if names == self._names and isinstance(run, str) and isinstance(numbers, dict):
-                    self[run] = numbers
+            self._file = open(path, "a+b")  # noqa: SIM115  see __exit__
+            for line in _read_finished_lines(self._file):
+                self._load_line(line)
+
+    def _load_line(self, line: bytes) -> None:
+        try:
+            names, run, numbers = json.loads(line)
+        except (TypeError, ValueError):
+            return
+        if names == self._names and isinstance(run, str) and isinstance(numbers, dict):
+            self[run] = numbers
 
     def __enter__(self) -> "SweepResults":
         return self
@@ -435,3 +467,16 @@ class SweepResults(dict[str, Numbers]):
             line = json.dumps(row, separators=(",", ":"), default=to_json_value)
             self._file.write(f"{line}\n".encode())
             self._file.flush()
+
+
+def _read_finished_lines(file: BinaryIO) -> list[bytes]:
+    """Return the lines of a file of results, and repair its end so that a line can be appended."""
+    file.seek(0)
+    text = file.read()
+    last = text.rpartition(b"\n")[2]
+    if b'[["'.startswith(last[:3]):  # The last line is empty or an unfinished result.
+        text = text.removesuffix(last)
+        file.truncate(len(text))
+    else:  # The user has written the last line, so we keep it.
+        file.write(b"\n")
+    return text.splitlines()
