@@ -104,7 +104,7 @@ def children(monkeypatch, connection):
     monkeypatch.setattr(process, "_server", None)
     monkeypatch.setattr(process, "start_connected", start_connected)
     monkeypatch.setattr(process, "kill_group", lambda child: setattr(child, "exit_code", -9))
-    monkeypatch.setattr(process, "_free_port", lambda wanted: wanted or FREE_PORT)
+    monkeypatch.setattr(process, "_free_port", lambda wanted: FREE_PORT if wanted == 0 else wanted)
     return started
 
 

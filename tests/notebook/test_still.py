@@ -63,6 +63,11 @@ def test_damage_is_shown_once_its_tick_has_run():
     assert find_damage(history_of(), 11) == Damage({"tea": DamagedKey("unheld", 0.25)}, 3)
 
 
+def test_before_the_first_audit_only_the_copies_count():
+    report = ToleranceReport("unchecked", "Recovering", "")
+    assert find_damage(history_of(), 11, report) == find_damage(history_of(), 11)
+
+
 @pytest.mark.parametrize(("audited", "total"), [(2, 3), (5, 5)])
 def test_an_audit_adds_the_damage_that_the_copies_hide(audited, total):
     misread = MisreadKey("tea", "lost", 0.25, 20), MisreadKey("milk", "wrong", 0.5, 20)

@@ -85,7 +85,8 @@ def serve(
     loaded = None if scenario is None else load(scenario, timeline, **values)
     if loaded and (constants := _pop_constants(options, loaded)):
         loaded = load(loaded, **constants)
-    if (height := options.get("height")) is not None:
+    height = options.get("height")
+    if height is not None:
         height = _check_positive("height", height)
     server = get_server(hub, port, public_url)
     # The server has the examples itself, and would call a copy the user's own file.
@@ -137,8 +138,10 @@ def _start_run(server: ServerProcess, scenario: Scenario, *, paused: bool) -> st
     try:
         return str(client.post("/api/runs", text=text, name=name, paused=paused)["id"])
     except RefusedError as error:
-        advice = " To close a dashboard, clear the output of its cell."
-        raise ScenarioError(f"{error}{advice if error.kind == 'busy' else ''}") from None
+        message = str(error)
+        if error.kind == "busy":
+            message += " To close a dashboard, clear the output of its cell."
+        raise ScenarioError(message) from None
 
 
 class _Cell:
@@ -260,9 +263,11 @@ class Dashboard:
     @property
     def url(self) -> str:
         """The address of the run's page."""
-        with suppress(ConnectionError, RefusedError):
-            if self._cell and (run := self._cell.find_run()) != self._cell.first_run:
-                return self._cell.url_of(run)
+        if self._cell:
+            with suppress(ConnectionError, RefusedError):
+                run = self._cell.find_run()
+                if run != self._cell.first_run:
+                    return self._cell.url_of(run)
         return self._url
 
     @url.setter

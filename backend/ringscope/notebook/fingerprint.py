@@ -100,11 +100,13 @@ class _Describer:
         value = None
         for instruction in dis.get_instructions(code):
             if instruction.opname == "LOAD_GLOBAL":
-                yield (value := namespace.get(instruction.argval))
+                value = namespace.get(instruction.argval)
+                yield value
             elif isinstance(instruction.argval, CodeType):
                 yield from self._globals(instruction.argval, namespace)
             elif isinstance(value, ModuleType) and not self._is_library(value.__name__):
-                yield (value := vars(value).get(instruction.argval))
+                value = vars(value).get(instruction.argval)
+                yield value
 
     def _is_library(self, module: str | None) -> bool:
         package = (module or "").partition(".")[0]

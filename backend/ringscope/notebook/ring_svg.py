@@ -21,6 +21,7 @@ _MIN_NUMBERED_RADIUS = 9
 _CAPTION_CHARS, _CENTRE_CHARS, _LABEL_CHARS = 54, 26, 12
 #: Labels are drawn only if there are at most this many peers.
 _MAX_LABELLED_PEERS = 9
+_MAX_NAMED_FAULTS = 4
 _ENDINGS = {None: "waiting", "timeout": "timed out", "failure": "failed"}
 _TURN = 2 * pi
 #: For each state of a reply: the colour of its line, the share of the way that the line covers, and
@@ -75,20 +76,10 @@ def ring(
     If `operation` is given, it is drawn instead of the lost messages. Its request and result appear
     in the centre, with lines to its replicas and along its route.
     """
-    captions = [
-        (title, GREY),
-        *((clause, RED) for clause in damage.describe()),
-        (_summarize_problems(snapshot, damage), GREY),
-        *((fault.says, GREY) for fault in snapshot.faults[:4]),
-    ]
-    if len(snapshot.faults) > 4:
-        captions.append((f"and {len(snapshot.faults) - 4} more faults", GREY))
-    lines = [(line, ink) for text, ink in captions for line in wrap(text, _CAPTION_CHARS)]
+    lines = _caption_lines(snapshot, title, damage)
     labels = _labels_of(snapshot)
-    angles = spread_angles(
-        [peer.position * _TURN for peer in snapshot.peers],
-        _TURN / _MAX_LABELLED_PEERS if labels else (2 * _radius(snapshot.peers) + 3) / PEERS,
-    )
+    gap = _TURN / _MAX_LABELLED_PEERS if labels else (2 * _radius(snapshot.peers) + 3) / PEERS
+    angles = spread_angles([peer.position * _TURN for peer in snapshot.peers], gap)
     inside = _operation(operation, angles) if operation else _lost(snapshot, angles)
     height = SIDE + 18 * len(lines)
     return SvgPicture(
@@ -106,6 +97,17 @@ def ring(
         )
         + "</svg>",
     )
+
+
+def _caption_lines(snapshot: Snapshot, title: str, damage: Damage) -> list[tuple[str, str]]:
+    """Return the lines below the ring, each with its colour."""
+    captions = [(title, GREY)]
+    captions += [(clause, RED) for clause in damage.describe()]
+    captions.append((_summarize_problems(snapshot, damage), GREY))
+    captions += [(fault.says, GREY) for fault in snapshot.faults[:_MAX_NAMED_FAULTS]]
+    if len(snapshot.faults) > _MAX_NAMED_FAULTS:
+        captions.append((f"and {len(snapshot.faults) - _MAX_NAMED_FAULTS} more faults", GREY))
+    return [(line, ink) for text, ink in captions for line in wrap(text, _CAPTION_CHARS)]
 
 
 def spread_angles(wanted: Sequence[float], gap: float) -> list[float]:
@@ -135,8 +137,7 @@ def _peers(peers: Sequence[PeerView], angles: Sequence[float]) -> Iterator[str]:
     for peer, angle in zip(peers, angles, strict=True):
         x, y = _at(angle, PEERS)
         is_running = peer.state in ("joining", "member", "leaving")
-        colour = (AMBER if peer.suspected_by else TEAL) if is_running else GREY
-        colour = RED if peer.state == "failed" else colour
+        colour = _colour_of(peer, is_running=is_running)
         fill = colour if is_running else "none"
         yield (
             f'<circle cx="{x}" cy="{y}" r="{radius:.1f}" fill="{fill}" stroke="{colour}" '
@@ -146,6 +147,12 @@ def _peers(peers: Sequence[PeerView], angles: Sequence[float]) -> Iterator[str]:
         if radius >= _MIN_NUMBERED_RADIUS:
             ink = "white" if is_running else colour
             yield f'<text x="{x}" y="{y + 4.5}" fill="{ink}">{peer.peer}</text>'
+
+
+def _colour_of(peer: PeerView, *, is_running: bool) -> str:
+    if is_running:
+        return AMBER if peer.suspected_by else TEAL
+    return RED if peer.state == "failed" else GREY
 
 
 def _labels_of(snapshot: Snapshot) -> dict[int, str]:
@@ -173,6 +180,11 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
         if target := targets.get(replica, operation.coordinator):
             line = _reply_line(state, angles[replica - 1], angles[target - 1])
             yield f'<g data-reply="{replica}" data-delivery="{state}">{line}</g>'
+    yield from _route(operation, angles)
+    yield from _request_and_result(operation, list(states.values()))
+
+
+def _route(operation: OperationView, angles: Sequence[float]) -> Iterator[str]:
     ticks = sorted({hop.tick for hop in operation.path})
     for hop in operation.path:
         (x1, y1), (x2, y2) = (_at(angles[peer - 1], PEERS) for peer in (hop.source, hop.target))
@@ -181,6 +193,9 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
             f'<text x="{(x1 + 3 * x2) / 4:.1f}" y="{(y1 + 3 * y2) / 4:.1f}" fill="{BLUE}">'
             f"{ticks.index(hop.tick) + 1}</text>"
         )
+
+
+def _request_and_result(operation: OperationView, reply_states: Sequence[str]) -> Iterator[str]:
     outcome = operation.outcome
     result = _ENDINGS.get(outcome, outcome or "")
     # A failed operation's value may be the one that it tried to write, so it is not a result.
@@ -190,7 +205,7 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
         (operation.asked, 13, BLUE),
         (result, 17, BLUE if outcome in (None, "success") else RED),
         (f"through peer {operation.coordinator}", 13, GREY),
-        (_count_replies([*states.values()]), 13, GREY),
+        (_count_replies(reply_states), 13, GREY),
     ]
     for i, (text, size, ink) in enumerate(lines):
         yield (

@@ -51,13 +51,11 @@ def summarize_grade(
         advice = "See run.verdict and run.properties for the result of this run."
         return Summary("No points to earn", [f"{grading_note(scenario)} {advice}"])
     paragraphs = [describe_tested([scenario]), explain_premises(checks), grading_note(scenario)]
-    paragraphs += [PROVISIONAL] if scenario.capabilities.is_remote else []
-    if verdict and verdict.answers and verdict.answers[0].label == "Faults":
-        paragraphs.insert(0, verdict.answers[0].text)
-    elif verdict and verdict.tolerance and verdict.fault_tolerance == "broken":
-        paragraphs.insert(0, describe_faults(verdict.tolerance).text)
-    elif verdict and verdict.check and not verdict.check.max:  # For example, `make` has failed.
-        paragraphs.insert(0, _describe_loss(verdict.check))
+    if scenario.capabilities.is_remote:
+        paragraphs.append(PROVISIONAL)
+    lead = _describe_beyond_points(verdict) if verdict else None
+    if lead is not None:
+        paragraphs.insert(0, lead)
     rows = [
         (
             check.id,
@@ -71,6 +69,17 @@ def summarize_grade(
     return Summary(_describe_total(checks), paragraphs, columns, rows)
 
 
+def _describe_beyond_points(verdict: RunVerdict) -> str | None:
+    """Return the most important result that the points of a run do not show, if there is one."""
+    if verdict.answers and verdict.answers[0].label == "Faults":
+        return verdict.answers[0].text
+    if verdict.tolerance and verdict.fault_tolerance == "broken":
+        return describe_faults(verdict.tolerance).text
+    if verdict.check and not verdict.check.max:  # For example, `make` has failed.
+        return _describe_loss(verdict.check)
+    return None
+
+
 def summarize_grading(grades: Sequence[ScenarioGrade], *, is_provisional: bool = False) -> Summary:
     """Summarize the result of `rs.grade`, with one row for each scenario.
 
@@ -82,7 +91,8 @@ def summarize_grading(grades: Sequence[ScenarioGrade], *, is_provisional: bool =
     paragraphs = [explain_premises(checks)]
     if not any(check.max for check in checks):
         paragraphs.append("The course has no test here, so only the properties were checked.")
-    if (seeds := len(grades[0].outcomes)) > 1:
+    seeds = len(grades[0].outcomes)
+    if seeds > 1:
         paragraphs.append(f"Each scenario counts with the worst of its {seeds:,} seeds.")
     columns, rows = ("Scenario", "Points", "Result", "Reason"), [*map(_scenario_row, grades)]
     # Every scenario has the same check for an obstacle to submission, so we give its reason once.
@@ -110,7 +120,8 @@ def _scenario_row(grade: ScenarioGrade) -> tuple[str, ...]:
         result = "BROKEN"
     reasons = [describe_faults(grade.tolerance).text] if grade.tolerance else []
     reasons += (_describe_loss(check) for check in lost if not check.id.endswith(HAND_IN))
-    if lost and (seeds := len(grade.outcomes)) > 1:
+    seeds = len(grade.outcomes)
+    if lost and seeds > 1:
         passed = grade.outcomes.count("passed")
         reasons.insert(0, f"Passed with {passed:,} of {seeds:,} seeds. With seed {grade.seed}:")
     return grade.name, _points_of(grade.checks) or "none", result, "\n".join(reasons)
@@ -156,8 +167,9 @@ def _result_of(check: Check) -> str:
 
 
 def _reason_of(check: Check) -> str:
-    premise = check.changed_premise and f"This check {check.changed_premise}. "
-    return premise + check.reason
+    if check.changed_premise:
+        return f"This check {check.changed_premise}. {check.reason}"
+    return check.reason
 
 
 def _describe_loss(check: Check) -> str:

@@ -115,30 +115,41 @@ def _choose_address(
         )
     if running and not (hub or port):
         port, public_url = running.port, running.public_url
-    if "google.colab" in sys.modules and not public_url:
+    if not public_url:
+        _check_reachable(hub, prefix)
+    if running and port in (None, 0, running.port):
+        port = running.port
+    else:
+        port = _free_port(port or 0)
+    if hub:
+        return port, f"{_base_url(hub, prefix)}proxy/{port}"
+    if public_url:
+        public_url = public_url.rstrip("/")
+        parse_site(public_url)
+    return port, public_url or None
+
+
+def _check_reachable(hub: str | None, hub_prefix: str | None) -> None:
+    """Raise `ValueError` if a browser is known not to reach a server that has no `public_url`."""
+    if "google.colab" in sys.modules:
         raise ValueError(
             "in Colab, your browser can only reach the dashboard through a proxy: pass port=5000, "
             'public_url=google.colab.output.eval_js("google.colab.kernel.proxyPort(5000)"); or '
             "use rs.run, which shows a run without a server"
         )
-    if prefix and not (hub or public_url):
+    if hub_prefix and not hub:
         raise ValueError(
             "your browser can only reach the dashboard through JupyterHub: install "
             "jupyter-server-proxy there, and pass the hub's address, as in "
             "hub='https://hub.example'"
         )
-    port = running.port if running and port in (None, 0, running.port) else _free_port(port or 0)
-    if hub:
-        return port, f"{_base_url(hub, prefix)}proxy/{port}"
-    if public_url:
-        parse_site(public_url := public_url.rstrip("/"))
-    return port, public_url or None
 
 
 def _base_url(address: str, hub_prefix: str | None) -> str:
     """Return Jupyter's base URL with a final slash. `address` may be that of any of its pages."""
     url = urlsplit(address.strip())
-    parse_site(origin := f"{url.scheme}://{url.netloc}" if url.netloc else address)
+    origin = f"{url.scheme}://{url.netloc}" if url.netloc else address
+    parse_site(origin)
     path = hub_prefix or _JUPYTER_PAGE.sub("", url.path)
     return f"{origin}{path.rstrip('/')}/"
 
