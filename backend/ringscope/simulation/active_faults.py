@@ -175,39 +175,43 @@ class ActiveFaults:
         if fault.exclusion_key is not None:
             self.end(fault.replaces)
         if begun.effect is None or begun.effect.probability > 0:
-            self._faults.append(begun)
-            self._emit(FaultBegan(now, fault, live))
-            fault.on_tick(self._cluster, key)
-            if isinstance(fault, StepCrash):
-                self.crash_points[fault.sender] = Countdown(fault, self._report_strike)
-            # Thousands of faults may each be waiting for one kind of message, so we avoid
-            # `_changed`, which visits all faults.
-            if begun.effect and begun.effect.kind:
-                self._network.kind_effects.add(fault, key, begun.effect)
-                self._next_end = min(self._next_end, fault.end_tick or NEVER)
-                self._acts_each_tick |= _acts_each_tick(fault)
-            else:
-                self._changed([begun])
-                self._expect_strike(begun)
+            self._activate(begun, live)
         return None
+
+    def _activate(self, begun: _ActiveFault, live: Sequence[int]) -> None:
+        fault, key, _, effect = begun
+        self._faults.append(begun)
+        self._emit(FaultBegan(self._cluster.tick, fault, live))
+        fault.on_tick(self._cluster, key)
+        if isinstance(fault, StepCrash):
+            self.crash_points[fault.sender] = Countdown(fault, self._report_strike)
+        # Thousands of faults may each be waiting for one kind of message, so we avoid `_changed`,
+        # which visits all faults.
+        if effect and effect.kind:
+            self._network.kind_effects.add(fault, key, effect)
+            self._next_end = min(self._next_end, fault.end_tick or NEVER)
+            self._acts_each_tick |= _acts_each_tick(fault)
+        else:
+            self._changed([begun])
+            self._expect_strike(begun)
 
     def end(self, which: Callable[[LastingFault], bool]) -> bool:
         """End every active fault for which `which` is true. Return whether any ended."""
         ended = [begun for begun in self._faults if which(begun.fault)]
-        if ended:
-            gone = {*map(id, ended)}
-            self._faults = [begun for begun in self._faults if id(begun) not in gone]
-            if of_kinds := [
-                active.fault for active in ended if active.effect and active.effect.kind
-            ]:
-                self._network.kind_effects.remove(of_kinds)
-            for begun in ended:
-                self.strikes.awaited.pop(begun.fault, None)
-                if isinstance(begun.fault, StepCrash):
-                    self.crash_points.pop(begun.fault.sender, None)
-                self._emit(FaultEnded(self._cluster.tick, begun.fault))
-            self._changed(ended)
-        return bool(ended)
+        if not ended:
+            return False
+        gone = set(map(id, ended))
+        self._faults = [begun for begun in self._faults if id(begun) not in gone]
+        of_kinds = [begun.fault for begun in ended if begun.effect and begun.effect.kind]
+        if of_kinds:
+            self._network.kind_effects.remove(of_kinds)
+        for begun in ended:
+            self.strikes.awaited.pop(begun.fault, None)
+            if isinstance(begun.fault, StepCrash):
+                self.crash_points.pop(begun.fault.sender, None)
+            self._emit(FaultEnded(self._cluster.tick, begun.fault))
+        self._changed(ended)
+        return True
 
     def end_for_peer(self, peer: int) -> None:
         """End any pause, slowdown or pending crash of `peer`. Call this when the peer stops."""
@@ -261,7 +265,10 @@ class ActiveFaults:
 
         Peer 1 is at index 0. Returns None if no peer skips the tick.
         """
-        if not (self._speeds and (resting := self.resting_peers(now))):
+        if not self._speeds:
+            return None
+        resting = self.resting_peers(now)
+        if not resting:
             return None
         mask = np.zeros(self._cluster.size, bool)
         mask[[peer - 1 for peer in resting]] = True
@@ -269,9 +276,9 @@ class ActiveFaults:
 
     def resting_peers(self, now: int) -> list[int]:
         """Return the peers that skip tick `now` because they are paused or slowed."""
-        return (
-            [fault.peer for fault in self._speeds if fault.is_resting(now)] if self._speeds else []
-        )
+        if not self._speeds:
+            return []
+        return [fault.peer for fault in self._speeds if fault.is_resting(now)]
 
     def pace(self, peer: int) -> int:
         """Return the number of ticks between two turns of `peer`: normally 1, and 0 if paused."""
@@ -341,15 +348,15 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
         if not here.any() or not there.any():
             return []
         first, second = _peers_of_side(here, there), _peers_of_side(there, here)
-        back = effect.links is not None and effect.links.both
-        return (
-            [LinkGroup(first, second), LinkGroup(second, first)]
-            if back
-            else [LinkGroup(first, second)]
-        )
-    groups = []
+        groups = [LinkGroup(first, second)]
+        if effect.links is not None and effect.links.both:
+            groups.append(LinkGroup(second, first))
+        return groups
     locations = np.unique(places)
-    for location in locations if len(locations) <= PLACES_SHOWN else []:
+    if len(locations) > PLACES_SHOWN:
+        return []
+    groups = []
+    for location in locations:
         apart = abs(places.astype(int) - int(location))
         beyond = np.minimum(apart, effect.circle - apart) > effect.reach
         if beyond.any():

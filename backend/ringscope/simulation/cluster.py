@@ -252,12 +252,8 @@ class Cluster:
             if crashed := end_tick(now):
                 for peer in crashed:
                     self.fail(peer)
-            if deferred := self._host.deferred_crashes:
-                self._host.deferred_crashes = {}
-                self._crashed_late = now, [*deferred]
-                for peer, group_failure in deferred.items():
-                    if self.group.state[peer - 1] != DOWN:
-                        self.fail(peer, group_failure)
+            if self._host.deferred_crashes:
+                self._apply_deferred_crashes(now)
             if self.leaving:
                 self._finish_leaving(now)
             if self._replies and (self._replies.active or network.store_sent or now in self._due):
@@ -542,7 +538,9 @@ class Cluster:
                 "The course's framework does not start the store until tick "
                 f"{self._first_client_tick}."
             )
-        live = self._coordinators = self._coordinators or self.unpaused_members()
+        if not self._coordinators:
+            self._coordinators = self.unpaused_members()
+        live = self._coordinators
         if action.via is not None and action.via not in live:
             paused = action.via in self.active_faults.paused()
             why = "it is paused" if paused else "it is not a running member of the group"
@@ -554,8 +552,8 @@ class Cluster:
         coordinator = action.via or self._draw_coordinator(live, is_uncounted=is_uncounted)
         if not self._transactions:
             self._admit_clients()
-        transaction = self._transactions = self._transactions + 1
-        version = (self.active_faults.clock(coordinator), transaction, coordinator)
+        self._transactions += 1
+        version = (self.active_faults.clock(coordinator), self._transactions, coordinator)
         request = QueryRequest.of(action, version)
         quorum = self.scenario.write_quorum if action.writes else self.scenario.read_quorum
         first_event = len(self.events)
@@ -615,7 +613,8 @@ class Cluster:
                 group.cache_rings()
             turns = group.turns(now, in_flight, network.rules, until, needs_rings)
         network.send_membership(now + len(turns.counts) - 1, group.sent)
-        turns.counts[-1][0::2] = network.membership.sent, network.membership.lost
+        _, received, _ = turns.counts[-1]
+        turns.counts[-1] = [network.membership.sent, received, network.membership.lost]
         return turns
 
     def _undisturbed_until(self, until: int) -> int:
@@ -633,8 +632,14 @@ class Cluster:
         until = min(until, self.active_faults.quiet_until(self.tick))
         ticks = range(self.tick + 1, until)
         if may_crash:
-            return next((t for t in ticks if t in self._due or t - 1 in self._wake_ups), until)
-        return next(filter(self._disturbs, filter(self._due.__contains__, ticks)), until)
+            for tick in ticks:
+                if tick in self._due or tick - 1 in self._wake_ups:
+                    return tick
+        else:
+            for tick in ticks:
+                if tick in self._due and self._disturbs(tick):
+                    return tick
+        return until
 
     def _disturbs(self, tick: int) -> bool:
         """Return whether a batch of ticks must stop before `tick`, which has scheduled actions.
@@ -692,7 +697,8 @@ class Cluster:
         """
         by_target: dict[int, list[StoreEnvelope]] = {}
         for envelope in arriving:
-            if (target := envelope[1]) in by_target:
+            target = envelope[1]
+            if target in by_target:
                 by_target[target].append(envelope)
             else:
                 by_target[target] = [envelope]
@@ -709,6 +715,14 @@ class Cluster:
         self, now: int, layer: Layer, sent: Sequence[int], received: Sequence[int]
     ) -> None:
         self.events.append(MessagesCounted(now, layer, sent, received))
+
+    def _apply_deferred_crashes(self, now: int) -> None:
+        deferred = self._host.deferred_crashes
+        self._host.deferred_crashes = {}
+        self._crashed_late = now, list(deferred)
+        for peer, group_failure in deferred.items():
+            if self.group.state[peer - 1] != DOWN:
+                self.fail(peer, group_failure)
 
     def _finish_leaving(self, now: int) -> None:
         """Move each leaving peer to the next stage of its departure.

@@ -8,7 +8,7 @@ valgrind is installed, we use it to find the line that is to blame.
 
 import re
 import shutil
-from collections.abc import Container, Mapping
+from collections.abc import Container, Iterable, Mapping
 from contextlib import closing, suppress
 from itertools import zip_longest
 from pathlib import Path
@@ -19,6 +19,7 @@ from ringscope.events import NodeFailed
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.cache import recall, remember
 from ringscope.nodes.cpp.code import CppCode
+from ringscope.nodes.cpp.lines import Place
 from ringscope.nodes.cpp.messages import CppMessage, named_parts
 from ringscope.nodes.cpp.process import Launch
 from ringscope.nodes.values import shorten
@@ -85,8 +86,10 @@ def examine_memory(scenario: Scenario) -> str | None:
     if _code(scenario).has_run_away:  # Each run could take seconds.
         return None
     inputs = _code(scenario).program(), scenario.text, shutil.which("valgrind")
-    if (known := recall(*inputs)) is None:
-        remember(known := _examine(scenario), *inputs)
+    known = recall(*inputs)
+    if known is None:
+        known = _examine(scenario)
+        remember(known, *inputs)
     return known or None
 
 
@@ -100,11 +103,11 @@ def _examine(scenario: Scenario) -> str:
 
 def _compare(scenario: Scenario) -> str:
     code, plain = _code(scenario), _collect_records(scenario, _PLAIN)
-    differences = (
-        _difference(code, plain, _collect_records(scenario, _SCRAMBLED))
-        for _ in range(_SCRAMBLED_RUNS)
-    )
-    if (difference := next(filter(None, differences), None)) is None:
+    for _ in range(_SCRAMBLED_RUNS):
+        difference = _difference(code, plain, _collect_records(scenario, _SCRAMBLED))
+        if difference:
+            break
+    else:
         return ""
     # Where addresses cannot be made constant, as in a container, even unscrambled runs differ.
     if always := _difference(code, plain, _collect_records(scenario, _PLAIN)):
@@ -156,26 +159,39 @@ def _effect(code: CppCode, record: _PeerRecord) -> _Effect:
     A binary message may contain addresses and padding, so only its size is kept.
     """
     tick, peer, (kind, *values) = record
-    fields: dict[str, str] = {}
     if kind == wire.SENT:
-        message = CppMessage(code, values[1], values[2], b"", 0)
-        text = message.fields().get("text", "")
-        if text and (fields := named_parts(text)):
-            # The course's `Message` class leaves this field uninitialised. If its value matters,
-            # later effects will differ.
-            fields.pop("replica", None)
-            text = "::".join(fields.values())
-        does = f"sends peer {values[0]} " + (f"“{text}”" if text else f"{len(values[2])} bytes")
-    elif kind == wire.MEMBER:
-        does = f"logs that peer {values[1][0]} {'joined' if values[2] else 'was removed'}"
-    elif kind == wire.RESULT:
-        key, value = map(wire.text_of, values[5:7])
-        fields = {"transID": str(values[4]), "key": key, "value": value}
-        does = f"logs {wire.KINDS[values[1]]} {'success' if values[2] else 'fail'}, "
+        target, channel, payload, stack = values
+        text, fields = _read_message(CppMessage(code, channel, payload, b"", 0))
+        content = f"“{text}”" if text else f"{len(payload)} bytes"
+        return _Effect(tick, peer, f"sends peer {target} {content}", stack, fields)
+    if kind == wire.MEMBER:
+        member_address, has_joined = values[1:3]
+        change = "joined" if has_joined else "was removed"
+        return _Effect(tick, peer, f"logs that peer {member_address[0]} {change}", values[-1])
+    if kind == wire.RESULT:
+        operation, is_success, _, transaction, key, value = values[1:7]
+        fields = {
+            "transID": str(transaction),
+            "key": wire.text_of(key),
+            "value": wire.text_of(value),
+        }
+        does = f"logs {wire.KINDS[operation]} {'success' if is_success else 'fail'}, "
         does += ", ".join(f"{name}={text}" for name, text in fields.items())
-    else:
-        does, values = "crashes", [values[1][0] if values[0] else b""]
-    return _Effect(tick, peer, does, values[-1], fields)
+        return _Effect(tick, peer, does, values[-1], fields)
+    is_endless = not values[0]  # Then the stacks are samples, which differ between runs.
+    return _Effect(tick, peer, "crashes", b"" if is_endless else values[1][0])
+
+
+def _read_message(message: CppMessage) -> tuple[str, dict[str, str]]:
+    """Return the text of `message` to compare, and its named fields. Both may be empty."""
+    text = message.fields().get("text", "")
+    fields = named_parts(text) if text else {}
+    if fields:
+        # The course's `Message` class leaves this field uninitialised. If its value matters, later
+        # effects will differ.
+        fields.pop("replica", None)
+        text = "::".join(fields.values())
+    return text, fields
 
 
 def _difference(
@@ -186,14 +202,20 @@ def _difference(
     The pair says what a peer did in one run, and what it did in the other. If it did nothing there
     in that tick, the second description is "does not".
     """
-    for a, b in zip_longest(first, second):
-        if a and b and a[:2] == b[:2] and a[2][:-1] == b[2][:-1]:
-            continue  # Formatting equal records would take as long as the run itself.
-        earlier, other = _effect(code, a or b), _effect(code, b or a)
-        if not (a and b) or earlier[:3] != other[:3]:
-            earlier, other = sorted((earlier, other), key=lambda effect: effect.tick)
-            is_alike = earlier != other and earlier[:2] == other[:2]
-            return earlier, other if is_alike else earlier._replace(does="does not")
+    for left, right in zip_longest(first, second):
+        has_both = left and right
+        # Formatting equal records would take as long as the run itself. So we first compare the
+        # ticks and peers, and the records without their stacks.
+        if has_both and left[:2] == right[:2] and left[2][:-1] == right[2][:-1]:
+            continue
+        effects = _effect(code, left or right), _effect(code, right or left)
+        earlier, other = sorted(effects, key=lambda effect: effect.tick)
+        is_same_turn = (earlier.tick, earlier.peer) == (other.tick, other.peer)
+        if has_both and is_same_turn and earlier.does == other.does:
+            continue
+        if is_same_turn and earlier != other:
+            return earlier, other
+        return earlier, earlier._replace(does="does not")
     return None
 
 
@@ -224,9 +246,16 @@ def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container
     unknown = (
         "The code probably reads uninitialised or freed memory, or depends on a memory address"
     )
-    if (valgrind := shutil.which("valgrind")) is None:
+    valgrind = shutil.which("valgrind")
+    if valgrind is None:
         return f"{unknown}. If you install valgrind, Ringscope may be able to show the line."
-    lines, printed = _code(scenario).lines, ""
+    printed = _run_valgrind(valgrind, scenario, until)
+    return _find_memory_error(_code(scenario), printed, functions) or f"{unknown}."
+
+
+def _run_valgrind(valgrind: str, scenario: Scenario, until: int) -> str:
+    """Run the ticks before `until` under valgrind, and return its log, or "" if there is none."""
+    printed = ""
     with suppress(OSError), TemporaryDirectory(prefix="ringscope-") as folder:
         log = Path(folder, "log")
         tool = (
@@ -240,14 +269,17 @@ def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container
         with suppress(ScenarioError, _RunawayError):  # Valgrind has used up its time limit.
             _collect_records(scenario, Launch(True, tool), until)
         printed = log.read_text("utf-8", "replace")
+    return printed
+
+
+def _find_memory_error(code: CppCode, printed: str, functions: Container[str]) -> str | None:
+    """Describe the first error in one of `functions` that valgrind has `printed`, if any."""
+    lines = code.lines
     has_unset_replica = False
     for report in re.sub(r"(?m)^==\d+== ?", "", printed).split("\n\n"):
         error = next((_ERRORS[prefix] for prefix in _ERRORS if report.startswith(prefix)), None)
         frames = _FRAME.findall(report.partition(" Address 0x")[0])
-        own_frames = (
-            (name, at) for name, file, line in frames if (at := lines.own(file, int(line)))
-        )
-        function, location = next(own_frames, ("", None))
+        function, location = _find_own_frame(code, frames)
         # Reports that mention `ringscope_taking` are about reads by our driver.
         is_related = function in functions and "ringscope_taking" not in report
         is_harmless = any(
@@ -262,4 +294,14 @@ def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container
         is_certain = not is_harmless and (is_direct or not has_unset_replica)
         if error and location and is_related and is_certain:
             return f"{location}: {lines.quote(location)} {error}, according to valgrind."
-    return f"{unknown}."
+    return None
+
+
+def _find_own_frame(
+    code: CppCode, frames: Iterable[tuple[str, str, str]]
+) -> tuple[str, Place | None]:
+    """Return the function and the location of the first frame that is in the student's code."""
+    for function, file, line in frames:
+        if location := code.lines.own(file, int(line)):
+            return function, location
+    return "", None

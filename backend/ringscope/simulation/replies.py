@@ -77,14 +77,15 @@ class _Followed:
         is_open = ended is None or ended.tick == now
         replies, self.underway, arrivals = self.underway, [], []
         for reply in replies:
+            replica = reply[0]
             if id(reply) in received:
                 arrivals.append(reply)
-                if not is_open and states[reply[0]] == "unsent":
-                    states[reply[0]] = "late"
+                if not is_open and states[replica] == "unsent":
+                    states[replica] = "late"
             elif id(reply) in in_network:
                 self.underway.append(reply)
-            elif states[reply[0]] == "unsent":
-                states[reply[0]] = "lost"
+            elif states[replica] == "unsent":
+                states[replica] = "lost"
         if is_open:
             self.count(arrivals)
         shown = states.copy() if self.underway else states
@@ -92,12 +93,13 @@ class _Followed:
             # After the end, another attempt cannot help, and must not hide the loss that mattered.
             if shown[source] == "unsent" or (ended is None and shown[source] != "arrived"):
                 shown[source] = "underway"
-        tally = tuple(shown.values()), self.is_write, self.replicas, self.quorum
+        shown_states = tuple(shown.values())
+        tally = shown_states, self.is_write, self.replicas, self.quorum
         if tally != self._last_tally:
             self._last_tally = tally
             replicas = None if self.replicas == self._first_replicas else self.replicas
             quorum = None if self.quorum == self._first_quorum else self.quorum
-            self.tallies += (ReplyTally(now, tally[0], self.is_write, replicas, quorum),)
+            self.tallies += (ReplyTally(now, shown_states, self.is_write, replicas, quorum),)
 
 
 class _FollowedInStore(_Followed):
@@ -137,12 +139,15 @@ class _FollowedInStore(_Followed):
 
         If so, a reply that does not fit the round is a rejection, and not from an earlier round.
         """
-        return replica in self.states and any(
-            type(message) is WriteRequest and message.copy == self._proposal
-            if self.is_write
-            else type(message) is QueryRequest and message.version == self._version
-            for _, _, message in inboxes.get(replica, ())
-        )
+        if replica not in self.states:
+            return False
+        for _, _, message in inboxes.get(replica, ()):
+            if self.is_write:
+                if type(message) is WriteRequest and message.copy == self._proposal:
+                    return True
+            elif type(message) is QueryRequest and message.version == self._version:
+                return True
+        return False
 
     def count(self, arrivals: Sequence[Envelope[Any]]) -> None:
         states, held, self.quorum = self.states, self._pending.held, self._pending.quorum
@@ -156,9 +161,10 @@ class _FollowedInStore(_Followed):
         # The coordinator stops counting at its quorum, but all replies of that tick are in time.
         is_complete = self.ended is not None and len(held) >= self.quorum
         for reply in arrivals:
-            if states[reply[0]] != "arrived":
+            replica = reply[0]
+            if states[replica] != "arrived":
                 is_valid = is_complete and self._fits_round(reply)
-                states[reply[0]] = "arrived" if is_valid else "ignored"
+                states[replica] = "arrived" if is_valid else "ignored"
 
 
 class _FollowedInCode(_Followed):
@@ -199,7 +205,8 @@ class _FollowedInCode(_Followed):
             if not is_reply:
                 kinds = requests.setdefault((source, target), [])
                 if kind not in kinds:
-                    if kinds and source == coordinator and target in self.states and not self.ended:
+                    asks_replica = source == coordinator and target in self.states
+                    if kinds and asks_replica and not self.ended:
                         self._begin_round(target, kind, inboxes)
                     kinds.append(kind)
             elif source in self.states:
@@ -256,13 +263,17 @@ class ReplyWatcher:
         """Take the `events` of tick `now`, and return further events about its replies."""
         self._read_events(events)
         followed, active = self._followed, self.active
-        for envelope in self._network.store_sent if followed else ():
-            if (transaction := envelope[2].transaction) in followed:
-                operation = active[transaction] = followed[transaction]
-                operation.sent.append(envelope)
+        if followed:
+            for envelope in self._network.store_sent:
+                transaction = envelope[2].transaction
+                if transaction in followed:
+                    operation = active[transaction] = followed[transaction]
+                    operation.sent.append(envelope)
         if not active:
             return []
-        inboxes = self.inboxes[1] if self.inboxes[0] == now else {}
+        inbox_tick, inboxes = self.inboxes
+        if inbox_tick != now:
+            inboxes = {}
         received = {*map(id, chain.from_iterable(inboxes.values()))}
         in_network = {*map(id, self._in_network(now))}
         changed = []
@@ -272,7 +283,8 @@ class ReplyWatcher:
             operation.take_replies(now, inboxes)
             operation.sent.clear()
             operation.deliver(now, received, in_network)
-            if operation.tallies is not tallies or len(replies) > known or operation.started == now:
+            has_changed = operation.tallies is not tallies or len(replies) > known
+            if has_changed or operation.started == now:
                 changed.append((transaction, tuple(replies.values()), operation.tallies))
             if operation.ended and not operation.underway:
                 del active[transaction]

@@ -125,8 +125,10 @@ class RerunCache:
         if self._last is not None and self._last.tick > tick:
             self._drop_cluster()
         last, self._last = self._last, None
-        best = None if self._checkpoints is None else self._checkpoints.latest_until(tick)
-        if self._checkpoints is None or best is None or (last and best <= last.tick):
+        if self._checkpoints is None:
+            return last
+        best = self._checkpoints.latest_until(tick)
+        if best is None or (last and best <= last.tick):
             return last
         return self._checkpoints.restore(best)
 

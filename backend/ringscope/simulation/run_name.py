@@ -180,8 +180,11 @@ class RunName:
             "--seed": self.seed,
             "--rules": self.rules,
         }
-        given = (word for pair in options.items() if pair[1] is not None for word in pair)
-        return [*(_word(name.source) for name in (self, *others)), *map(str, given)]
+        words = [_word(name.source) for name in (self, *others)]
+        for option, value in options.items():
+            if value is not None:
+                words += [option, str(value)]
+        return words
 
     def command(self, verb: str, *more: str, others: Sequence["RunName"] = ()) -> str:
         """Return a shell command ``ringscope <verb> ...`` that selects this run.

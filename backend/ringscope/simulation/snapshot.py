@@ -312,16 +312,17 @@ def _repairs(keys: Sequence[KeyView], sent: MessageColumns) -> Sequence[Repair]:
         for names, source, target, client, arrives in messages
         if names and arrives and not client
     ]
-    by_name = {key.key: key for key in keys} if background else {}
-    repairs = (
-        Repair(name, source, target)
-        for names, source, target in background
-        for name in names
-        if (key := by_name.get(name))
-        and source in key.holders
-        and target in key.replicas
-        and target not in key.holders
-    )
+    if not background:
+        return ()
+    by_name = {key.key: key for key in keys}
+    repairs = []
+    for names, source, target in background:
+        for name in names:
+            key = by_name.get(name)
+            if key is None or source not in key.holders:
+                continue
+            if target in key.replicas and target not in key.holders:
+                repairs.append(Repair(name, source, target))
     return tuple(dict.fromkeys(repairs))
 
 
@@ -374,8 +375,11 @@ class KeyViewCache:
                 self._keys = None
         if not self.newest:
             return []
-        if (members := host.ring_members()) != self._members or self._ring is None:
-            self._members, self._ring, self._views = [*members], Ring(members, *group.placement), {}
+        members = host.ring_members()
+        if members != self._members or self._ring is None:
+            self._members = list(members)
+            self._ring = Ring(members, *group.placement)
+            self._views = {}
         by_value = not host.capabilities.has_versions
         self._keys = self._keys or sorted(self.newest)
         known, ring, positions = self._views.get, self._ring, group.placement.positions
@@ -389,16 +393,21 @@ class KeyViewCache:
             before, copies = self._seen.get(peer, {}), node.copies
             if copies == before:
                 continue
-            new = [*compress(copies, map(is_not, copies.values(), map(before.get, copies)))]
+            # Comparing by identity in `map` is much faster than a loop over all keys.
+            is_replaced = map(is_not, copies.values(), map(before.get, copies))
+            new = list(compress(copies, is_replaced))
             kept = len(copies) - sum(key not in before for key in new)
             gone = sorted(before.keys() - copies.keys()) if kept < len(before) else ()
             for key in (*new, *gone):
                 changed[key] = None
-                if (old := self._holders[key].pop(peer, None)) is not None:
-                    self.held[peer] -= old.value is not None
-                if (copy := copies.get(key)) is not None:
+                old = self._holders[key].pop(peer, None)
+                if old is not None and old.value is not None:
+                    self.held[peer] -= 1
+                copy = copies.get(key)
+                if copy is not None:
                     self._holders[key][peer] = copy
-                    self.held[peer] += copy.value is not None
+                    if copy.value is not None:
+                        self.held[peer] += 1
             self._seen[peer] = dict(copies)
         return [*changed]
 
@@ -406,7 +415,10 @@ class KeyViewCache:
         newest, fresh, stale = self.newest[key], list[int](), list[int]()
         for peer, copy in sorted(self._holders[key].items()):
             is_newest = copy.value == newest.value if by_value else copy == newest
-            (fresh if is_newest else stale).append(peer)
+            if is_newest:
+                fresh.append(peer)
+            else:
+                stale.append(peer)
         position = positions.of_key(key) / FULL_CIRCLE
         older = tuple(self._holders[key][peer].value for peer in stale) if stale else ()
         view = KeyView(key, position, newest.value or "", ring.replicas(key), fresh, stale, older)

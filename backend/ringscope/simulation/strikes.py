@@ -51,7 +51,9 @@ class Strikes:
                 for hit in hits:
                     if hit.fault not in self._struck and isinstance(hit.fault, LastingFault):
                         self.report(now, hit.fault)
-        for layer in self._network.layers if self.awaited else ():
+        if not self.awaited:
+            return
+        for layer in self._network.layers:
             for fault, meets in [*self.awaited.items()]:
                 if meets(layer, now):
                     self.report(now, fault)

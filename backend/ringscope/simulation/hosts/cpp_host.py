@@ -117,7 +117,7 @@ class CppHost(CourseHost[CppPeer]):
         """Stop a peer. Its C++ objects are kept, because messages in flight may point into them."""
         super().stop(now, peer)
         self._crashes.append((wire.CRASH, peer, now, ()))
-        self.requests = [request for request in self.requests if request[0][1] != peer]
+        self.requests = [(call, number) for call, number in self.requests if call[1] != peer]
 
     def close(self) -> None:
         """Stop the child process that runs the peers."""
@@ -152,12 +152,15 @@ class CppHost(CourseHost[CppPeer]):
                 (wire.RECEIVE_MP1, peer, time, [envelope[2].payload for envelope in inbox][::-1])
             )
         calls += reversed(loops)
-        self._execute_calls(now, calls + rings if now >= self._store_from else calls, inboxes)
+        if now >= self._store_from:
+            calls += rings
+        self._execute_calls(now, calls, inboxes)
         sent, self._gossip = self._gossip, []
         return sent
 
     def _construction(self, peer: int) -> wire.Call:
-        (node := self.nodes[peer - 1]).is_new = False
+        node = self.nodes[peer - 1]
+        node.is_new = False
         return wire.CONSTRUCT, peer, self.clock(peer), [b""] if node.keeps_keys else []
 
     def start(self, now: int, peer: int, keep: bool) -> int:
@@ -185,7 +188,8 @@ class CppHost(CourseHost[CppPeer]):
         operations = {}
         requests, self.requests = self.requests, []
         for call, transaction in requests:
-            if call[1] in inboxes:
+            _, coordinator, _, _ = call
+            if coordinator in inboxes:
                 operations[len(calls)] = transaction
                 calls.append(call)
             else:  # The coordinator has no turn in this tick.
@@ -229,12 +233,10 @@ class CppHost(CourseHost[CppPeer]):
         if self._process is None or self._is_closed or not is_there:
             return None
         call = wire.SHOW_MEMBER, peer, self.clock(peer), ()
-        answers = (
-            record[1] for record in self._exchange(now, [call], False) if record[0] == wire.ANSWER
-        )
-        return next(
-            (PeerVariables.of(answer, self.nodes[peer - 1].table) for answer in answers), None
-        )
+        for record in self._exchange(now, [call], is_watched=False):
+            if record[0] == wire.ANSWER:
+                return PeerVariables.of(record[1], self.nodes[peer - 1].table)
+        return None
 
     # --- calls and their records ----------------------------------------------------------------
 
@@ -252,12 +254,11 @@ class CppHost(CourseHost[CppPeer]):
         """
         is_watched, code, nodes = now in self.watched, self.code, self.nodes
         records = self._exchange(now, calls, is_watched)
-        if self._scale and (stop := self._watch.find_stop(now, calls, inboxes, records)):
+        stop = self._watch.find_stop(now, calls, inboxes, records) if self._scale else None
+        if stop:
             # The records of the last calls are incomplete, but a crash among them may explain why
             # the process was stopped.
             records = [record for record in records if record[0] in (wire.CALL, wire.CRASHED)]
-        else:
-            stop = None
         recent, posts = self.clients.recent, (self._gossip.append, self._post)
         watched: list[CppCall] = []
         # These variables describe the call that the following records belong to.
@@ -266,7 +267,8 @@ class CppHost(CourseHost[CppPeer]):
             if record[0] == wire.SENT:
                 _, target, channel, payload, stack = record
                 message = CppMessage(code, channel, payload, stack, transaction)
-                posts[channel](envelope := (peer, target, message))
+                envelope = peer, target, message
+                posts[channel](envelope)
                 if step >= wire.CLIENT_CREATE:
                     self.clients.record_student_id(transaction, message.own_transaction)
                 if is_watched:
@@ -295,7 +297,8 @@ class CppHost(CourseHost[CppPeer]):
             if is_watched:
                 watched[-1].records.append(record)
         self._events = None
-        if stop := self._failures.stop or stop:
+        stop = self._failures.stop or stop
+        if stop:
             self._failures.stop, code.has_run_away = stop, True
         for call in watched:
             self.watcher(call)

@@ -71,7 +71,7 @@ class ClaimChecker:
         for claim in self._invariants:
             if not (nodes or claim.sees_crashes):
                 continue
-            error = self._refute(claim, nodes, paused, True)
+            error = self._refute(claim, nodes, paused, is_invariant=True)
             if error is None:
                 continue
             if self._is_due_to_pause(now, claim, running, paused):
@@ -79,11 +79,13 @@ class ClaimChecker:
             else:
                 self._invariants = [other for other in self._invariants if other is not claim]
                 events.append(InvariantViolated(now, claim.text, error))
-        for number, (claim, was_true) in enumerate(self._eventualities.items() if nodes else ()):
-            error = self._refute(claim, nodes, paused, False)
-            if (error is None) != was_true:
-                self._eventualities[claim] = error is None
-                events.append(EventuallyChanged(now, number, error is None, error or ""))
+        if nodes:
+            for number, (claim, was_true) in enumerate(self._eventualities.items()):
+                error = self._refute(claim, nodes, paused, is_invariant=False)
+                is_true = error is None
+                if is_true != was_true:
+                    self._eventualities[claim] = is_true
+                    events.append(EventuallyChanged(now, number, is_true, error or ""))
         for runner in running:
             runner.forget_reads()
         return events

@@ -121,7 +121,8 @@ class NodeHost(LocalHost[NodeRunner]):
         The node itself is also kept if an invariant or the dashboard needs it after the crash.
         """
         super().save_disk(peer)
-        if (runner := self.nodes[peer - 1]).is_running:
+        runner = self.nodes[peer - 1]
+        if runner.is_running:
             self.claims.on_crash(runner.node)
         if self.disks[peer] and "_look_" in self.code.members:
             self._crashed[peer] = runner
@@ -215,14 +216,15 @@ class NodeHost(LocalHost[NodeRunner]):
         """
         if self.clients.recent:
             self.clients.expire(now)
-        if (claims := self.claims) and (
-            (running := [runner for runner in self.nodes if runner.is_running]) or claims.crashed
-        ):
-            paused = self._resting(now)
-            for event in claims.check(now, running, paused):
-                self.emit(event)
-            if self._vacuity and (self.is_watched or self._records_exercised):
-                self._check_vacuity(now, self._vacuity, running, paused)
+        claims = self.claims
+        if claims:
+            running = [runner for runner in self.nodes if runner.is_running]
+            if running or claims.crashed:
+                paused = self._resting(now)
+                for event in claims.check(now, running, paused):
+                    self.emit(event)
+                if self._vacuity and (self.is_watched or self._records_exercised):
+                    self._check_vacuity(now, self._vacuity, running, paused)
         if self.allowance:
             self.allowance.end_tick()
         return self.failures.end_tick(now, self.running_peers, self.emit)

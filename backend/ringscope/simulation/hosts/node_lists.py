@@ -94,11 +94,16 @@ class NodeLists(MemberLists):
 
         It works in most turns: when the members are the same as before, and none is suspected.
         """
-        members, (listed, suspected) = node.members, self._views[peer]
+        members = node.members
+        listed, suspected = self._views[peer]
         suspects = getattr(node, "suspects", None)
-        if suspected or not (suspects is None or (type(suspects) is set and not suspects)):
+        names_no_suspect = suspects is None or (type(suspects) is set and not suspects)
+        if suspected or not names_no_suspect:
             return False
-        if type(members) is not dict or len(members) - (peer in members) != len(listed):
+        if type(members) is not dict:
+            return False
+        other_members = len(members) - 1 if peer in members else len(members)
+        if other_members != len(listed):
             return False
         row, first = [ABSENT] * self.size, now - self.t_fail if now > self.t_fail else 0
         for member in listed:
@@ -121,12 +126,15 @@ class NodeLists(MemberLists):
         if not isinstance(node.members, Mapping):
             return dict.fromkeys(node.members, now)
         skew, members = node.now - now, node.members.items()
-        return {m: min(tick - skew, now) if type(tick) is int else now for m, tick in members}
+        return {
+            member: min(tick - skew, now) if type(tick) is int else now for member, tick in members
+        }
 
     def _changes(
         self, now: int, peer: int, listed: set[int], suspected: set[int]
     ) -> Iterator[MembershipEvent]:
-        (was_listed, was_suspected), self._views[peer] = self._views[peer], (listed, suspected)
+        was_listed, was_suspected = self._views[peer]
+        self._views[peer] = listed, suspected
         if listed and self.state[peer - 1] == JOINING:
             self.state[peer - 1] = MEMBER
         self.invalidate_ring(peer - 1)
