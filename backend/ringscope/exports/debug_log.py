@@ -271,7 +271,8 @@ class DebugLog:
             self._log_time(event.tick)
         if self._end is not None:
             del self._lines[self._end :]
-            self._end = 0 if self._file else self._end
+            if self._file:
+                self._end = 0  # The kept lines go to the file now.
         if self._file is None:
             self._ticks += [event.tick] * (len(self._lines) - len(self._ticks))
         elif self._lines:
@@ -284,7 +285,7 @@ class DebugLog:
         The course's program writes this line after a tick's membership lines and before its store
         lines.
         """
-        if 0 < tick != self._time_line_due:
+        if tick > 0 and tick != self._time_line_due:
             self._time_line_due = tick
             if self._is_time_keeper_up:
                 self._record(TIME_KEEPER, tick, f"@@time={tick}")

@@ -58,10 +58,8 @@ def peer_facts(event: AnyEvent) -> Iterator[tuple[int, str]]:
         case OperationStarted(coordinator=peer, transaction=number, kind=kind, key=key):
             yield peer, f"begins operation {number}: {kind} {key}"
         case ReplicaAnswered(peer=peer, transaction=number, kind=kind, ok=ok):
-            yield (
-                peer,
-                f"{'carries' if ok else 'cannot carry'} out the {kind} of operation {number}",
-            )
+            verb = "carries" if ok else "cannot carry"
+            yield peer, f"{verb} out the {kind} of operation {number}"
         case OperationEnded(coordinator=peer, transaction=number, outcome=outcome):
             yield peer, f"ends operation {number}: {outcome}"
         case CopyStored(peer=peer, key=key, cause=cause):

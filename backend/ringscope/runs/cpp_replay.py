@@ -45,7 +45,8 @@ class Recording:
         except ValueError as error:
             raise QueryError(str(error)) from None
         with closing(inputs.cluster(sent is not None)) as cluster:
-            if not isinstance(host := cluster.hosting, CppHost):
+            host = cluster.hosting
+            if not isinstance(host, CppHost):
                 raise QueryError(
                     "this run has no C++ code to debug; pass your C++ folder, or add --node"
                 )
@@ -107,12 +108,16 @@ class Recording:
             raise QueryError(
                 f"peer {peer} is not running at tick {tick}; choose another peer or tick"
             )
+        if location:
+            return Stop(tick, peer, location)
         crashes = [crash for crash in self.crashes if (crash.tick, crash.peer) == (tick, peer)]
-        if location or crashes:
-            return Stop(tick, peer, location) if location else _at_crash(crashes[0])
+        if crashes:
+            return _at_crash(crashes[0])
         calls = [call for call in self._calls if (call.tick, call.peer) == (tick, peer)]
+        if calls:
+            return Stop(tick, peer, _method(max(calls, key=_interest).name))
         usual = "nodeLoop" if self._inputs.scenario.membership == "NODE" else "checkMessages"
-        return Stop(tick, peer, _method(max(calls, key=_interest).name if calls else usual))
+        return Stop(tick, peer, _method(usual))
 
     def stop_at_message(self) -> Stop:
         """Return a breakpoint where a peer receives the `message` chosen in `Recording(...)`.
@@ -120,7 +125,8 @@ class Recording:
         If the message is never received, the breakpoint is where it is sent. Raises `QueryError` if
         the student's code sent no such message.
         """
-        if not isinstance(content := self._content, CppMessage):
+        content = self._content
+        if not isinstance(content, CppMessage):
             raise QueryError(
                 "your code sends no message with this id in this run; you can find the message "
                 "ids in the dashboard"
@@ -131,8 +137,10 @@ class Recording:
                     return Stop(call.tick, call.peer, line, call.place)
                 return Stop(call.tick, call.peer, _method(call.name))
         sender, frames = self._calls[0], self._host.code.lines.of(content.stack)
-        where = f"{basename(frames[0].file)}:{frames[0].line}" if frames else _method(sender.name)
-        return Stop(sender.tick, sender.peer, where, sender.place if frames else None)
+        if not frames:
+            return Stop(sender.tick, sender.peer, _method(sender.name), None)
+        where = f"{basename(frames[0].file)}:{frames[0].line}"
+        return Stop(sender.tick, sender.peer, where, sender.place)
 
     def _line_after_taking(self, function: str) -> str:
         sources = self._host.code.sources
@@ -143,9 +151,10 @@ class Recording:
         code = without_comments(next(texts, ""))
         if layer == 1 and "MP1Node::recvCallBack" in code:
             return "MP1Node::recvCallBack"
-        lines = enumerate(code.split("\n"), 1)
-        taking = (n for n, line in lines if f"mp{layer}q" in line and _TAKES_MESSAGE.search(line))
-        return next((f"{file}:{number + 1}" for number in taking), "")
+        for number, line in enumerate(code.split("\n"), 1):
+            if f"mp{layer}q" in line and _TAKES_MESSAGE.search(line):
+                return f"{file}:{number + 1}"
+        return ""
 
 
 def _at_crash(crash: NodeFailed) -> Stop:

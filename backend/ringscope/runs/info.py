@@ -41,12 +41,14 @@ class WorkloadInfo(msgspec.Struct, frozen=True):
     @classmethod
     def of(cls, workload: DeclaredWorkload) -> "WorkloadInfo":
         """Describe `workload` for the dashboard."""
-        key, kinds = [()] * workload.has_keys, workload.handled
-        choices = {
-            kind: [*key, *(argument.choices for argument in workload.operations[kind].arguments)]
-            for kind in kinds
-        }
-        return cls(workload.name, workload.rule, [*map(workload.usage, kinds)], choices)
+        choices = {}
+        for kind in workload.handled:
+            words = [argument.choices for argument in workload.operations[kind].arguments]
+            if workload.has_keys:
+                words.insert(0, ())  # Any word can be a key.
+            choices[kind] = words
+        forms = [workload.usage(kind) for kind in workload.handled]
+        return cls(workload.name, workload.rule, forms, choices)
 
 
 class NodeInfo(msgspec.Struct, frozen=True):
@@ -284,13 +286,18 @@ def _node_info(scenario: Scenario) -> NodeInfo | None:
     from ringscope.scenario.with_node import can_be_graded  # This imports all code for nodes.
 
     workload, features = scenario.workload, features_under(code, scenario.rules)
+    lists: Literal["node", "protocol"] | None = None
+    if scenario.membership != "NODE":
+        lists = "protocol"
+    elif features.keeps_members:
+        lists = "node"
     return NodeInfo(
         code.name,
         code.reference,
         code.operations,
         scenario.capabilities.messages or (),
         features.uses_ring,
-        "protocol" if scenario.membership != "NODE" else "node" if features.keeps_members else None,
+        lists,
         WorkloadInfo.of(workload) if workload else None,
         code.language,
         scenario.capabilities.gossip,

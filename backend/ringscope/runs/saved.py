@@ -114,10 +114,8 @@ def save_run(
     rerun.cache.alternatives = {}
     recorder = _Recorder(inputs, info.id, rerun)
     *_, story = build_story(rerun, recorder.ticks(), recorder.engine.history_builder.monitor)
-    history, keys = (
-        recorder.engine.history(),
-        recorder.engine.keys(info.tick, max_keys=MAX_SAVED_KEYS),
-    )
+    history = recorder.engine.history()
+    keys = recorder.engine.keys(info.tick, max_keys=MAX_SAVED_KEYS)
     wrong = {key.misplaced[-1] for key in keys.keys if key.misplaced}
     worst_first = sorted(
         history.operations,
@@ -171,7 +169,7 @@ def _other_run(
     inputs: RunInputs, ticks: set[int], yield_now: Callable[[], object]
 ) -> SavedOtherRun:
     engine = RunEngine(inputs, "")
-    with closing(cluster := engine.cluster):
+    with closing(engine.cluster) as cluster:
         before = cluster.snapshot()
         pictures = [_fields(before)]
         for tick in range(min(max(ticks) + 1, inputs.ticks)):
@@ -181,7 +179,9 @@ def _other_run(
                     f"causes in the explanation, and this repeated run failed: {error}."
                 )
             if tick in ticks:
-                pictures.append(difference(before, before := cluster.snapshot()))
+                after = cluster.snapshot()
+                pictures.append(difference(before, after))
+                before = after
             yield_now()
         return SavedOtherRun(engine.history(), pictures)
 
@@ -219,11 +219,14 @@ class _Recorder:
             self._record(number + 1)
             yield tick
             rerun.yield_now()
-        if sent <= MAX_SAVED_MESSAGES and (window := messages.window()).every == 1:
-            self.messages = window
+        if sent <= MAX_SAVED_MESSAGES:
+            window = messages.window()
+            if window.every == 1:
+                self.messages = window
 
     def _record(self, tick: int) -> None:
-        before, self._snapshot = self._snapshot, self.engine.cluster.snapshot(keys=self._key_views)
+        before = self._snapshot
+        self._snapshot = self.engine.cluster.snapshot(keys=self._key_views)
         self.pictures.append(difference(before, self._snapshot))
         with yielding(self._rerun.yield_now):
             grade = self.engine.grade(tick, self._injected)
@@ -263,7 +266,7 @@ def difference(before: Snapshot, after: Snapshot) -> dict[str, Any]:
 def _elements(old: Sequence[Any] | None, new: Sequence[Any] | None) -> dict[str, Any]:
     if old is None or new is None or len(old) != len(new):
         return {"all": new}
-    at = [i for i, pair in enumerate(zip(old, new, strict=True)) if pair[0] != pair[1]]
+    at = [i for i in range(len(new)) if old[i] != new[i]]
     return {"at": at, "to": [new[i] for i in at]}
 
 
