@@ -20,6 +20,7 @@ class Notebook:
 
     def __init__(self):
         self.services = Mock()
+        self._pages = []
         self._app = Flask(__name__)
         self._app.testing = True
         self._socketio = SocketIO(self._app, async_mode="threading")
@@ -34,7 +35,13 @@ class Notebook:
     def open_page(self):
         page = self._socketio.test_client(self._app, namespace="/cell")
         assert send(page, "join", "c1") == self.get(CELL)
+        self._pages.append(page)
         return page
+
+    def reset(self):
+        self.services.reset_mock(return_value=True, side_effect=True)
+        while self._pages:
+            self._pages.pop().disconnect("/cell")
 
 
 def send(page, event, *arguments):
@@ -45,11 +52,16 @@ def events_of(page):
     return [(event["name"], *event["args"]) for event in page.get_received("/cell")]
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def notebook():
-    notebook = Notebook()
+    """The tests share it, because registering the routes takes longer than a test."""
+    return Notebook()
+
+
+@pytest.fixture(autouse=True)
+def new_cell(notebook):
+    notebook.reset()
     assert notebook.post(CELL, run="r1", plays_when_seen=True) == {"run": "r1"}
-    return notebook
 
 
 def test_a_cell_of_an_earlier_server_is_unknown(notebook):
