@@ -33,8 +33,11 @@ def compute_maxima(
         results = evaluate_rules(load_scenario(shipped()[test]), [], edition)
         return sum(result.with_explanation.max for result in results)
 
-    return {
-        kind: sum(map(max_points_of, names if tests is None or tests.official else ()))
-        + sum(test.points for test in (tests.test if tests else ()) if test.assignment == kind)
-        for kind, names in TESTS.items()
-    }
+    maxima = dict.fromkeys(TESTS, 0)
+    if tests is None or tests.official:
+        for kind, names in TESTS.items():
+            maxima[kind] += sum(map(max_points_of, names))
+    if tests:
+        for kind in TESTS:
+            maxima[kind] += sum(test.points for test in tests.test if test.assignment == kind)
+    return maxima

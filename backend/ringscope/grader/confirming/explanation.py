@@ -28,6 +28,7 @@ from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, h
 from ringscope.grader.confirming.undelivered import find_full_network
 from ringscope.grader.programs._harm import Harm
 from ringscope.grader.programs.crash import CrashReport, FaultyLine
+from ringscope.grader.programs.program import ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.standing import Standing, standing_in, with_named_branch
@@ -54,29 +55,49 @@ def explain_official_runs(
         official: The finished runs with the course's own main program.
         program: The built solution, which is run again to locate a crash.
     """
-    if (failure := _choose_failure(live, official)) is None:
+    failure = _choose_failure(live, official)
+    if failure is None:
         return _with_harmless_crash(live, official, program)
     name, seed, run = failure
     report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
     known = live.next if live.next and live.next.kind != "build" else None
-    losing = {live.scenario, *(s.name for s in live.scenarios if s.points < s.max)}
-    is_shared = any(scenarios[failed.scenario].name in losing for failed in official.failures)
-    if known and is_shared and not is_only_slow(live):
+    if known and _fail_in_same_scenario(live, official, scenarios) and not is_only_slow(live):
         if report:
             live = _with_crash_report(live, known, report, scenarios[name])
         if network := _find_measured_network_cause(failure):
             return replace(live, warnings=(network, *live.warnings))
         return live
+    return _with_new_cause(live, known, failure, report, scenarios[name])
+
+
+def _fail_in_same_scenario(
+    live: Standing, official: OfficialRuns, scenarios: Mapping[str, Scenario]
+) -> bool:
+    losing = {scenario.name for scenario in live.scenarios if scenario.points < scenario.max}
+    losing.add(live.scenario)
+    return any(scenarios[failed.scenario].name in losing for failed in official.failures)
+
+
+def _with_new_cause(
+    live: Standing,
+    known: Cause | None,
+    failure: FailedRun,
+    report: CrashReport | None,
+    scenario: Scenario,
+) -> Standing:
+    """Explain an official `failure` for which the cause `known` from the live runs is no reason."""
+    name, seed, run = failure
     # The live cause has cost no official points, so it is not the first thing to fix.
     kept = [known] if known else []
-    if network := _find_network_cause(failure, scenarios[name]):
+    if network := _find_network_cause(failure, scenario):
         network = replace(network, finding=f"In {name}: {network.finding}")
-        errors = map(_memory_warning, report.damaging if report else ())
+        errors = [_memory_warning(line) for line in report.damaging] if report else []
         return replace(live, next=network, scenario="", warnings=(*errors, *kept))
     if report:
         return replace(live, next=_crash_cause(report), scenario="", warnings=kept)
-    if other := _find_failing_seed(scenarios[name], live.seed):
-        kept = [cause for cause in kept if not (other.next and other.next.id == cause.id)]
+    if other := _find_failing_seed(scenario, live.seed):
+        if known and other.next and other.next.id == known.id:
+            kept = []
         return replace(other, scenarios=live.scenarios, warnings=(*other.warnings, *kept))
     cause = what_to_mend(run.section.checks)[0].cause
     cause = replace(
@@ -132,21 +153,28 @@ def _with_harmless_crash(
 
     Such a crash costs no points in the first assignment (MP1), but costs all points in the second.
     """
-    runs = ((name, *pair) for name, by_seed in official.runs.items() for pair in by_seed.items())
-    if (crashed := next((found for found in runs if found[2].crashed), None)) is None:
+    crashed = _find_crashed_run(official)
+    if crashed is None:
         return live
     name, seed, run = crashed
-    report = program.find_crash(name, seed, run.last_tick)
-    cause = (
-        _crash_cause(report)
-        if report
-        else defects.CRASHES.cause(f"The program ends with {run.ended}.")
-    )
+    if report := program.find_crash(name, seed, run.last_tick):
+        cause = _crash_cause(report)
+    else:
+        cause = defects.CRASHES.cause(f"The program ends with {run.ended}.")
     finding = (
         f"{cause.finding} The MP1 grading script ignores a crash, but the MP2 script gives no "
         "points after a crash."
     )
     return replace(live, warnings=(replace(cause, finding=finding), *live.warnings))
+
+
+def _find_crashed_run(official: OfficialRuns) -> tuple[str, int, ProgramRun] | None:
+    """Return the scenario, the seed and the result of the first run that crashed, if any."""
+    for name, by_seed in official.runs.items():
+        for seed, run in by_seed.items():
+            if run.crashed:
+                return name, seed, run
+    return None
 
 
 def _with_crash_report(
@@ -178,7 +206,8 @@ def _leads_to(error: FaultyLine, known: Cause, report: CrashReport, scenario: Sc
         return error.harm == Harm.AFTER_ERASE or not known.place
     if known.kind:
         return False
-    if {error.place, error.freed_at} & {known.place, known.shows_at} - {""}:
+    known_places = {known.place, known.shows_at} - {""}
+    if error.place in known_places or error.freed_at in known_places:
         return True
     # An error's tick comes from the log's last line, so it may be too early unless a crash follows.
     if error.harm == Harm.LIKELY and known.tick is not None and error.tick <= known.tick:
@@ -227,17 +256,23 @@ def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
     """
     measured = _find_measured_network_cause(failure)
     counted = find_full_network(RunInputs.of(scenario, failure.seed))
-    if measured or counted is None or counted.tick is None:
-        return counted or measured
+    if counted is None:
+        return measured
+    if measured or counted.tick is None:
+        return counted
     # MP2 has two networks, and `msgcount.log` has the counts of only one.
     is_store = failure.scenario in STORE_TESTS
     return counted if is_store and failure.run.last_tick >= counted.tick else None
 
 
 def _find_measured_network_cause(failure: FailedRun) -> Cause | None:
-    checks = [check for check in failure.run.section.checks if not check.passed]
-    causes = (cause for c in checks if c.explanation for cause in c.explanation.defects)
-    return next((cause for cause in causes if cause.id == defects.FULL_NETWORK.id), None)
+    for check in failure.run.section.checks:
+        if check.passed or not check.explanation:
+            continue
+        for cause in check.explanation.defects:
+            if cause.id == defects.FULL_NETWORK.id:
+                return cause
+    return None
 
 
 def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:

@@ -160,7 +160,10 @@ class CrashReport(NamedTuple):
 
     def find_culprit(self) -> FaultyLine | None:
         """Return the memory error that probably leads to the crash, or None if none does."""
-        return next(filter(self._leads_to_crash, self.damaging), None)
+        for line in self.damaging:
+            if self._leads_to_crash(line):
+                return line
+        return None
 
     def _leads_to_crash(self, line: FaultyLine) -> bool:
         fatal = self.fatal

@@ -73,7 +73,8 @@ def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
 
 def _report_line(code: NodeCode, number: int, frame: FrameType | None) -> None:
     """Handle SIGXCPU: print which line of the node is executing, and then exit by that signal."""
-    for caller in code.callers(frame)[:1] if frame else ():
+    if frame and (callers := code.callers(frame)):
+        caller = callers[0]
         # While a handler runs, `sys.stderr` collects what the node prints.
         print(f"error: {caller.file}:{caller.line}: stopped here", file=sys.__stderr__, flush=True)
     signal.signal(number, signal.SIG_DFL)

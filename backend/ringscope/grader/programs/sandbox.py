@@ -271,7 +271,9 @@ class Sandboxes:
         compiler = shlex.join([*usual, "--version"]) if shutil.which(usual[0]) else "true"
         command = ["/bin/sh", "-c", f"make --version && {compiler} && touch made"]
         sandbox, printed = self._base / "probe", self._base / "probed"
-        for self.bubblewrap in (True, False) if shutil.which("bwrap") else (False,):
+        choices = [True, False] if shutil.which("bwrap") else [False]
+        for uses_bubblewrap in choices:
+            self.bubblewrap = uses_bubblewrap
             work = new_sandbox(sandbox)
             try:
                 outcome = self.run(command, sandbox, limits, printed)

@@ -202,7 +202,8 @@ class SeededProgram:
             run_jobs([job], self._base)
         except CompilerError:
             raise GraderError("the compiler cannot build Ringscope's file clock.cpp") from None
-        (folder := self._base / f"clock-{len(self._clocks)}").mkdir()
+        folder = self._base / f"clock-{len(self._clocks)}"
+        folder.mkdir()
         folder.chmod(0o755)
         Path(shutil.copy(job.made, folder)).chmod(0o444)
         return self._sandboxes.share(folder) / job.made.name
@@ -227,10 +228,7 @@ class SeededProgram:
         check_disk_space(self._base)
         if outcome.code and not outcome.stopped and outcome.seconds < limits.cpu:
             output = printed.read_text("utf-8", "replace")
-            if (
-                symptom := find_machine_problem(outcome.code, output)
-                if outcome.started
-                else NOT_STARTED
-            ):
+            symptom = find_machine_problem(outcome.code, output) if outcome.started else NOT_STARTED
+            if symptom:
                 raise GraderError(symptom)
         return outcome

@@ -6,7 +6,6 @@ These are the skeleton (the assignment's starter code) and the staff's membershi
 import re
 from collections.abc import Callable, Mapping, Sequence
 from io import BytesIO
-from itertools import islice
 from typing import BinaryIO, NamedTuple
 
 from ringscope.course.official import Assignment
@@ -83,35 +82,51 @@ def check_staff_files(
     The staff's membership code `staff_mp1` must build with it, and must fill the member list.
     """
     programs = [work for work in submissions if work.files and not work.is_node]
-    for files in skeleton.values() if programs else ():
-        built, _ = try_files(files, False)
-        lacking = (name for name in SUBMITTED_FILES if name not in files)
-        why = built.error or built.reason
-        if not (
-            built.built
-            or _ERROR_IN_STUDENT_CODE.search(why)
-            or any(name in why for name in lacking)
-        ):
-            raise IntakeError(
-                f"the code passed to --skeleton does not build ({why}), so nobody was graded; "
-                "pass the assignment's complete folder"
-            )
-    stores = (work.files for work in programs if SOLUTION["mp2"] in work.files)
-    frameworks = [skeleton["mp2"]] if "mp2" in skeleton else [*islice(stores, _MAX_FRAMEWORKS)]
-    defect = ""
-    for files in frameworks if staff_mp1 else ():
-        built, printed = try_files({**files, **staff_mp1, **_probe(files)}, True)
-        if _RING in printed:
-            return
-        if _NO_RING in printed:
-            defect = "does not keep its members in memberNode->memberList, which a store needs"
-        # Without a skeleton, the student's changes to the framework may be to blame.
-        elif skeleton and built.error.removeprefix("./").partition(":")[0] in staff_mp1:
-            defect = f"does not build with the skeleton ({built.error})"
-    if defect:
+    if programs:
+        for files in skeleton.values():
+            _check_skeleton(files, try_files)
+    if not staff_mp1:
+        return
+    if defect := _find_mp1_defect(programs, skeleton, staff_mp1, try_files):
         raise IntakeError(
             f"the code passed to --staff-mp1 {defect}, so nobody was graded; pass another MP1"
         )
+
+
+def _check_skeleton(files: Files, try_files: TryFiles) -> None:
+    built, _ = try_files(files, False)
+    why = built.error or built.reason
+    if built.built or _ERROR_IN_STUDENT_CODE.search(why):
+        return
+    left_to_students = [name for name in SUBMITTED_FILES if name not in files]
+    if not any(name in why for name in left_to_students):
+        raise IntakeError(
+            f"the code passed to --skeleton does not build ({why}), so nobody was graded; "
+            "pass the assignment's complete folder"
+        )
+
+
+def _find_mp1_defect(
+    programs: Sequence[Submission], skeleton: Skeleton, staff_mp1: Files, try_files: TryFiles
+) -> str:
+    """Describe why stores cannot use `staff_mp1`, or return "" if no trial shows a defect."""
+    if "mp2" in skeleton:
+        frameworks = [skeleton["mp2"]]
+    else:
+        stores = [work.files for work in programs if SOLUTION["mp2"] in work.files]
+        frameworks = stores[:_MAX_FRAMEWORKS]
+    defect = ""
+    for files in frameworks:
+        built, printed = try_files({**files, **staff_mp1, **_probe(files)}, True)
+        if _RING in printed:
+            return ""
+        file_with_error = built.error.removeprefix("./").partition(":")[0]
+        if _NO_RING in printed:
+            defect = "does not keep its members in memberNode->memberList, which a store needs"
+        # Without a skeleton, the student's changes to the framework may be to blame.
+        elif skeleton and file_with_error in staff_mp1:
+            defect = f"does not build with the skeleton ({built.error})"
+    return defect
 
 
 def _probe(files: Files) -> Files:

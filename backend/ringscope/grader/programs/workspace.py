@@ -49,7 +49,8 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
         IntakeError: `kind` is None, so the assignment is unknown.
     """
     own = _regular_files(own)
-    if not skeleton and not any(name in own for name in MAKEFILES):
+    has_makefile = any(name in own for name in MAKEFILES)
+    if not skeleton and not has_makefile:
         has_sources = any(name in own for name in SUBMITTED_FILES)
         hint = "; --skeleton adds the assignment's own files" if has_sources else ""
         raise IncompleteError(f"there is no Makefile; {files_found(own)}{hint}")
@@ -64,15 +65,22 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     if SOLUTION[kind] not in own:
         raise IncompleteError(f"{describe_missing(SOLUTION[kind], own)}; {files_found(own)}")
     given = skeleton.get(kind) or next(iter(skeleton.values()))
-    files = _regular_files(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
+    return _regular_files(given) | _take_from_student(own, given)
+
+
+def _take_from_student(own: Files, given: Files) -> dict[str, UserFile]:
+    """Return the solution files in `own`, and the sources that they include but `given` lacks."""
+    solution = {name: own[name] for name in SUBMITTED_FILES if name in own}
+    given_names = {basename(name) for name in given}
     # Take only source files from the student, and in particular never a Makefile.
-    extra = {name: file for name, file in own.items() if name.endswith(_SOURCES)}
-    given_names = {*map(basename, given)}
-    extra = {name: file for name, file in extra.items() if basename(name) not in given_names}
-    extra |= {name: own[name] for name in SUBMITTED_FILES if name in own}
-    roots = extra.keys() & SUBMITTED_FILES
-    needed = {name for root in roots for name in included_files(root, extra)}
-    return files | {name: own[name] for name in sorted(needed)}
+    allowed = {
+        name: file
+        for name, file in own.items()
+        if name.endswith(_SOURCES) and basename(name) not in given_names
+    }
+    allowed |= solution
+    needed = {name for root in solution for name in included_files(root, allowed)}
+    return solution | {name: own[name] for name in sorted(needed)}
 
 
 def describe_missing(name: str, submitted: Files) -> str:
@@ -93,32 +101,31 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
     If the build failed, they also name the student's files that were left out or replaced.
     """
     from_skeleton = [name for name in SUBMITTED_FILES if name in files and name not in own]
-    notes = (
-        [
-            (
-                "These files are not in the graded folder, so the skeleton's versions were used: "
-                f"{join_words(from_skeleton)}."
-            )
-        ]
-        if from_skeleton
-        else []
-    )
+    notes = []
+    if from_skeleton:
+        notes.append(
+            "These files are not in the graded folder, so the skeleton's versions were used: "
+            f"{join_words(from_skeleton)}."
+        )
     if is_built:
         return notes
-    sources = {name: file for name, file in _regular_files(own).items() if name.endswith(_SOURCES)}
+    sources = [name for name in _regular_files(own) if name.endswith(_SOURCES)]
     if left_out := [name for name in sources if name not in files]:
         notes.append(
             "Only the MP1Node and MP2Node files and the files that they include are used. These "
             f"files were left out: {join_words(left_out, _MAX_FILES_LISTED)}."
         )
-    others = (name for name in sources if files.get(name, own[name]) is not own[name])
-    changed = [n for n in others if source_text(own[n]).split() != source_text(files[n]).split()]
-    if changed:
+    if changed := [name for name in sources if name in files and _differs(own[name], files[name])]:
         notes.append(
             "These changed files were replaced by the skeleton's versions: "
             f"{join_words(changed, _MAX_FILES_LISTED)}."
         )
-    return [*map(blank_unprintable, notes)]
+    return [blank_unprintable(note) for note in notes]
+
+
+def _differs(submitted: UserFile, used: UserFile) -> bool:
+    """Return whether two source files differ in more than their whitespace."""
+    return used is not submitted and source_text(submitted).split() != source_text(used).split()
 
 
 def source_text(file: UserFile) -> str:
@@ -147,12 +154,15 @@ def files_to_copy(files: Files) -> dict[str, UserFile]:
 
 def _regular_files(files: Files) -> dict[str, UserFile]:
     """Return `files` without devices, pipes, oversized files and links that leave the folder."""
-    return {
-        path: file
-        for path, file in files.items()
-        if file.size <= MAX_FILE
-        and (not isinstance(file, DiskFile) or (_is_file(file.path) and not file.is_outside))
-    }
+    return {path: file for path, file in files.items() if _is_regular(file)}
+
+
+def _is_regular(file: UserFile) -> bool:
+    if file.size > MAX_FILE:
+        return False
+    if isinstance(file, DiskFile):
+        return _is_file(file.path) and not file.is_outside
+    return True
 
 
 def _check_size(files: int, size: int) -> None:

@@ -330,12 +330,14 @@ def stored(log: CourseLog) -> RuleResult:
     """Check that an update succeeded, and that no later read or copy has an older value."""
     updated = any(request.successes for request in log.requests.of("update"))
     stale = [result for _, result in log.requests.stale_results()]
+    if updated:
+        found = f"{pluralize(len(stale), 'line')} with an older value"
+    else:
+        found = "no successful update"
     return RuleResult(
         updated and not stale,
         "only the new value of a key after a successful update",
-        f"{pluralize(len(stale), 'line')} with an older value"
-        if updated
-        else "no successful update",
+        found,
         stale,
         sorted({result.peer for result in stale}),
         _keys(stale),
