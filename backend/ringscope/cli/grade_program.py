@@ -6,9 +6,8 @@ The first builds, runs and grades submissions. The second packages it for a grad
 import os
 import shutil
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TextIO
 
@@ -38,11 +37,12 @@ from ringscope.phrasing import join_words, pluralize
 from ringscope.system import missing_posix
 
 if TYPE_CHECKING:
-    from ringscope.cli.grading_plan import GradingPlan
-    from ringscope.grader import BatchOptions, BookFolder, GradeBook, Submission
+    from ringscope.grader import BatchOptions, BookFolder, GradeBook, GradingPlan
 
 #: Output formats that can hold the grade of only one student.
 _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
+#: For more submissions than this, the details of each grade are only in the grade book.
+_MAX_DETAILED_SUBMISSIONS = 3
 _GRADING_OPTIONS = (
     click.option(
         "--kind",
@@ -137,12 +137,18 @@ def _grading_options(command: Callable[..., None]) -> Callable[..., None]:
 
 @contextmanager
 def _errors_as_bad_input() -> Iterator[None]:
-    from ringscope.grader import GraderError, IntakeError
+    from ringscope.grader import GraderError, IntakeError, OptionConflictError
 
     try:
         yield
-    except (IntakeError, GraderError) as error:
+    except (IntakeError, GraderError, OptionConflictError) as error:
         raise BadInput(str(error)) from None
+
+
+def _list_given(context: click.Context, names: Iterable[str]) -> list[str]:
+    """Return those of the parameters `names` that the user has passed."""
+    default = ParameterSource.DEFAULT
+    return [name for name in names if context.get_parameter_source(name) is not default]
 
 
 @main.command("grade-program")
@@ -226,17 +232,9 @@ def grade_program(
     /,
     folders: Sequence[Path],
     jobs: int | None,
-    student: str | None,
-    logs: bool | None,
-    roster: Path | None,
-    columns: Sequence[str],
-    corrections: Path | None,
-    language: Any,
-    book: Path | None,
-    regrade: bool,
     form: str | None,
     out: Path | None,
-    **rules: Any,
+    **values: Any,
 ) -> None:
     """Build submissions, run each scenario several times, and explain every lost point.
 
@@ -252,59 +250,42 @@ def grade_program(
         raise click.UsageError(
             "make is not installed on this machine; install make and a C++ compiler"
         )
-    from ringscope.cli.grading_plan import GradingPlan
-    from ringscope.grader import IMPORTERS, BookFolder, check_importable
+    from ringscope.grader import BookFolder, CommandOptions, GradingPlan
 
-    rules |= {
-        "student": student, "logs": logs, "roster": roster, "columns": columns,
-        "corrections": corrections, "language": language, "book": book, "regrade": regrade,
-    }  # fmt: skip
-    given = [n for n in rules if context.get_parameter_source(n) is not ParameterSource.DEFAULT]
+    command = CommandOptions(**values)
     with _errors_as_bad_input():
-        plan = GradingPlan(folders, rules, given)
-        found, options = plan.found, plan.options
-        submissions, students = found.submissions, plan.students
-        if form in IMPORTERS:
-            people = (who for submission in submissions for who in submission.student.people)
-            check_importable(people, form, found.roster)
-        if form in _SINGLE_STUDENT_FORMATS and students > 1:
-            raise BadInput(
-                f"--format {form} is for one student, but there are {students} students; use "
-                "--book FOLDER for a class, or --student NAME if all files belong to one student"
-            )
+        plan = GradingPlan(folders, command, _list_given(context, values))
+        _check_format(plan, form)
+        book = command.book
         if plan.book and not (form or out) and os.access(".", os.W_OK):
             book = plan.book.folder
-        # An export reuses the book's runs, so that both have the same points.
-        if plan.book and (book or (plan.book.results.is_dir() and not regrade)):
-            all_runs = found.students == 1 or plan.has_fixed_runs
-            options = options._replace(results=plan.book.results, all_runs=all_runs)
-        _check_kept_logs(submissions, options)
-        tables = plan.rules["roster"], plan.rules["corrections"]
-        staff_files = *tables, plan.book and plan.book.folder, out
-        secrets = filter(None, (*options.secrets, *folders, *staff_files))
-        options, form = options._replace(secrets=tuple(secrets)), form or "text"
+        options = plan.prepare_batch(out, writes_book=book is not None)
+        if command.keep is not None:
+            command.keep.mkdir(parents=True, exist_ok=True)
+            for path in plan.list_kept_logs(command.keep):
+                check_output(path, "log")
+        form = form or "text"
         with ExitStack() as stack:
             folder = stack.enter_context(closing(BookFolder(book))) if book else None
-            if folder and regrade:
+            if folder and command.regrade:
                 folder.forget()
             file = stack.enter_context(_open_output(out, form))
-            jobs = jobs or usable_cores()
-            graded = _grade(plan, options, jobs, folder, form, file)
+            graded = _grade(plan, options, jobs or usable_cores(), folder, form, file)
     exit_after_grading(context, graded.sets, has_problems=bool(graded.problems))
 
 
-def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions") -> None:
-    from ringscope.grader import name_with_staff_mp1
-    from ringscope.scenario import COURSE_SCENARIOS
+def _check_format(plan: "GradingPlan", form: str | None) -> None:
+    """Refuse the output format `form` before anything runs, if it cannot hold these grades."""
+    from ringscope.grader import IMPORTERS, check_importable
 
-    if options.keep is not None:
-        options.keep.mkdir(parents=True, exist_ok=True)
-        scenarios = [*COURSE_SCENARIOS, *(test.name for test in options.tests.test)]
-        names = [submission.name for submission in submissions]
-        if options.staff_mp1:
-            names += [name_with_staff_mp1(name) for name in names]
-        for name, scenario in product(names, scenarios):
-            check_output(options.keep / name / f"{scenario}.log", "log")
+    if form in IMPORTERS:
+        people = (who for work in plan.found.submissions for who in work.student.people)
+        check_importable(people, form, plan.found.roster)
+    if form in _SINGLE_STUDENT_FORMATS and plan.students > 1:
+        raise BadInput(
+            f"--format {form} is for one student, but there are {plan.students} students; use "
+            "--book FOLDER for a class, or --student NAME if all files belong to one student"
+        )
 
 
 def _grade(
@@ -320,22 +301,16 @@ def _grade(
     `form` is the output format. For text, and usually for JSON, each grade is written as soon as it
     is known. If there is a `folder`, the grade book is also saved there.
     """
-    from ringscope.grader import BOOK_FORMATS, IMPORTERS, Batch, GradeBook, counting_logs
+    from ringscope.grader import BOOK_FORMATS, IMPORTERS, Batch, counting_logs
 
-    found, choices, submissions = plan.found, plan.choices, plan.found.submissions
-    is_notable = found.roster or choices.corrections or found.inventory.is_notable
-    if is_notable or form != "json":
+    submissions = plan.found.submissions
+    if plan.is_notable or form != "json":
         print_heading(plan.heading, file if form == "text" else None)
     batch = Batch(submissions, options, jobs)
-    if not batch.is_isolated and (exposed := _exposed_secrets(options)):
-        click.echo(
-            f"Without bubblewrap, the students' programs can read {join_words(exposed, 5)}. "
-            "Install bubblewrap, or put these files in a folder with mode 700 and grade as root.",
-            err=True,
-        )
-    # A grade can be streamed as JSON only if no correction or second submission can change it.
-    people = [who.key for submission in submissions for who in submission.student.people]
-    is_streamed = form == "json" and not choices.corrections and len({*people}) == len(people)
+    if not batch.is_isolated:
+        _warn_of_exposed_secrets(options)
+    is_streamed = form == "json" and plan.is_each_grade_final
+    in_detail = folder is None or len(submissions) <= _MAX_DETAILED_SUBMISSIONS
     grades = []
     with (
         progress("grading", len(submissions)) as advance,
@@ -345,33 +320,16 @@ def _grade(
         for grade in counting_logs(coming, submissions, options, plan.settings.logs):
             grades.append(grade)
             if form == "text":
-                print_grade(grade, file, in_detail=folder is None or len(submissions) <= 3)
+                print_grade(grade, file, in_detail=in_detail)
             elif is_streamed:
                 print(msgspec.json.encode(grade).decode(), file=file, flush=True)
             advance()
-    book = GradeBook.of(grades, submissions, options, plan.settings).of_class(found, choices)
-    book = plan.complete(book)
-    if form == "text":
-        print_summary(book, file)
-        if not file.isatty():
-            print(REPORT_MARKER, file=file)
-    print_notes_and_errors([], book.problems)
-    if is_notable or form in ("text", *IMPORTERS):
-        # Describe the effect of an import before writing the table that would be imported.
-        print_notes_and_errors(book.account, [])
-    elif book.inventory:
-        print_notes_and_errors(book.sheet.list_notes(book.notes, book.routine), [])
-    else:
-        print_notes_and_errors(book.remarks, [])
+    book = plan.make_book(grades, options)
+    _print_closing(plan, book, form, file)
     if folder:
         folder.write(book)
         plan.save(book.sheet, book.grades)
-        kept = (
-            f"; reused the runs of {pluralize(len(batch.unchanged), 'unchanged submission')}"
-            if batch.unchanged
-            else ""
-        )
-        click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
+        _print_book_location(folder, unchanged=len(batch.unchanged))
     else:
         warn_of_unbound(book.sheet)
         plan.save_receipt(book.sheet, is_export=form in IMPORTERS)
@@ -380,15 +338,40 @@ def _grade(
     return book
 
 
-def _exposed_secrets(options: "BatchOptions") -> list[Path]:
-    """Return the staff's files, such as hidden tests, that students' programs could read.
+def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
+    from ringscope.grader import list_exposed_secrets
 
-    The result is empty if the course has no hidden tests.
-    """
-    from ringscope.grader import is_readable_by_programs
+    if exposed := list_exposed_secrets(options):
+        click.echo(
+            f"Without bubblewrap, the students' programs can read {join_words(exposed, 5)}. "
+            "Install bubblewrap, or put these files in a folder with mode 700 and grade as root.",
+            err=True,
+        )
 
-    has_hidden = any(test.hidden for test in options.tests.test)
-    return [path for path in options.secrets if has_hidden and is_readable_by_programs(path)]
+
+def _print_closing(plan: "GradingPlan", book: "GradeBook", form: str, file: TextIO) -> None:
+    """Print the summary of a text report to `file`, and the errors and notes to stderr."""
+    from ringscope.grader import IMPORTERS
+
+    if form == "text":
+        print_summary(book, file)
+        if not file.isatty():
+            print(REPORT_MARKER, file=file)
+    print_notes_and_errors([], book.problems)
+    if plan.is_notable or form in ("text", *IMPORTERS):
+        # Describe the effect of an import before writing the table that would be imported.
+        print_notes_and_errors(book.account, [])
+    elif book.inventory:
+        print_notes_and_errors(book.sheet.list_notes(book.notes, book.routine), [])
+    else:
+        print_notes_and_errors(book.remarks, [])
+
+
+def _print_book_location(folder: "BookFolder", *, unchanged: int) -> None:
+    line = f"Grade book: {folder.folder / 'index.html'}"
+    if unchanged:
+        line += f"; reused the runs of {pluralize(unchanged, 'unchanged submission')}"
+    click.echo(line, err=True)
 
 
 @contextmanager
@@ -416,49 +399,32 @@ def _open_output(out: Path | None, form: str) -> Iterator[TextIO]:
     help="Write the output to this file.",
 )
 @click.pass_context
-def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any) -> None:
+def autograder(context: click.Context, /, platform: str, out: Path, **values: Any) -> None:
     """Create an autograder zip file for a grading platform (default: Gradescope).
 
     The autograder runs grade-program on each submission, with the options that you give here.
     """
-    from ringscope.cli.grading_plan import list_assignments, make_batch_options
-    from ringscope.grader import (
-        PLATFORMS,
-        autograder_zip,
-        find_script_edition,
-        read_skeleton,
-        read_staff_mp1,
-    )
+    from ringscope.grader import PLATFORMS, CommandOptions, make_autograder
 
     check_output(out, "autograder")
     target = PLATFORMS[platform]
-    passed_on = sorted(rules.keys() - {"skeleton", "staff_mp1", "tests"})
+    command = CommandOptions(**values)
     with _errors_as_bad_input():
-        skeleton = read_skeleton(rules["skeleton"])
-        if context.get_parameter_source("edition") is ParameterSource.DEFAULT:
-            rules["edition"] = find_script_edition(skeleton) or rules["edition"]
-        options = make_batch_options(rules)
-        kinds = list_assignments(rules["kind"], options.skeleton)
-        if context.get_parameter_source("seconds") is ParameterSource.DEFAULT:
-            rules["seconds"] = target.time_per_run(options, kinds or ["mp1", "mp2"])
-        arguments = [
-            f"--{'time' if name == 'seconds' else name}={rules[name]}" for name in passed_on
-        ]
-        staff_mp1 = read_staff_mp1(options.staff_mp1)
-        out.write_bytes(autograder_zip(target, arguments, skeleton, options.tests, staff_mp1))
+        package = make_autograder(platform, command, _list_given(context, values))
+    out.write_bytes(package.content)
     click.echo(f"Wrote {out}. {target.next_step}")
-    if not kinds:
+    if not package.kinds:
         click.echo(
             "This package accepts both MP1 and MP2. To accept only one assignment, use --kind."
         )
-    if options.skeleton is None:
+    if command.skeleton is None:
         click.echo(
             "Students submit their whole folder. Use --skeleton so that they cannot change the "
             "framework's files."
         )
     elif target.is_public:
         click.echo("Students can read the skeleton, so it must not contain a solution.")
-    if staff_mp1 and target.is_public:
+    if package.has_staff_mp1 and target.is_public:
         click.secho(
             "Warning: students can read the staff's MP1 in this package. To keep that MP1 "
             "private, create the package without --staff-mp1. Then pass --staff-mp1 to "

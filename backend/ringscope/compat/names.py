@@ -4,6 +4,7 @@
 #: unless they have their own entries.
 MOVED = {
     "ringscope.cli.grade_submissions": "ringscope.cli.grade_log",
+    "ringscope.cli.grading_plan": "ringscope.compat.wrappers.grading_plan",
     "ringscope.course.lessons": "ringscope.teaching.lessons",
     "ringscope.course.rules": "ringscope.course.rubric",
     "ringscope.course.story": "ringscope.teaching.story",
@@ -139,7 +140,10 @@ ALIASES = {
     },
     "ringscope.cli.run": {"first_difference(one)": "left", "first_difference(other)": "right"},
     "ringscope.cli.scenarios": {"say_what_was_taken": "print_chosen_files"},
-    "ringscope.cli.staff_options": {"print_account": "print_notes_and_errors"},
+    "ringscope.cli.staff_options": {
+        "describe_omitted": "grader._log_books:describe_omitted",
+        "print_account": "print_notes_and_errors",
+    },
     "ringscope.course.official": {"if_repeatable": "void_if_not_repeatable"},
     "ringscope.course.verdict": {"never_at_stake": "unexercised_invariants"},
     "ringscope.emulnet.emulnet": {"EmulNet.with_early": "add_same_tick_messages"},

@@ -5,6 +5,7 @@ Other packages use the grader only through this module. Begin with the function 
 - To grade logs, call `find_log_class` or `uploaded_log_class`, and then `grade_log_set`.
 - To show a log in the dashboard, call `logged_run` and pass the result to `Replay`.
 - To grade programs, call `find_class`, run a `Batch`, and write the grades with `GradeBook`.
+  `GradingPlan` adds what an existing grade book has stored.
 - To compute the final grades of logs or programs, use `MarkSheet`.
 - To get the current grade of a student's own code, call `standing_of`. For C++, `confirm_standing`
   then confirms that grade with the course's own driver.
@@ -16,6 +17,10 @@ from ringscope.intake import IntakeError, UserFile, ZipLimits
 from ringscope.lazy import lazy_names
 
 if TYPE_CHECKING:
+    from ringscope.grader._autograder_package import make_autograder
+    from ringscope.grader._command_options import CommandOptions, OptionConflictError
+    from ringscope.grader._grading_plan import GradingPlan, list_exposed_secrets
+    from ringscope.grader._log_books import LogBooks, describe_unbound
     from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
@@ -70,17 +75,13 @@ if TYPE_CHECKING:
         class_in,
         find_class,
         find_submissions,
-        find_unmatched_class,
         read_skeleton,
         submissions_in,
     )
     from ringscope.grader.programs.visible import is_readable_by_programs
     from ringscope.grader.proposal import Proposal, propose_settings
-    from ringscope.grader.reports._kept_work import KeptWork
     from ringscope.grader.reports._memory import GradingMemory
-    from ringscope.grader.reports._newest_work import NewestWork, find_newest_work
     from ringscope.grader.reports._remember import remember
-    from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
     from ringscope.grader.reports.book_folder import BookFolder
     from ringscope.grader.reports.corrections import Correction, read_corrections
     from ringscope.grader.reports.earlier_grading import (
@@ -121,7 +122,7 @@ if TYPE_CHECKING:
         write_gradescope,
         write_gradescope_folders,
     )
-    from ringscope.grader.reports.stored_book import OPTION_NAMES, StoredBook
+    from ringscope.grader.reports.stored_book import StoredBook
     from ringscope.grader.standing import (
         Standing,
         causes_of_check,
@@ -135,7 +136,6 @@ __all__ = [
     "GRADESCOPE_FILE",
     "IMPORTERS",
     "KIND_TITLES",
-    "OPTION_NAMES",
     "PLATFORMS",
     "RUBRICS",
     "AssignmentSettings",
@@ -144,6 +144,7 @@ __all__ = [
     "BookFolder",
     "ChangedGrade",
     "CheckRate",
+    "CommandOptions",
     "Confirmation",
     "Correction",
     "CountedAttempt",
@@ -156,17 +157,18 @@ __all__ = [
     "GradedLogSet",
     "GraderError",
     "GradingMemory",
+    "GradingPlan",
     "IntakeError",
     "Inventory",
     "Janitor",
-    "KeptWork",
     "Language",
+    "LogBooks",
     "LogClass",
     "LogSet",
     "LoggedRun",
     "MarkSheet",
     "NearbyBooks",
-    "NewestWork",
+    "OptionConflictError",
     "OwnTests",
     "PlatformTable",
     "ProgramGrade",
@@ -189,20 +191,18 @@ __all__ = [
     "check_same_assignment",
     "class_in",
     "comparison_of",
-    "complete_columns",
     "compute_maxima",
     "confirm_standing",
     "counting_logs",
     "decide_grading",
     "describe_changed_grades",
     "describe_improved_grades",
+    "describe_unbound",
     "find_class",
     "find_log_class",
     "find_log_sets",
-    "find_newest_work",
     "find_script_edition",
     "find_submissions",
-    "find_unmatched_class",
     "folders_of",
     "for_excel",
     "grade_at_once",
@@ -210,10 +210,11 @@ __all__ = [
     "is_for_the_course",
     "is_readable_by_programs",
     "kind_title",
-    "list_columns_to_store",
     "list_common_kinds",
+    "list_exposed_secrets",
     "log_path",
     "logged_run",
+    "make_autograder",
     "name_with_staff_mp1",
     "outcome",
     "platform_tables",
@@ -256,8 +257,8 @@ _MODULES = (
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
     "reports.platform_tables", "reports.platforms", "reports.earlier_grading",
-    "reports.nearby_books", "reports.stored_book", "programs._script_edition", "autograder",
-    "reports._newest_work", "reports._stored_columns",
+    "reports.nearby_books", "reports.stored_book", "programs._script_edition", "_log_books",
+    "autograder", "_command_options", "_autograder_package", "_grading_plan",
 )  # fmt: skip
 
 if not TYPE_CHECKING:

@@ -1,19 +1,18 @@
 """Warn if a grading lacks something that its book, or another book of the class, has."""
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from ringscope.grader import (
-    OPTION_NAMES,
+from ringscope.grader._command_options import CommandOptions
+from ringscope.grader.reports.earlier_grading import (
     ChangedGrade,
     EarlierGrading,
-    MarkSheet,
-    StoredBook,
     describe_changed_grades,
     describe_improved_grades,
 )
+from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.reports.stored_book import OPTION_NAMES, StoredBook
 from ringscope.phrasing import join_words, pluralize
 
 
@@ -53,9 +52,10 @@ class BookComparison:
         changes = [change for _, of_book in self._changes for change in of_book]
         return describe_improved_grades(changes)
 
-    def list_warnings(self, rules: Mapping[str, Any], given: Collection[str]) -> Iterator[str]:
-        """Yield the other warnings. `given` are the names of the `rules` that staff have passed."""
-        sheet, baseline = self._sheet, self._baseline
+    def list_warnings(self, command: CommandOptions, given: Collection[str]) -> Iterator[str]:
+        """Yield the other warnings. `given` are the names of the options that staff have passed."""
+        sheet = self._sheet
+        baseline = self._baseline
         for kind, before in baseline.maxima.items():
             if sheet.maxima.get(kind, before) != before:
                 yield (
@@ -63,7 +63,7 @@ class BookComparison:
                     f"{sheet.maxima[kind]}. If that is a mistake, check --tests and --edition."
                 )
         for other in self._others:
-            if lacking := self._list_lacking_options(other, rules, given):
+            if lacking := self._list_lacking_options(other, command, given):
                 yield (
                     f"Warning: this command leaves out {join_options(lacking)}, with which "
                     f"{other.folder} was graded. The points may differ. To continue that book, "
@@ -82,12 +82,8 @@ class BookComparison:
             )
 
     def _list_lacking_options(
-        self, other: StoredBook, rules: Mapping[str, Any], given: Collection[str]
+        self, other: StoredBook, command: CommandOptions, given: Collection[str]
     ) -> list[str]:
-        own = self._book.options if self._book else {}
-        decided = {*given, *own, "kind", "corrections"}
-        return sorted(
-            name
-            for name, value in other.options.items()
-            if name not in decided and value != rules[name]
-        )
+        stored = self._book.options if self._book else {}
+        decided = {*given, *stored, "kind", "corrections"}
+        return sorted(set(command.list_differences(other.options)) - decided)
