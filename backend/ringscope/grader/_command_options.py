@@ -8,7 +8,7 @@ from typing import Literal
 from ringscope.course.editions import EditionName
 from ringscope.course.official import Assignment
 from ringscope.grader.assignment import CountedAttempt, Language
-from ringscope.grader.programs.batch import BatchOptions
+from ringscope.grader.programs._batch_options import BatchOptions
 from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
 from ringscope.grader.programs.program_grade import CountedRun
 from ringscope.grader.programs.staff_mp1 import read_staff_mp1

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Self
 
 from ringscope.course.editions import NEWEST_EDITION
-from ringscope.grader.programs.batch import BatchOptions
+from ringscope.grader.programs._batch_options import BatchOptions
 from ringscope.grader.programs.crash import SANITIZERS, CrashReport, find_crash
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.machine_failures import (
