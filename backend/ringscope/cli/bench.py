@@ -20,6 +20,7 @@ from ringscope.benchmarks.measure import (
     QUICK,
     BenchmarkResults,
     Measurement,
+    Scale,
     number,
 )
 from ringscope.benchmarks.reference import INSERTS, Reference, ReferenceFailedError, recognise
@@ -116,30 +117,16 @@ def bench(
     """
     if refusal := missing_posix("bench"):
         raise BadInput(refusal)
-    from ringscope.benchmarks.suite import BENCHMARKS, ON_REQUEST, run_suite
+    from ringscope.benchmarks.suite import run_suite
 
-    if unknown := [name for name in only if name not in BENCHMARKS]:
-        known = ", ".join(BENCHMARKS)
-        raise click.UsageError(f"there is no benchmark {unknown[0]}; choose from {known}")
-    other = against and shutil.which(against)
-    if against is not None and not other:
-        raise BadInput(
-            f"cannot run {against}; pass the path of the other installation's .venv/bin/ringscope"
-        )
-    usual = tuple(name for name in BENCHMARKS if name not in ON_REQUEST)
-    names, scale = ("waits", "rewind", "page") if other else usual, QUICK if quick else FULL
-    if document is not None:
-        from ringscope.benchmarks.document import NEEDED, has_marks, renew
-
-        if not has_marks(document.read_text("utf-8", "replace")):
-            raise BadInput(
-                f"{document} has no <!-- figures --> marker; pass docs/performance.md instead"
-            )
-        names, scale = NEEDED, QUICK if quick else DOCUMENTED
+    _check_names(only)
+    other = None if against is None else _find_installation(against)
+    names = _list_default_benchmarks(document, is_comparison=other is not None)
     try:
         programs = references(reference, reference_9000)
     except ReferenceFailedError as failure:
         raise BadInput(str(failure)) from None
+    scale = _choose_scale(is_quick=quick, is_documented=document is not None)
     scale = replace(
         scale,
         repeats=repeat or scale.repeats,
@@ -157,20 +144,61 @@ def bench(
         if stderr.is_terminal:
             stderr.print(f"measuring {about} ...", style="dim")
 
-    results = run_suite(
-        only or names, scale, *programs, announce, Path(other).absolute() if other else None
-    )
+    results = run_suite(only or names, scale, *programs, announce, other)
     if as_json:
         click.echo(msgspec.json.encode(results))
     else:
         print_results(results)
     if document is not None:
+        from ringscope.benchmarks.document import renew
+
         renew(document, results)
     if plots is not None:
         from ringscope.benchmarks.document import draw
 
         for path in draw(results, plots):
             stderr.print(str(path), soft_wrap=True)
+
+
+def _check_names(names: Sequence[str]) -> None:
+    from ringscope.benchmarks.suite import BENCHMARKS
+
+    for name in names:
+        if name not in BENCHMARKS:
+            known = ", ".join(BENCHMARKS)
+            raise click.UsageError(f"there is no benchmark {name}; choose from {known}")
+
+
+def _find_installation(command: str) -> Path:
+    found = shutil.which(command) if command else None
+    if not found:
+        raise BadInput(
+            f"cannot run {command}; pass the path of the other installation's .venv/bin/ringscope"
+        )
+    return Path(found).absolute()
+
+
+def _list_default_benchmarks(document: Path | None, *, is_comparison: bool) -> Sequence[str]:
+    """Return the benchmarks to run without --only. Raises `BadInput` for an unmarked `document`."""
+    from ringscope.benchmarks.suite import BENCHMARKS, ON_REQUEST
+
+    if document is not None:
+        from ringscope.benchmarks.document import NEEDED, has_marks
+
+        if not has_marks(document.read_text("utf-8", "replace")):
+            raise BadInput(
+                f"{document} has no <!-- figures --> marker; pass docs/performance.md instead"
+            )
+        return NEEDED
+    if is_comparison:
+        return ("waits", "rewind", "page")
+    return tuple(name for name in BENCHMARKS if name not in ON_REQUEST)
+
+
+def _choose_scale(*, is_quick: bool, is_documented: bool) -> Scale:
+    if is_quick:
+        return QUICK
+    return DOCUMENTED if is_documented else FULL
 
 
 def references(
@@ -187,7 +215,8 @@ def references(
         if with_9000 is None:
             return known, None
         large = recognise(with_9000, folder / "9000", perf_counter)
-        if (done := large.created(folder / "9000")) <= INSERTS:
+        done = large.created(folder / "9000")
+        if done <= INSERTS:
             raise ReferenceFailedError(
                 f"{with_9000} has logged only {done} creates, so it was not built with "
                 f"NUMBER_OF_INSERTS set to {FULL.inserts}"
@@ -206,7 +235,8 @@ def print_results(results: BenchmarkResults) -> None:
     }
     tables: dict[str, list[Measurement]] = {title: [] for title in (*titles.values(), "Figures")}
     for figure in results.figures:
-        tables[titles.get(figure.name.partition(".")[0], "Figures")].append(figure)
+        prefix = figure.name.partition(".")[0]
+        tables[titles.get(prefix, "Figures")].append(figure)
     for title, figures in tables.items():
         if figures:
             console.print(_table(title, figures))

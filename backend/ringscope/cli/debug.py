@@ -4,7 +4,7 @@ import os
 import shlex
 import shutil
 from pathlib import Path
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 import click
 
@@ -15,6 +15,7 @@ from ringscope.system import missing_posix
 if TYPE_CHECKING:
     from ringscope.nodes.cpp.debugger import Stop
     from ringscope.nodes.loading.sources import NodeSources
+    from ringscope.runs.cpp_replay import Recording
     from ringscope.simulation.run_name import RunName
 
 #: This file marks an output folder as written by Ringscope, so it may be overwritten.
@@ -74,40 +75,20 @@ def debug(
     """
     from ringscope.nodes.cpp.build import build
     from ringscope.nodes.cpp.code import CppCode
-    from ringscope.nodes.cpp.debugger import (
-        LAUNCH,
-        debugger_command,
-        installed_debugger,
-        write_replay,
-    )
+    from ringscope.nodes.cpp.debugger import LAUNCH, debugger_command, write_replay
     from ringscope.runs.cpp_replay import Recording
     from ringscope.simulation.rerun import QueryError
 
-    if (tick is None) != (peer is None) or (at and tick is None) or (message and peer):
-        raise click.UsageError(
-            "these options cannot be used like this; use --tick with --peer (--at is optional), "
-            "or --message alone, or none of these options"
-        )
-    if at and not (at.isprintable() and {*at}.isdisjoint("'\"")):
-        raise click.UsageError(
-            "--at must be a function name or a source line, such as MP1Node.cpp:120"
-        )
+    target = _Target(tick, peer, at, message)
+    target.check()
     if refusal := missing_posix("debugging C++"):
         raise BadInput(refusal)
-    debugger = debugger or installed_debugger()
-    if debugger is None or not (debugger == "none" or shutil.which(debugger)):
-        raise BadInput(f"{debugger or 'gdb or lldb'} is not installed on this machine; install it")
-    if out.exists() and any(out.iterdir()) and not (out / _MARKER_FILE).exists():
-        raise BadInput(
-            f"{out} contains files that Ringscope did not write; choose another folder with --out"
-        )
+    debugger = _choose_debugger(debugger)
+    _check_output_folder(out)
     [scenario] = load([name], examined=False)
     try:
         recording = Recording(name.inputs, tick, message)
-        if tick is not None and peer is not None:
-            stop = recording.stop_at_turn(tick, peer, at)
-        else:
-            stop = recording.stop_at_message() if message else recording.stop_at_crash()
+        stop = target.find_stop(recording)
     except QueryError as error:
         raise BadInput(str(error)) from None
     code = cast(CppCode, scenario.code)
@@ -132,6 +113,53 @@ def debug(
     os.execvp(debugger, debugger_command(debugger))
 
 
+class _Target(NamedTuple):
+    """The options that say where the debugger stops. Without any, it stops at the first crash."""
+
+    tick: int | None
+    peer: int | None
+    at: str | None
+    message: str | None
+
+    def check(self) -> None:
+        """Raise `UsageError` if the options do not fit together, or `at` is malformed."""
+        has_tick = self.tick is not None
+        has_peer = self.peer is not None
+        if has_tick != has_peer or (self.at and not has_tick) or (self.message and has_peer):
+            raise click.UsageError(
+                "these options cannot be used like this; use --tick with --peer (--at is "
+                "optional), or --message alone, or none of these options"
+            )
+        if self.at and (not self.at.isprintable() or "'" in self.at or '"' in self.at):
+            raise click.UsageError(
+                "--at must be a function name or a source line, such as MP1Node.cpp:120"
+            )
+
+    def find_stop(self, recording: "Recording") -> "Stop":
+        if self.tick is not None and self.peer is not None:
+            return recording.stop_at_turn(self.tick, self.peer, self.at)
+        if self.message:
+            return recording.stop_at_message()
+        return recording.stop_at_crash()
+
+
+def _choose_debugger(named: str | None) -> str:
+    from ringscope.nodes.cpp.debugger import installed_debugger
+
+    debugger = named or installed_debugger()
+    if debugger is None or not (debugger == "none" or shutil.which(debugger)):
+        raise BadInput(f"{debugger or 'gdb or lldb'} is not installed on this machine; install it")
+    return debugger
+
+
+def _check_output_folder(out: Path) -> None:
+    has_files = out.exists() and any(out.iterdir())
+    if has_files and not (out / _MARKER_FILE).exists():
+        raise BadInput(
+            f"{out} contains files that Ringscope did not write; choose another folder with --out"
+        )
+
+
 def _describe(stop: "Stop") -> str:
     where = f"at {stop.location}" if stop.location else "at the crash"
     return (
@@ -151,5 +179,6 @@ def _source_folder(sources: "NodeSources", named: Path, out: Path) -> Path:
 
     if home := folder_of(sources, named):
         return home.resolve()
-    sources.write(copy := out.resolve() / "sources")
+    copy = out.resolve() / "sources"
+    sources.write(copy)
     return copy

@@ -42,9 +42,10 @@ from ringscope.tolerance.report import rank_of
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from ringscope.course.run_verdict import RunVerdict
-    from ringscope.history.properties import PropertySummary
+    from ringscope.course.run_verdict import RunJudge, RunVerdict
+    from ringscope.history.properties import PropertyChange, PropertyMonitor, PropertySummary
     from ringscope.scenario import Scenario
+    from ringscope.simulation.inputs import RunInputs
     from ringscope.simulation.play import EventObserver
     from ringscope.simulation.run_name import RunName
 
@@ -120,12 +121,6 @@ def run(
     Writes dbg.log, stats.log and msgcount.log to the folder OUT/SCENARIO, in the same format as the
     course's program. Also writes events.jsonl, which is a complete recording of the run.
     """
-    from ringscope.exports.run_folder import write_run
-    from ringscope.history.node_errors import NodeErrors
-    from ringscope.history.observations import Observations
-    from ringscope.phrasing import capitalize, name_peers, with_seconds
-    from ringscope.simulation.determinism import check_played
-
     if in_json and not properties:
         raise BadInput("--json only works with --properties; add --properties")
     if seeds is not None:
@@ -136,6 +131,33 @@ def run(
         context.exit(exit_code_of(judge_seeds(names, number_range(seeds), jobs, in_json)))
     with advice_if_unbuilt(is_shown=not in_json):
         scenarios = load(names)
+    _check_folders_differ(scenarios, out)
+    announce(scenarios)
+    print_standings(names, err=in_json)
+    judged = []
+    has_errors = False
+    for name in names:
+        inputs = name.inputs
+        folder = out / inputs.scenario.name
+        click.echo(
+            f"{inputs.scenario.name}: seed {inputs.seed}, run {inputs.run_id}, writing to "
+            f"{folder}{os.sep}",
+            err=in_json,
+        )
+        observed = _ObservedRun(inputs, is_judged=properties)
+        observed.write(folder, is_recorded=recorded)
+        observed.print_warnings()
+        has_errors |= observed.has_errors
+        if result := observed.judge():
+            judged.append(result)
+    _print_judged(judged, in_json=in_json)
+    if has_errors:
+        context.exit(FAILED)
+    if judged:
+        context.exit(exit_code_of(_worst_property_outcome(judged)))
+
+
+def _check_folders_differ(scenarios: "Sequence[Scenario]", out: Path) -> None:
     for folder, times in Counter(out / scenario.name for scenario in scenarios).items():
         if times > 1:  # On Windows, paths that differ only in case are equal too.
             raise BadInput(
@@ -143,62 +165,115 @@ def run(
                 "written to the same folder; rename one, or run them separately with different "
                 "--out folders"
             )
-    announce(scenarios)
-    print_standings(names, err=in_json)
-    judged, has_errors = [], False
-    for inputs in (name.inputs for name in names):
-        scenario, seed, run_id = inputs.scenario, inputs.seed, inputs.run_id
-        folder = out / scenario.name
-        click.echo(
-            f"{scenario.name}: seed {seed}, run {run_id}, writing to {folder}{os.sep}", err=in_json
-        )
-        errors, seen, tick_ms = NodeErrors(), Observations(), scenario.capabilities.tick_ms
-        monitor, judges = None, list["EventObserver"]()
+
+
+class _ObservedRun:
+    """A run that writes its logs, with the observers that find its errors and check its properties.
+
+    Args:
+        is_judged: Whether the run gets a verdict. If not, its properties only cause warnings.
+
+    Attributes:
+        has_errors: Whether `print_warnings` has printed an error that fails the command.
+    """
+
+    def __init__(self, inputs: "RunInputs", *, is_judged: bool) -> None:
+        from ringscope.history.node_errors import NodeErrors
+        from ringscope.history.observations import Observations
+
+        self.has_errors = False
+        self._inputs = inputs
+        self._errors = NodeErrors()
+        self._seen = Observations()
+        self._observers: list[EventObserver] = [self._errors, self._seen]
+        self._monitor: PropertyMonitor | None = None
+        self._judge: RunJudge | None = None
         # Import the properties only if needed, because that takes a tenth of the time of a short
         # run.
-        if properties or scenario.code or _may_need_warning(scenario, seed):
-            from ringscope.history import properties as checks
+        scenario = inputs.scenario
+        if is_judged or scenario.code or _may_need_warning(scenario, inputs.seed):
+            from ringscope.history.properties import new_monitor
 
-            monitor, judges = checks.new_monitor(scenario)
-        if monitor and properties:
-            from ringscope.course.run_verdict import RunJudge
+            self._monitor, observers = new_monitor(scenario)
+            self._observers += observers
+        if self._monitor and is_judged:
+            from ringscope.course import run_verdict
 
-            judges += (judge := RunJudge(inputs)).observers
-            judge.follow(monitor.changes)
+            self._judge = run_verdict.RunJudge(inputs)
+            self._observers += self._judge.observers
+            self._judge.follow(self._monitor.changes)
+
+    def write(self, folder: Path, *, is_recorded: bool) -> None:
+        """Run the scenario, and write its logs into `folder`."""
+        from ringscope.exports.run_folder import write_run
+        from ringscope.simulation.determinism import check_played
+
+        scenario = self._inputs.scenario
         with late_progress(scenario.name, scenario.ticks) as advance:
-            observers: list[EventObserver] = [TickCounter(advance), errors, seen, *judges]
-            write_run(scenario, seed, folder, observers, recorded)
-        check_played(scenario, seed)
-        for first, peers in seen.all:
+            observers: list[EventObserver] = [TickCounter(advance), *self._observers]
+            write_run(scenario, self._inputs.seed, folder, observers, is_recorded)
+        check_played(scenario, self._inputs.seed)
+
+    def print_warnings(self) -> None:
+        """Print the errors and warnings of the finished run to stderr."""
+        self._print_node_problems()
+        if not self._monitor:
+            return
+        changes = self._monitor.changes
+        # The table of a judged run shows the violations, the remarks and the timeout.
+        if not self._judge:
+            self._print_property_problems(changes)
+        for change in changes:
+            if change.name == "eventually" and change.advice:
+                _print_warning(f"Warning: {change.advice}")
+                break
+        short_timeouts = [change for change in changes if change.needed_timeout]
+        if short_timeouts and not self._judge:
+            _print_warning(short_timeouts[-1].advice)
+
+    def _print_node_problems(self) -> None:
+        from ringscope.phrasing import capitalize, name_peers, with_seconds
+
+        tick_ms = self._inputs.scenario.capabilities.tick_ms
+        for first, peers in self._seen.all:
             who = f"{capitalize(name_peers(sorted(peers)))}, from tick {first.tick}"
-            click.secho(f"{with_seconds(who, tick_ms)}: {first.text}", fg="yellow", err=True)
-        if errors.events:
-            has_errors = True
-            click.secho(with_seconds(errors.text, tick_ms), fg="red", err=True)
-        for violation in (
-            checks.violated_liveness(monitor.changes) if monitor and not properties else ()
-        ):
+            _print_warning(f"{with_seconds(who, tick_ms)}: {first.text}")
+        if self._errors.events:
+            self.has_errors = True
+            click.secho(with_seconds(self._errors.text, tick_ms), fg="red", err=True)
+
+    def _print_property_problems(self, changes: "Sequence[PropertyChange]") -> None:
+        from ringscope.history.properties import summarize_properties, violated_liveness
+
+        for violation in violated_liveness(changes):
             # Other liveness conditions do not fail the command, as an unfinished skeleton violates
             # them.
-            has_errors |= violation.name == "eventually"
+            if violation.name == "eventually":
+                self.has_errors = True
             click.secho(
                 f"{violation.name.capitalize()} is violated. {violation.text}", fg="red", err=True
             )
-        for remark in checks.summarize_properties(monitor.changes) if monitor else ():
-            if not properties and remark.name in ("assumptions", "faults"):
-                click.secho(remark.text, fg="yellow", err=True)
-        for change in monitor.changes if monitor else ():
-            if change.name == "eventually" and change.advice:
-                click.secho(f"Warning: {change.advice}", fg="yellow", err=True)
-                break
-        short_timeouts = (
-            [change for change in monitor.changes if change.needed_timeout] if monitor else []
-        )
-        if short_timeouts and not properties:
-            click.secho(short_timeouts[-1].advice, fg="yellow", err=True)
-        if monitor and properties:
-            found = checks.summarize_properties(monitor.changes)
-            judged.append(JudgedRun(scenario.name, seed, run_id, found, judge.verdict(found)))
+        for remark in summarize_properties(changes):
+            if remark.name in ("assumptions", "faults"):
+                _print_warning(remark.text)
+
+    def judge(self) -> JudgedRun | None:
+        """Return the verdict on the finished run, or None if it is not judged."""
+        if not (self._monitor and self._judge):
+            return None
+        from ringscope.history.properties import summarize_properties
+
+        inputs = self._inputs
+        found = summarize_properties(self._monitor.changes)
+        verdict = self._judge.verdict(found)
+        return JudgedRun(inputs.scenario.name, inputs.seed, inputs.run_id, found, verdict)
+
+
+def _print_warning(text: str) -> None:
+    click.secho(text, fg="yellow", err=True)
+
+
+def _print_judged(judged: Sequence[JudgedRun], *, in_json: bool) -> None:
     if in_json:
         click.echo(msgspec.json.format(msgspec.json.encode(judged)))
     elif judged:
@@ -206,10 +281,6 @@ def run(
             console_on(sys.stdout).print(_properties_table(result))
             _print_answers(result)
         _explain_exit_code(judged)
-    if has_errors:
-        context.exit(FAILED)
-    if judged:
-        context.exit(exit_code_of(_worst_property_outcome(judged)))
 
 
 def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
@@ -239,7 +310,8 @@ def _worst_property_outcome(runs: Sequence[JudgedRun]) -> GradingVerdict:
 def _print_answers(run: JudgedRun) -> None:
     answers = run.verdict.answers
     # A plain verdict is the last line, as in `ringscope grade`.
-    for line in answers if answers[0].label else reversed(answers):
+    lines = answers if answers[0].label else answers[::-1]
+    for line in lines:
         print_lines(line.text)
 
 
@@ -250,7 +322,7 @@ def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
     deciding = (run for run in runs if run.verdict.of_properties == of_properties)
     worst = min(deciding, key=lambda run: rank_of(run.verdict.fault_tolerance))
     if worst.verdict.tolerance and worst.verdict.answers[0].label == "Faults":
-        if overall != of_properties == "passed":
+        if of_properties == "passed" and overall != "passed":
             click.echo(
                 "Exit code 0: only the properties count for it, not the faults or the points."
             )
@@ -308,7 +380,8 @@ def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
     from ringscope.course.run_verdict import RunJudge
     from ringscope.simulation.inputs import RunInputs
 
-    judge = RunJudge(inputs := RunInputs.of(scenario, seed))
+    inputs = RunInputs.of(scenario, seed)
+    judge = RunJudge(inputs)
     found = judge.play()
     return JudgedRun(scenario.name, seed, inputs.run_id, found, judge.verdict(found))
 
@@ -324,8 +397,6 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
     from rich.markup import escape
     from rich.table import Table
 
-    from ringscope.phrasing import quoted
-
     console = console_on(sys.stdout)
     table = Table(title=f"{name}, {len(runs)} seeds", title_justify="left")
     table.add_column("Property", no_wrap=True)
@@ -336,34 +407,53 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
         for prop in run.properties:
             columns.setdefault(prop.name, []).append((run.seed, prop))
     for title, column in columns.items():
-        checked = [prop for _, prop in column if not prop.is_unchecked]
-        if not checked:
-            seed, prop = column[0]
-            table.add_row(
-                title, f"{prop.status} in {len(column)}", escape(f"seed {seed}: {prop.text}")
-            )
-            continue
-        lost = [(seed, prop) for seed, prop in column if not prop.kept]
-        rate = Rate(sum(prop.standing == "holds" for prop in checked), len(checked))
-        colour, detail = ("red", f"seed {lost[0][0]}: {lost[0][1].text}") if lost else ("green", "")
-        undecided = sum(prop.standing == "open" for prop in checked)
-        if undecided and lost:
-            detail += f" (still undecided in {undecided} of the runs)"
-        elif undecided:
-            colour, detail = (
-                "yellow",
-                f"no violation, but the property is still undecided at the end of {undecided} of "
-                "the runs",
-            )
-        if others := len(column) - len(checked):
-            detail = f"{detail or 'none'} (not checked in {others} of the runs)"
-        if unchanged := [c for c in checked[0].unchanged if all(c in o.unchanged for o in checked)]:
-            detail = f"{detail or 'none'} (never exercised: {quoted(unchanged)})"
-        table.add_row(title, f"[{colour}]{rate}[/]", escape(detail))
+        kept, detail = _summarize_property(column)
+        table.add_row(title, kept, escape(detail))
     console.print(table)
     answers = Counter(run.verdict.fault_tolerance.replace("_", " ") for run in runs)
     counts = ", ".join(f"{count} {answer}" for answer, count in answers.most_common())
     click.echo(f"Fault tolerance: {counts}.")
+
+
+def _summarize_property(results: "Sequence[tuple[int, PropertySummary]]") -> tuple[str, str]:
+    """Return how often a property was kept, in Rich markup, and details. `results` are by seed."""
+    from ringscope.phrasing import quoted
+
+    checked = [prop for _, prop in results if not prop.is_unchecked]
+    if not checked:
+        seed, prop = results[0]
+        return f"{prop.status} in {len(results)}", f"seed {seed}: {prop.text}"
+    colour, detail = _describe_worst_status(results, checked)
+    if unchecked := len(results) - len(checked):
+        detail = f"{detail or 'none'} (not checked in {unchecked} of the runs)"
+    if unexercised := _list_never_exercised(checked):
+        detail = f"{detail or 'none'} (never exercised: {quoted(unexercised)})"
+    rate = Rate(sum(prop.standing == "holds" for prop in checked), len(checked))
+    return f"[{colour}]{rate}[/]", detail
+
+
+def _describe_worst_status(
+    results: "Sequence[tuple[int, PropertySummary]]", checked: "Sequence[PropertySummary]"
+) -> tuple[str, str]:
+    """Return a colour and a text for a property's first violation, or for its undecided runs."""
+    undecided = sum(prop.standing == "open" for prop in checked)
+    for seed, prop in results:
+        if not prop.kept:
+            ending = f" (still undecided in {undecided} of the runs)" if undecided else ""
+            return "red", f"seed {seed}: {prop.text}{ending}"
+    if undecided:
+        return "yellow", (
+            f"no violation, but the property is still undecided at the end of {undecided} of "
+            "the runs"
+        )
+    return "green", ""
+
+
+def _list_never_exercised(checked: "Sequence[PropertySummary]") -> list[str]:
+    names = list(checked[0].unchanged)
+    for prop in checked[1:]:
+        names = [name for name in names if name in prop.unchanged]
+    return names
 
 
 def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
@@ -420,6 +510,7 @@ def _properties_table(judged: JudgedRun) -> "Table":
 # --- The same run twice ---------------------------------------------------------------------------
 
 FILES = ("events.jsonl", "dbg.log", "msgcount.log")
+_MAX_SHOWN_CHARACTERS = 160
 
 
 @main.command()
@@ -522,4 +613,8 @@ def _event(line: bytes) -> str:
 
 def _shown(line: bytes) -> str:
     text = line.decode(errors="replace")
-    return repr(text if len(text) <= 160 else text[:160] + "…") if text else "nothing"
+    if not text:
+        return "nothing"
+    if len(text) > _MAX_SHOWN_CHARACTERS:
+        text = text[:_MAX_SHOWN_CHARACTERS] + "…"
+    return repr(text)

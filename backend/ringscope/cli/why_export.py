@@ -1,10 +1,10 @@
 """`ringscope why` and `ringscope export`: explain and export a run."""
 
 import gc
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 import msgspec
@@ -15,7 +15,9 @@ from ringscope.events import OperationEnded
 
 if TYPE_CHECKING:
     from ringscope.simulation.inputs import RunInputs
+    from ringscope.simulation.rerun import Rerun
     from ringscope.simulation.run_name import RunName
+    from ringscope.why.explanation import Explanation
     from ringscope.why.queries import Query
 
 
@@ -96,23 +98,7 @@ def _load_run(name: "RunName") -> "RunInputs":
     help="Print the full explanation: the proof, every step, and the messages of each step.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per explanation.")
-def why(
-    name: "RunName",
-    suspect: int | None,
-    removed: int | None,
-    listed: int | None,
-    by: int | None,
-    before: int | None,
-    operation: int | None,
-    message: str | None,
-    violated: str | None,
-    key: str | None,
-    check: str | None,
-    incident: int | None,
-    failed: bool,
-    full: bool,
-    as_json: bool,
-) -> None:
+def why(name: "RunName", full: bool, as_json: bool, **options: Any) -> None:
     """Run a scenario and explain why something happened, step by step.
 
     With --full, message ids are shown in brackets. Pass an id to --message to learn more about that
@@ -131,90 +117,154 @@ def why(
     ringscope why read --node my-mp2/ --check read.2
     """
     from ringscope.simulation.rerun import QueryError
-    from ringscope.why.explanation import Explanation
-    from ringscope.why.operation import WhyOperation, explain_each
-    from ringscope.why.programs import with_output
+    from ringscope.why.operation import explain_each
 
-    queries: list[Query] = []
-    if (suspect or removed or listed) and not by:
-        raise click.UsageError(
-            "--suspect, --removed and --listed also need --by, the peer whose member list you ask "
-            "about; add for example --by 7"
-        )
-    # Import only the modules that are needed, because importing all takes as long as a short run.
-    if (suspect or removed) and by:
-        from ringscope.why.detection import WhyDetection
-
-        queries += [WhyDetection("suspect", by, suspect, before)] if suspect else []
-        queries += [WhyDetection("remove", by, removed, before)] if removed else []
-    if listed and by:
-        from ringscope.why.listing import WhyListed
-
-        queries.append(WhyListed(by, listed, before))
-    if key is not None:
-        from ringscope.why.key_copies import WhyKey
-
-        queries.append(WhyKey(key, before))
-    if incident is not None:
-        from ringscope.why.incident import WhyIncident
-
-        queries.append(WhyIncident(incident))
-    if operation is not None:
-        queries.append(WhyOperation(operation))
-    if message is not None:
-        from ringscope.why.message import WhyMessage
-
-        queries.append(WhyMessage(message))
-    if violated is not None:
-        from ringscope.why.violation import WhyProperty
-
-        queries.append(WhyProperty(violated.lower()))
-    if not (queries or failed or check):
-        raise click.UsageError(
-            "choose what to explain: --operation NUMBER, --message ID, --violated NAME, --key "
-            "KEY, --check ID, --incident TICK or --failed; or use --by PEER with --suspect PEER, "
-            "--removed PEER or --listed PEER"
-        )
-    if not (suspect or removed or listed):
-        reason = "this option only applies to --suspect, --removed and --listed"
-        _warn_of_ignored_options(reason, "by")
+    asked = _Questions(**options)
+    queries = asked.list_queries()
+    asked.check_usage(queries)
     inputs = _load_run(name)
     rerun = inputs.rerun()
-    unsuccessful = [
-        event.transaction
-        for span in (rerun.spans() if failed else ())
-        for event in span.events
-        if isinstance(event, OperationEnded) and event.outcome != "success"
-    ]
-    ignores_before = not (suspect or removed or listed) and key is None
-    if not (queries or check or unsuccessful):
+    unsuccessful = _list_unsuccessful(rerun) if asked.failed else []
+    if not (queries or asked.check or unsuccessful):
         click.echo("All finished operations succeeded.", err=as_json)
-
-    def explain_lost(check: str) -> Explanation:
-        # This import is slow, and only `--check` needs it.
-        from ringscope.grader import causes_of_check
-        from ringscope.why.check import explain_check
-
-        return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)
-
+    # Each answer is computed only when it is printed.
+    checks = [asked.check] if asked.check else []
     answers: Iterable[object] = chain(
-        map(explain_lost, [check] if check else []),
+        (_explain_check(inputs, check) for check in checks),
         (query.answer(rerun) for query in queries),
         explain_each(rerun, unsuccessful),
     )
     try:
-        if before is not None and before < inputs.ticks and ignores_before:
+        if asked.before is not None and asked.before < inputs.ticks and not asked.uses_before:
             answers = list(answers)
-            _check_ignored_before(answers, before)
-        for number, answer in enumerate(answers):
-            assert isinstance(answer, Explanation)
-            answer = with_output(answer, rerun)
-            if as_json:
-                click.echo(msgspec.json.encode(answer))
-            else:
-                click.echo(("\n" if number else "") + (answer.in_full() if full else str(answer)))
+            _check_ignored_before(answers, asked.before)
+        _print_answers(answers, rerun, is_full=full, as_json=as_json)
     except QueryError as error:
         raise BadInput(str(error)) from None
+
+
+class _Questions(NamedTuple):
+    """The options of `ringscope why` that choose what to explain.
+
+    Only the modules for these questions are imported, because importing all takes as long as a
+    short run.
+    """
+
+    suspect: int | None
+    removed: int | None
+    listed: int | None
+    by: int | None
+    before: int | None
+    operation: int | None
+    message: str | None
+    violated: str | None
+    key: str | None
+    check: str | None
+    incident: int | None
+    failed: bool
+
+    @property
+    def is_about_member_list(self) -> bool:
+        return bool(self.suspect or self.removed or self.listed)
+
+    @property
+    def uses_before(self) -> bool:
+        return self.is_about_member_list or self.key is not None
+
+    def list_queries(self) -> "list[Query]":
+        """Return the queries for all questions, except for `check` and `failed`."""
+        from ringscope.why.operation import WhyOperation
+
+        queries = self._list_member_queries()
+        if self.key is not None:
+            from ringscope.why.key_copies import WhyKey
+
+            queries.append(WhyKey(self.key, self.before))
+        if self.incident is not None:
+            from ringscope.why.incident import WhyIncident
+
+            queries.append(WhyIncident(self.incident))
+        if self.operation is not None:
+            queries.append(WhyOperation(self.operation))
+        if self.message is not None:
+            from ringscope.why.message import WhyMessage
+
+            queries.append(WhyMessage(self.message))
+        if self.violated is not None:
+            from ringscope.why.violation import WhyProperty
+
+            queries.append(WhyProperty(self.violated.lower()))
+        return queries
+
+    def _list_member_queries(self) -> "list[Query]":
+        if not self.is_about_member_list:
+            return []
+        if not self.by:
+            raise click.UsageError(
+                "--suspect, --removed and --listed also need --by, the peer whose member list you "
+                "ask about; add for example --by 7"
+            )
+        queries: list[Query] = []
+        if self.suspect or self.removed:
+            from ringscope.why.detection import WhyDetection
+
+            if self.suspect:
+                queries.append(WhyDetection("suspect", self.by, self.suspect, self.before))
+            if self.removed:
+                queries.append(WhyDetection("remove", self.by, self.removed, self.before))
+        if self.listed:
+            from ringscope.why.listing import WhyListed
+
+            queries.append(WhyListed(self.by, self.listed, self.before))
+        return queries
+
+    def check_usage(self, queries: "Sequence[Query]") -> None:
+        """Refuse a command without any question, and warn if `--by` is ignored."""
+        if not (queries or self.failed or self.check):
+            raise click.UsageError(
+                "choose what to explain: --operation NUMBER, --message ID, --violated NAME, --key "
+                "KEY, --check ID, --incident TICK or --failed; or use --by PEER with --suspect "
+                "PEER, --removed PEER or --listed PEER"
+            )
+        if not self.is_about_member_list:
+            reason = "this option only applies to --suspect, --removed and --listed"
+            _warn_of_ignored_options(reason, "by")
+
+
+def _list_unsuccessful(rerun: "Rerun") -> list[int]:
+    """Return the numbers of the operations that have ended without success."""
+    return [
+        event.transaction
+        for span in rerun.spans()
+        for event in span.events
+        if isinstance(event, OperationEnded) and event.outcome != "success"
+    ]
+
+
+def _explain_check(inputs: "RunInputs", check: str) -> "Explanation":
+    # This import is slow, and only `--check` needs it.
+    from ringscope.grader import causes_of_check
+    from ringscope.why.check import explain_check
+
+    return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)
+
+
+def _print_answers(
+    answers: Iterable[object], rerun: "Rerun", *, is_full: bool, as_json: bool
+) -> None:
+    from ringscope.why.explanation import Explanation
+    from ringscope.why.programs import with_output
+
+    separator = ""
+    for answer in answers:
+        assert isinstance(answer, Explanation)
+        explanation = with_output(answer, rerun)
+        if as_json:
+            click.echo(msgspec.json.encode(explanation))
+            continue
+        text = explanation.in_full() if is_full else str(explanation)
+        click.echo(separator + text)
+        separator = "\n"
 
 
 def _check_ignored_before(answers: Iterable[object], before: int) -> None:
