@@ -117,20 +117,17 @@ def print_scenarios(
             _of_scenario(scenario, report, row[index])
             for report, row in zip(reports, sections, strict=True)
         ]
-        worst, result = worst_of(scenario_reports), verdict_of(scenario_reports)
+        worst = worst_of(scenario_reports)
         points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
-        if len(scenario_reports) == 1 and sections[0][index] != live_sections[index]:
-            ending = (
-                f"with the course's driver; {live_sections[index].total} with Ringscope's driver"
-            )
-        elif len(scenario_reports) == 1:
-            ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
+        if len(scenario_reports) > 1:
+            ending = _describe_seeds(scenario_reports, worst)
+        elif sections[0][index] != live_sections[index]:
+            live_points = live_sections[index].total
+            ending = f"with the course's driver; {live_points} with Ringscope's driver"
         else:
-            passed = sum(verdict_of([report]) == "passed" for report in scenario_reports)
-            ending = f"seeds that pass: {Rate(passed, len(scenario_reports))}"
-            ending += "" if result == "passed" else f"; worst seed {worst.seed}"
+            ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
         faults = find_worst_tolerance(scenario_reports)
-        word: str = result
+        word: str = verdict_of(scenario_reports)
         if faults and needs_two_answers(scenario_reports):
             word = faults.tolerance.result.replace("_", " ")
         word = click.style(f"{word:6}", fg=_COLOURS.get(word, "red"))
@@ -140,6 +137,14 @@ def print_scenarios(
             print_lines(describe_faults(faults.tolerance).text, indent="  ")
         for line in _describe_lost_checks(worst, has_advice, printed):
             click.echo(f"  {escape_unprintable(line)}")
+
+
+def _describe_seeds(reports: Sequence[Report], worst: Report) -> str:
+    passed = sum(verdict_of([report]) == "passed" for report in reports)
+    text = f"seeds that pass: {Rate(passed, len(reports))}"
+    if verdict_of(reports) != "passed":
+        text += f"; worst seed {worst.seed}"
+    return text
 
 
 def _of_scenario(scenario: "Scenario", report: Report, section: Section) -> Report:
@@ -162,8 +167,14 @@ def _of_scenario(scenario: "Scenario", report: Report, section: Section) -> Repo
     )
 
 
+def _list_failed_checks(report: Report) -> list[Check]:
+    failed = [check for check in all_checks(report) if not check.passed]
+    return [check for check in failed if check.id not in report.unchecked]
+
+
 def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -> Iterator[str]:
-    lost = [c for c in all_checks(report) if not c.passed and c.id not in report.unchecked]
+    """Yield the reasons for failed checks, except those in `printed`. They are added to it."""
+    lost = _list_failed_checks(report)
     if any(check.id.endswith((".code", ".make")) for check in lost):
         lost = [check for check in lost if not check.max]  # The others follow from the error.
     shown, others = 0, []
@@ -175,12 +186,17 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
             others.append(check.id)
             continue
         printed.add(check.reason)
-        shown += bool(check.max)
-        points = f" ({check.points}/{check.max})" if check.max else ""
-        premise = f" does not apply, as it {check.changed_premise}" if check.changed_premise else ""
-        yield f"{check.id}{points}{premise}: {check.reason}"
+        if check.max:  # A check without points, such as a property, is always shown.
+            shown += 1
+        yield _describe_check(check)
     if others:
         yield f"Points were also lost in {join_words(others)}."
+
+
+def _describe_check(check: Check) -> str:
+    points = f" ({check.points}/{check.max})" if check.max else ""
+    premise = f" does not apply, as it {check.changed_premise}" if check.changed_premise else ""
+    return f"{check.id}{points}{premise}: {check.reason}"
 
 
 def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
@@ -188,18 +204,17 @@ def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") ->
 
     For C++, the line also says whether runs with the course's own driver confirmed the points.
     """
-    summaries = [
-        f"{standing.source}: {found.summary}" if len(standings) > 1 else found.summary
-        for standing in standings
-        if (found := standing.confirmation) and found.summary
-    ]
+    summaries = []
+    for standing in standings:
+        if standing.confirmation and standing.confirmation.summary:
+            prefix = f"{standing.source}: " if len(standings) > 1 else ""
+            summaries.append(prefix + standing.confirmation.summary)
     answers = describe_result(reports)
     if not answers[0].label:  # The lines of the scenarios have given the reasons.
         print_lines(" ".join([headline_of(reports), *summaries]), is_bold=True)
         return
     print_lines(" ".join(["\n".join(line.text for line in answers), *summaries]), is_bold=True)
-    worst = worst_of(reports)
-    lost = [c for c in all_checks(worst) if not c.passed and c.id not in worst.unchecked]
+    lost = _list_failed_checks(worst_of(reports))
     if faults := find_worst_tolerance(reports):
         explain_exit_code(verdict_of(reports), faults.tolerance, lost)
 
@@ -297,10 +312,13 @@ def print_summary(reports: Sequence[Report]) -> None:
     for name, results in by_check(reports).items():
         lost = [(seed, check) for seed, check in results if not check.passed]
         rate = Rate(len(results) - len(lost), len(results))
-        colour, loss = "green", ""
+        colour = "red" if lost else "green"
+        loss = ""
         if lost:
-            colour, loss = "red", f"seed {lost[0][0]}: {lost[0][1].reason}"
-        table.add_row(name, str(results[0][1].max), f"[{colour}]{rate}[/]", escape(loss))
+            seed, failed = lost[0]
+            loss = f"seed {seed}: {failed.reason}"
+        _, first = results[0]
+        table.add_row(name, str(first.max), f"[{colour}]{rate}[/]", escape(loss))
     console.print(table)
     full = sum(map(full_marks, reports))
     if reports[0].mp1.checks or reports[0].mp2.checks:

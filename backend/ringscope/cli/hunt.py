@@ -2,7 +2,7 @@
 
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -182,7 +182,8 @@ def hunt(
     tried, reported, is_stopped = SearchProgress(), 0, False
     with open_executor(jobs or usable_cores()) as executor, _progress() as show:
         try:
-            limits = 0 if count else findings, schedules, seconds_left()
+            max_findings = 0 if count else findings
+            limits = (max_findings, schedules, seconds_left())
             for tried in search(plan, *limits, first, promise or (), executor):
                 show(tried)
                 for finding in tried.findings[reported:]:
@@ -203,7 +204,9 @@ def hunt(
         console_on(sys.stderr if as_json else sys.stdout).print(_violations_by_fault_class(tried))
     _report_coverage(tried, coverage, as_json)
     has_failed = tried.broken or tried.coverage.lacking
-    context.exit(Interrupted.exit_code if is_stopped else FAILED if has_failed else PASSED)
+    if is_stopped:
+        context.exit(Interrupted.exit_code)
+    context.exit(FAILED if has_failed else PASSED)
 
 
 def _plan(
@@ -288,9 +291,13 @@ def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> 
 
 def _finding_path(folder: Path, name: str, conf: str) -> Path:
     """Return the path for a finding, adding a number if `name.conf` exists with other content."""
-    path, number = folder / f"{name}.conf", 1
-    while path.exists() and not (path.is_file() and path.read_text("utf-8", "replace") == conf):
-        path = folder / f"{name}-{(number := number + 1)}.conf"
+    path = folder / f"{name}.conf"
+    number = 1
+    while path.exists():
+        if path.is_file() and path.read_text("utf-8", "replace") == conf:
+            break
+        number += 1
+        path = folder / f"{name}-{number}.conf"
     return path
 
 
@@ -298,22 +305,23 @@ def _finding_path(folder: Path, name: str, conf: str) -> Path:
 def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
     """Provide a callback that shows the progress of the search, if stderr is a terminal."""
     console = console_on(sys.stderr)
-    with console.status("starting") if console.is_terminal else nullcontext() as status:
+    if not console.is_terminal:
+        yield lambda tried: None
+        return
+    with console.status("starting") as status:
+        yield lambda tried: status.update(_describe_progress(tried))
 
-        def show(tried: "SearchProgress") -> None:
-            if status is not None:
-                count, broken = tried.schedules.total(), sum(map(len, tried.broken.values()))
-                rate = f", {count / tried.seconds:.0f} a second" if tried.seconds else ""
-                shrunk = (
-                    f"; simplifying a finding: {tried.variants:,} variants tried, {tried.lines} "
-                    "lines left"
-                )
-                doing = shrunk if tried.shrinking else ""
-                status.update(
-                    f"{count:,} schedules tried{rate}, {broken:,} violated a guarantee{doing}"
-                )
 
-        yield show
+def _describe_progress(tried: "SearchProgress") -> str:
+    count = tried.schedules.total()
+    broken = sum(len(numbers) for numbers in tried.broken.values())
+    rate = f", {count / tried.seconds:.0f} a second" if tried.seconds else ""
+    text = f"{count:,} schedules tried{rate}, {broken:,} violated a guarantee"
+    if tried.shrinking:
+        text += (
+            f"; simplifying a finding: {tried.variants:,} variants tried, {tried.lines} lines left"
+        )
+    return text
 
 
 def _violations_by_fault_class(tried: "SearchProgress") -> Table:
@@ -332,7 +340,10 @@ def _violations_by_fault_class(tried: "SearchProgress") -> Table:
         table.add_column("First")
     for faults, count in tried.schedules.items():
         schedule_numbers = [tried.broken.get((faults, name), ()) for name in properties]
-        first = min((numbers[0] for numbers in schedule_numbers if numbers), default="")
-        counts = (str(len(numbers) or "") for numbers in schedule_numbers)
-        table.add_row(escape(faults), f"{count:,}", *counts, *([str(first)] if properties else []))
+        cells = [escape(faults), f"{count:,}"]
+        cells += [str(len(numbers)) if numbers else "" for numbers in schedule_numbers]
+        if properties:
+            firsts = [numbers[0] for numbers in schedule_numbers if numbers]
+            cells.append(str(min(firsts)) if firsts else "")
+        table.add_row(*cells)
     return table

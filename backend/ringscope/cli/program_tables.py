@@ -99,8 +99,12 @@ def _verdict(grade: "ProgramGrade") -> str:
     colour = COLOURS[grade.verdict]
     points = f"{_points(grade)} of {grade.max} points"
     runs = pluralize(len(grade.totals), "run") if grade.scenarios else "the logs"
-    on = ", with the staff's MP1" if grade.staff_mp1 else ", without an MP1" * grade.lacks_mp1
-    return f"[{colour}]{grade.verdict}[/{colour}], {points} in {runs}{on}"
+    text = f"[{colour}]{grade.verdict}[/{colour}], {points} in {runs}"
+    if grade.staff_mp1:
+        return f"{text}, with the staff's MP1"
+    if grade.lacks_mp1:
+        return f"{text}, without an MP1"
+    return text
 
 
 def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:
@@ -127,17 +131,13 @@ def _check_table(checks: "Sequence[CheckRate]") -> Table:
 def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
     table = Table("Submission", "Verdict", "Points", "Checks that did not always pass", title="All")
     for grade in grades:
-        checks = [c for scenario in grade.scenarios for c in scenario.checks if c.verdict != "pass"]
-        shown = ", ".join(f"{c.id} ({c.passed}/{c.runs})" for c in checks)
         colour = COLOURS[grade.verdict]
-        verdict: str = grade.verdict if grade.built else "not built"
-        verdict = "in doubt" if grade.doubt else "replaced" if grade.is_superseded else verdict
-        row = (
-            f"[{colour}]{verdict}[/{colour}]",
+        table.add_row(
+            escape(grade.name),
+            f"[{colour}]{_name_status(grade)}[/{colour}]",
             "-" if grade.doubt else _points(grade),
-            grade.doubt or shown or grade.error or grade.reason,
+            escape(_describe_loss(grade)),
         )
-        table.add_row(escape(grade.name), *row[:2], escape(row[2]))
     console.print(table)
     counts = Counter(
         grade.points
@@ -150,6 +150,26 @@ def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
         f"{len(grades)} submissions, {built} of them built successfully. Points of each "
         f"submission's {grades[0].counted} run: {spread}"
     )
+
+
+def _name_status(grade: "ProgramGrade") -> str:
+    if grade.doubt:
+        return "in doubt"
+    if grade.is_superseded:
+        return "replaced"
+    return grade.verdict if grade.built else "not built"
+
+
+def _describe_loss(grade: "ProgramGrade") -> str:
+    if grade.doubt:
+        return grade.doubt
+    failed = [
+        f"{check.id} ({check.passed}/{check.runs})"
+        for scenario in grade.scenarios
+        for check in scenario.checks
+        if check.verdict != "pass"
+    ]
+    return ", ".join(failed) or grade.error or grade.reason
 
 
 def _points(grade: "ProgramGrade") -> str:
