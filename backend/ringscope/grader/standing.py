@@ -97,29 +97,26 @@ class Standing(msgspec.Struct, frozen=True):
     @property
     def heading(self) -> str:
         """A one-line summary of the total points and the points in each scenario."""
-        points, maximum = (
-            sum(getattr(s, field) for s in self.scenarios) for field in ("points", "max")
-        )
+        points = sum(scenario.points for scenario in self.scenarios)
+        maximum = sum(scenario.max for scenario in self.scenarios)
+        total = f"{points} of {maximum} points"
         details = ", ".join(
             f"{scenario.name} {scenario.points}/{scenario.max}" for scenario in self.scenarios
         )
-        if self.next and self.next.kind == "start":
+        cause = self.next
+        if cause is None:
+            is_provisional = self.confirmation and self.confirmation.state == "pending"
+            ending = " These points are provisional." if is_provisional else ""
+            return f"{self.source} earns {total} ({details}).{ending}"
+        if cause.kind == "start":
             return f"{self.source} is still at an early stage ({details})."
-        if self.next and self.next.id == defects.CHANGED_FRAMEWORK.id:
-            return f"{self.source} earns {points} of {maximum} points in Ringscope ({details})."
-        if self.next and self.next.kind == "build":
-            return (
-                f"{self.source} would earn {points} of {maximum} points without this problem "
-                f"({details})."
-            )
-        if self.next and self.next.kind == "stop":
-            return (
-                f"{self.source} earns {points} of {maximum} points before it is stopped "
-                f"({details})."
-            )
-        is_provisional = self.confirmation and self.confirmation.state == "pending"
-        ending = " These points are provisional." if is_provisional and not self.next else ""
-        return f"{self.source} earns {points} of {maximum} points ({details}).{ending}"
+        if cause.id == defects.CHANGED_FRAMEWORK.id:
+            return f"{self.source} earns {total} in Ringscope ({details})."
+        if cause.kind == "build":
+            return f"{self.source} would earn {total} without this problem ({details})."
+        if cause.kind == "stop":
+            return f"{self.source} earns {total} before it is stopped ({details})."
+        return f"{self.source} earns {total} ({details})."
 
     def lines(self) -> Iterator[str]:
         """Yield lines of text for the student: the points earned, and then what to fix next."""
@@ -130,10 +127,13 @@ class Standing(msgspec.Struct, frozen=True):
         """Yield the warnings and the advice, as lines of text."""
         for warning in self.warnings:
             yield f"{warning.heading}: {warning.finding}"
-        if (cause := self.next) is None:
+        cause = self.next
+        if cause is None:
             return
-        yield f"{'First step' if cause.kind == 'start' else 'Fix next'}: {cause.heading}"
-        yield f"  {f'In {self.scenario}: ' if self.scenario else ''}{cause.finding}"
+        label = "First step" if cause.kind == "start" else "Fix next"
+        where = f"In {self.scenario}: " if self.scenario else ""
+        yield f"{label}: {cause.heading}"
+        yield f"  {where}{cause.finding}"
         if len(cause.reasons) == 1:
             yield f"  Cause: {cause.reasons[0]}."
         elif cause.reasons:
@@ -168,7 +168,7 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
         ScenarioError: None of the course's scenarios applies to the code.
     """
     scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
-    first, seed = scenarios[0], scenarios[0].seed
+    first = scenarios[0]
     if needs_confirmation(first):
         code.prepare()
         # The review takes as long as the runs, so it is computed and cached at the same time.
@@ -177,7 +177,8 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
             played = _grade_with_cache(scenarios) if remembers else _run_and_grade(scenarios)
         return replace(_with_review(played, code), confirmation=Confirmation("pending"))
     with redirect_stdout(None):  # Hide whatever the student's code prints.
-        report, flaw = grade_seed(scenarios, seed), find_nondeterminism(first)
+        report = grade_seed(scenarios, first.seed)
+        flaw = find_nondeterminism(first)
     standing = standing_in(scenarios, report)
     if flaw:
         return replace(standing, next=defects.NOT_SEPARATE.cause(flaw, kind="build"), scenario="")
@@ -223,7 +224,8 @@ def _grade_with_cache(scenarios: Sequence[Scenario]) -> Standing:
 
 def _with_review(standing: Standing, code: NodeCode | None) -> Standing:
     """Return `standing` with the build errors and compiler warnings of C++ `code` added."""
-    if (review := _review(code)) is None:
+    review = _review(code)
+    if review is None:
         return standing
     if review.errors:
         return replace(
@@ -239,19 +241,25 @@ def with_obstacle(standing: Standing, review: "Review") -> Standing:
 
     The obstacle does not hide another defect. If there is one, the obstacle becomes a warning.
     """
-    if review.errors:
-        defect, issue = defects.MAKE_FAILS, review.errors[0]
-    elif obstacle := review.main_obstacle:
-        issue = obstacle.diagnostic
-        suspicion = defects.MAY_NOT_BUILD if review.hand_in else defects.CHANGED_FRAMEWORK
-        defect = defects.WILL_NOT_BUILD if obstacle.is_proven else suspicion
-    else:
+    cause = _find_obstacle_cause(review)
+    if cause is None:
         return standing
-    cause = _build_cause(defect, issue)
     warnings = [warning for warning in standing.warnings if warning.kind != "build"]
     if standing.next and standing.next.kind != "build":
         return replace(standing, warnings=(cause, *warnings))
     return replace(standing, next=cause, scenario="", warnings=tuple(warnings))
+
+
+def _find_obstacle_cause(review: "Review") -> Cause | None:
+    if review.errors:
+        return _build_cause(defects.MAKE_FAILS, review.errors[0])
+    obstacle = review.main_obstacle
+    if not obstacle:
+        return None
+    if obstacle.is_proven:
+        return _build_cause(defects.WILL_NOT_BUILD, obstacle.diagnostic)
+    suspicion = defects.MAY_NOT_BUILD if review.hand_in else defects.CHANGED_FRAMEWORK
+    return _build_cause(suspicion, obstacle.diagnostic)
 
 
 def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standing:
@@ -260,24 +268,20 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
     To find the cause of that failure, its run may be repeated.
     """
     tests = {course_test(scenario): scenario for scenario in scenarios}
-    checks = [c for c in (*report.mp1.checks, *report.mp2.checks) if scenario_of_check(c) in tests]
-    points = [
-        ScenarioPoints(scenario.name, int(section.total), section.max, scenario.text)
-        for test, scenario in tests.items()
-        if (section := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
-    ]
+    all_checks = [*report.mp1.checks, *report.mp2.checks]
+    checks = [check for check in all_checks if scenario_of_check(check) in tests]
+    points = []
+    for test, scenario in tests.items():
+        section = Section.of([check for check in checks if scenario_of_check(check) == test])
+        if section.checks:
+            total = int(section.total)
+            points.append(ScenarioPoints(scenario.name, total, section.max, scenario.text))
     source = scenarios[0].capabilities.words.source
     standing = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
-    error = _find_first_error(scenarios, report)
     lost = [check for check in in_fixing_order(checks) if check.points < check.max]
     losing = [tests[scenario_of_check(check)] for check in lost]
-    if error:
-        # An error costs the points of its own run, whose earlier steps are already examined.
-        complete = [scenario for scenario in losing if _find_code_check(scenario, report) is None]
-        advice = _choose_earlier(error, complete[0], report.seed) if complete else error
-    elif losing:
-        advice = _explain_loss(losing[0], report.seed)
-    else:
+    advice = _choose_advice(scenarios, losing, report)
+    if advice is None:
         return standing
     return replace(standing, next=advice.cause, scenario=advice.scenario.name)
 
@@ -287,16 +291,33 @@ class _Advice(NamedTuple):
     cause: Cause
 
 
+def _choose_advice(
+    scenarios: Sequence[Scenario], losing: Sequence[Scenario], report: Report
+) -> _Advice | None:
+    """Explain the first error or loss of points. `losing` are the scenarios with such a loss."""
+    error = _find_first_error(scenarios, report)
+    if error is None:
+        return _explain_loss(losing[0], report.seed) if losing else None
+    for scenario in losing:
+        # An error costs the points of its own run, whose earlier steps are already examined.
+        if _find_code_check(scenario, report) is None:
+            return _choose_earlier(error, scenario, report.seed)
+    return error
+
+
 def _find_code_check(scenario: Scenario, report: Report) -> Check | None:
     """Return the failed check which says that the code crashed or was stopped in `scenario`."""
-    failed = (check for check in report.properties if check.passed is False)
-    return next((check for check in failed if check.id == f"{scenario.name}.code"), None)
+    for check in report.properties:
+        if check.passed is False and check.id == f"{scenario.name}.code":
+            return check
+    return None
 
 
 def _find_first_error(scenarios: Sequence[Scenario], report: Report) -> _Advice | None:
     """Explain the first of `scenarios` in which the code crashed or was stopped, if any."""
     for scenario in scenarios:
-        if (check := _find_code_check(scenario, report)) is None:
+        check = _find_code_check(scenario, report)
+        if check is None:
             continue
         if check.explanation:
             return _Advice(scenario, check.explanation.defects[0])
@@ -350,7 +371,9 @@ def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
     with redirect_stdout(None):
         run = _record_run(inputs)
         causes = _causes(run, check)
-        return [*map(run.with_branch, causes[:1]), *causes[1:]]
+        if causes:
+            causes[0] = run.with_branch(causes[0])
+        return causes
 
 
 def _record_run(inputs: RunInputs) -> LiveRun:
@@ -376,9 +399,13 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     lost: list[Check] = failed[:1]
     if len(run.log.lines) <= MAX_EXPLAINED:
         lost = [*explain_section(Section.of(lost), run.log, run).checks]
-    ticks = [check.tick for check in lost]
-    causes = (defect.cause for defect in what_to_mend(lost))
-    return [cause if cause.tick is not None else replace(cause, tick=ticks[0]) for cause in causes]
+    causes = []
+    for defect in what_to_mend(lost):
+        cause = defect.cause
+        if cause.tick is None:
+            cause = replace(cause, tick=lost[0].tick)
+        causes.append(cause)
+    return causes
 
 
 def _checks(run: LiveRun) -> list[Check]:
@@ -395,14 +422,11 @@ def _warnings(review: "Review", standing: Standing) -> list[Cause]:
 
     For a defect in the key-value store, warnings about the membership code (MP1Node) are omitted.
     """
-    is_of_store = standing.scenario in STORE_TESTS and not (
-        standing.next and _MP1_FILE_PREFIX in (standing.next.place or standing.next.shows_at)
-    )
-    suspects = [
-        warning
-        for warning in review.suspects
-        if not (is_of_store and _MP1_FILE_PREFIX in warning.file)
-    ]
+    cause = standing.next
+    is_in_mp1 = cause and _MP1_FILE_PREFIX in (cause.place or cause.shows_at)
+    suspects = list(review.suspects)
+    if standing.scenario in STORE_TESTS and not is_in_mp1:
+        suspects = [warning for warning in suspects if _MP1_FILE_PREFIX not in warning.file]
     return [
         defects.WARNED.cause(warning.text, place=f"{warning.file}:{warning.line}")
         for warning in suspects[:_MAX_WARNINGS]

@@ -121,19 +121,27 @@ def with_official_points(
     Official runs use the course's own main program. Each report gets the result for its own seed.
     The last report also covers any higher seeds, and gets the worst of those results.
     """
-    is_passed = not official.failures
-    overruled = {f"{s.name}.code" for s in scenarios if s.code is code and is_passed}
-    later = {seed for runs in official.runs.values() for seed in runs if seed > reports[-1].seed}
+    # A crash in the simulator does not count if all official runs pass.
+    overruled: set[str] = set()
+    if not official.failures:
+        overruled = {f"{scenario.name}.code" for scenario in scenarios if scenario.code is code}
+    later_seeds = [seed for seed in _list_seeds(official) if seed > reports[-1].seed]
     tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
     decided = []
     for report in reports:
-        seeds = [report.seed, *(sorted(later) if report is reports[-1] else ())]
+        seeds = [report.seed]
+        if report is reports[-1]:
+            seeds += later_seeds
         decisive = official.worst_sections(seeds)
         pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
         sections = [_choose_section(live, decisive.get(test or "")) for test, live in pairs]
         properties = [check for check in report.properties if check.id not in overruled]
         decided.append(replace(with_sections(scenarios, report, sections), properties=properties))
     return decided
+
+
+def _list_seeds(official: OfficialRuns) -> list[int]:
+    return sorted({seed for runs in official.runs.values() for seed in runs})
 
 
 def _choose_section(live: Section, official: Section | None) -> Section:
@@ -144,8 +152,9 @@ def _choose_section(live: Section, official: Section | None) -> Section:
     """
     if official is None:
         return live
-    results = ([(c.points, c.passed) for c in section.checks] for section in (live, official))
-    return live if next(results) == next(results) else official
+    live_results = [(check.points, check.passed) for check in live.checks]
+    official_results = [(check.points, check.passed) for check in official.checks]
+    return live if live_results == official_results else official
 
 
 def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | None) -> Files:
@@ -163,7 +172,8 @@ def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | Non
     files = files_of(code.sources, folder)
     names = {basename(path) for path in files}
     missing = [name for name in _DRIVER_FILES if name not in names]
-    missing += [] if files.keys() & MAKEFILES else ["Makefile"]
+    if files.keys().isdisjoint(MAKEFILES):
+        missing.append("Makefile")
     if missing:
         raise _ImpossibleError(f"the folder has no {join_words(missing, last='or')}")
     return files
@@ -186,27 +196,36 @@ class Confirmer:
         self._scenarios = {str(course_test(scenario)): scenario for scenario in scenarios}
         self._code = cast(CppCode, scenarios[0].code)
         self._evidence = Evidence(self._code.review)
-        losing = {live.scenario, *(s.name for s in live.scenarios if s.points < s.max)}
-        self._doubted = [test for test, s in self._scenarios.items() if s.name in losing]
+        losing = {points.name for points in live.scenarios if points.points < points.max}
+        losing.add(live.scenario)
+        self._doubted = [
+            test for test, scenario in self._scenarios.items() if scenario.name in losing
+        ]
 
     def run(self, folder: Path | None) -> Iterator[Confirmed]:
         """Yield the progress, and then the final grade."""
-        live, evidence = self._standing, self._evidence
-        kind, obstacle = live.next and live.next.kind, evidence.review.main_obstacle
-        has_run_away = (self._code.has_run_away or kind == "stop") and not is_only_slow(live)
-        # In these cases the existing advice is enough, and a runaway program would take minutes.
-        if not (evidence.review.errors or kind == "start" or has_run_away):
+        obstacle = self._evidence.review.main_obstacle
+        is_build_ruled_out = obstacle and obstacle.is_proven
+        if not self._is_advice_enough():
             if self._explains:
-                self._standing = with_named_branch(live, self._graded)
+                self._standing = with_named_branch(self._standing, self._graded)
             try:
-                if not (obstacle and obstacle.is_proven):
+                if not is_build_ruled_out:
                     yield from self._examine(_read_files(self._code, self._graded, folder))
             except (_ImpossibleError, *_MACHINE_ERRORS) as error:
-                evidence.why_not_run = str(getattr(error, "strerror", None) or error)
+                self._evidence.why_not_run = str(getattr(error, "strerror", None) or error)
                 # Only the live runs remain, and they have used the student's framework.
                 _, undone, remaining = restore_framework(cast(NodeSources, self._code.sources))
                 self._suspect([edit for edit in (*remaining, *undone) if edit.can_change_runs])
         yield self._conclude()
+
+    def _is_advice_enough(self) -> bool:
+        """Return whether official runs would add nothing. A runaway program would take minutes."""
+        live = self._standing
+        kind = live.next.kind if live.next else None
+        if self._evidence.review.errors or kind == "start":
+            return True
+        return (self._code.has_run_away or kind == "stop") and not is_only_slow(live)
 
     def with_obstacle_check(self, report: Report) -> Report:
         """Return the live `report` with the check for any obstacle that `run` has found."""
@@ -222,7 +241,8 @@ class Confirmer:
                 raise _ImpossibleError("the folder has changed since it was graded")
             sources = read_solution(program.sources, set(), _DRIVER_FILES)
             program.has_real_time = _measures_time(sources)
-            if (restored := self._build(program, restore_framework(sources))) is None:
+            restored = self._build(program, restore_framework(sources))
+            if restored is None:
                 return
             yield from self._run_scenarios(program, self._evidence.official)
             with suppress(*_MACHINE_ERRORS):  # The verdict is valid without an explanation.
@@ -245,16 +265,17 @@ class Confirmer:
         self._suspect(restored.remaining)
         if edits:
             program.use_sources(restored.sources)
-        if (submitted := program.build()).built:
+        submitted = program.build()
+        if submitted.built:
             return restored
         program.use_sources(None)
-        if not (whole := program.build() if edits else submitted).built:
+        whole = program.build() if edits else submitted
+        if not whole.built:
             self._record_make_error(whole)
             return None
         error = _locate_error(submitted)
-        if not restored.remaining and (
-            error.file in SUBMITTED_FILES or _LINKER_ERROR.search(error.text)
-        ):
+        is_in_solution = error.file in SUBMITTED_FILES or _LINKER_ERROR.search(error.text)
+        if is_in_solution and not restored.remaining:
             proven = describe_needed_edits(error, edits)
             evidence.review = evidence.review._replace(hand_in=[proven])
             return None
@@ -375,16 +396,16 @@ class Confirmer:
         standing = replace(standing, confirmation=confirmation)
         if confirmation.state == "unconfirmed" or not official:
             return Confirmed(standing)
-        seeds = sorted({seed for runs in official.runs.values() for seed in runs})
-        sections = official.worst_sections(seeds)
-        by_name = {s.name: (s, sections.get(test)) for test, s in self._scenarios.items()}
+        sections = official.worst_sections(_list_seeds(official))
+        tests = {scenario.name: test for test, scenario in self._scenarios.items()}
         points = []
         for live in standing.scenarios:
-            scenario, section = by_name[live.name]
+            test = tests[live.name]
+            section = sections.get(test)
             # The dashboard opens this scenario to show the advice, which may be for another seed.
-            shown = (
-                scenario if standing.seed == scenario.seed else scenario.with_(seed=standing.seed)
-            )
+            shown = self._scenarios[test]
+            if shown.seed != standing.seed:
+                shown = shown.with_(seed=standing.seed)
             total = int(section.total) if section else live.points
             points.append(replace(live, points=total, text=shown.text))
         return Confirmed(replace(standing, scenarios=points), official)
@@ -404,9 +425,13 @@ def _measures_time(sources: NodeSources) -> bool:
 
     Its points may then depend on how long a tick takes, which the seeded clock cannot imitate.
     """
-    texts = (text for path, text in sources.modules.items() if basename(path) in SUBMITTED_FILES)
-    statements = (part for text in texts for part in without_comments(text).split(";"))
-    return any(_READS_CLOCK.search(s) and not _SEEDS_GENERATOR.search(s) for s in statements)
+    for path, text in sources.modules.items():
+        if basename(path) not in SUBMITTED_FILES:
+            continue
+        for statement in without_comments(text).split(";"):
+            if _READS_CLOCK.search(statement) and not _SEEDS_GENERATOR.search(statement):
+                return True
+    return False
 
 
 def _locate_error(built: Build) -> Diagnostic:
@@ -421,16 +446,22 @@ def _describe_changed_scenarios(
 ) -> Iterator[tuple[str, str]]:
     """Yield (name, note) for each scenario whose `.conf` file the student has changed."""
     for name, scenario in scenarios.items():
-        if (file := files.get(path := f"testcases/{name}.conf")) is None:
+        path = f"testcases/{name}.conf"
+        if path not in files:
             continue
-        usual = {"", *("".join(line.split()) for line in scenario.text.splitlines())}
-        for number, line in enumerate(source_text(file).splitlines(), 1):
-            if "".join(line.split()) not in usual:
-                yield (
-                    name,
-                    (
-                        f"{path}:{number} differs from the course's scenario. Your grade is "
-                        "based on the course's scenario."
-                    ),
-                )
-                break
+        if number := _find_changed_line(source_text(files[path]), scenario.text):
+            note = (
+                f"{path}:{number} differs from the course's scenario. Your grade is based on the "
+                "course's scenario."
+            )
+            yield name, note
+
+
+def _find_changed_line(text: str, original: str) -> int | None:
+    """Return the number of the first line that `original` lacks, ignoring whitespace."""
+    usual = {"".join(line.split()) for line in original.splitlines()}
+    for number, line in enumerate(text.splitlines(), 1):
+        content = "".join(line.split())
+        if content and content not in usual:
+            return number
+    return None

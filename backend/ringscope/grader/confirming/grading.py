@@ -70,7 +70,7 @@ def decide_grading(
             steps = confirmer.run(folders.get(code.reference))
             for standing, official in steps:  # noqa: B007 (The last values are the result.)
                 on_progress(standing)
-            decided = [*map(confirmer.with_obstacle_check, decided)]
+            decided = [confirmer.with_obstacle_check(report) for report in decided]
             if official is not None:
                 decided = with_official_points(decided, scenarios, code, official)
         standings.append(standing)
@@ -119,5 +119,12 @@ def comparison_of(
 
 def folders_of(runs: Sequence[RunName]) -> dict[str, Path]:
     """Map the identifier (`NodeCode.reference`) of each solution in `runs` to its path on disk."""
-    named = ((run.scenario.code, run.node or (run.source if run.is_node else None)) for run in runs)
-    return {code.reference: file.path for code, file in named if code and isinstance(file, Named)}
+    folders = {}
+    for run in runs:
+        code = run.scenario.code
+        file: object = run.node
+        if not file and run.is_node:
+            file = run.source
+        if code and isinstance(file, Named):
+            folders[code.reference] = file.path
+    return folders
