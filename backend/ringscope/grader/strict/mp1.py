@@ -40,12 +40,14 @@ def join(log: CourseLog) -> RuleResult:
         if others < group.peers - 1 or invalid:
             incomplete.append(peer)
     good = group.peers - len(incomplete)
+    seen = pluralize(good, "correct peer")
+    if incomplete:
+        seen += f" (not correct: {peer_set(incomplete)})"
     return RuleResult(
         (good, group.peers),
         f"{pluralize(group.peers, 'peer')} that logged the joins of the {group.peers - 1} others "
         f"by tick {first}, and no join of any other address",
-        pluralize(good, "correct peer")
-        + (f" (not correct: {peer_set(incomplete)})" if incomplete else ""),
+        seen,
         unknown or log.records.of(JoinedRecord)[-5:],
         incomplete,
     )
@@ -118,14 +120,14 @@ def latency(log: CourseLog) -> RuleResult:
     """Check that every survivor removed every failed peer within the detection limit."""
     found, wanted = _valid_removals(log), _count_failed(log) * len(log.group.survivors)
     failed, limit = log.group.failed, log.conditions.detection_limit
-    delays = {pair: removed.tick - failed[pair[1]].tick for pair, removed in found.items()}
+    delays = {pair: removed.tick - failed[removed.member].tick for pair, removed in found.items()}
     late = [pair for pair, delay in delays.items() if delay > limit]
     good = len(found) - len(late)
     seen = f"{good} of {wanted} in time"
     if delays:
         seen += f", the slowest after {max(delays.values())} ticks"
     return RuleResult(
-        0 < good == wanted,
+        good > 0 and good == wanted,
         f"every survivor to remove every failed peer within {limit} ticks",
         seen,
         [found[pair] for pair in late],
@@ -154,10 +156,8 @@ def once(log: CourseLog) -> RuleResult:
         failure = failed.get(record.member)
         if failure is None or record.tick <= failure.tick:
             continue
-        if (
-            isinstance(record, JoinedRecord)
-            or first.get((record.peer, record.member), record) != record
-        ):
+        first_removal = first.get((record.peer, record.member), record)
+        if isinstance(record, JoinedRecord) or record != first_removal:
             again.append(record)
     seen = f"{pluralize(len(again), 'line')} in which a failed peer is removed again or added again"
     return RuleResult(

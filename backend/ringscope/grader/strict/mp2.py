@@ -54,7 +54,9 @@ def coordinator_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 def _success_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     mistake = coordinator_mistake(log, request)
-    return "was not reported as a success" if mistake is None and not request.successes else mistake
+    if mistake is None and not request.successes:
+        return "was not reported as a success"
+    return mistake
 
 
 def _reply_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
@@ -179,20 +181,22 @@ def all_succeed(log: CourseLog) -> RuleResult:
     The test's deliberate delete of a nonexistent key is left out.
     """
     requests = _valid_requests(log)
-    mistakes = [
-        (request, mistake) for request in requests if (mistake := _success_mistake(log, request))
-    ]
-    details = join_words(
-        (f"the operation on key {request.key} {mistake}" for request, mistake in mistakes), 4
-    )
+    wrong = []
+    details = []
+    for request in requests:
+        if mistake := _success_mistake(log, request):
+            wrong.append(request)
+            details.append(f"the operation on key {request.key} {mistake}")
+    seen = f"the expected line for {len(requests) - len(wrong)} of {len(requests)} operations"
+    if details:
+        seen += f" ({join_words(details, 4)})"
     return RuleResult(
-        bool(requests) and not mistakes,
+        bool(requests) and not wrong,
         "one success line from the coordinator of each operation, after a quorum of replicas has "
         "succeeded",
-        f"the expected line for {len(requests) - len(mistakes)} of {len(requests)} operations"
-        + (f" ({details})" if details else ""),
-        _lines(request for request, _ in mistakes),
-        keys=_keys(request for request, _ in mistakes),
+        seen,
+        _lines(wrong),
+        keys=_keys(wrong),
     )
 
 
@@ -211,14 +215,14 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
         f"{peer_set(request.accepted)}"
         for request in requests
     )
+    is_always_refused = all(
+        len(request.refused) == log.copies
+        and not request.accepted
+        and not _reply_mistake(log, request)
+        for request in requests
+    )
     return RuleResult(
-        bool(requests)
-        and all(
-            len(request.refused) == log.copies
-            and not request.accepted
-            and not _reply_mistake(log, request)
-            for request in requests
-        ),
+        bool(requests) and is_always_refused,
         f"one fail line from each of {pluralize(log.copies, 'different replica')}, and no success "
         "line",
         join_words(seen, 4) or "no delete operation on the invalid key in the log",
@@ -241,9 +245,11 @@ def refused_by_coordinator(log: CourseLog) -> RuleResult:
         f"{len(request.failures)} fail and {len(request.successes)} success lines"
         for request in requests
     )
+    is_always_refused = all(
+        len(request.failures) == 1 and not request.successes for request in requests
+    )
     return RuleResult(
-        bool(requests)
-        and all(len(request.failures) == 1 and not request.successes for request in requests),
+        bool(requests) and is_always_refused,
         "exactly one fail line from the coordinator, and no success line",
         join_words(seen, 4) or "no delete operation on the invalid key in the log",
         _lines(requests),
@@ -291,12 +297,14 @@ def _stepwise(
             mistakes[step] = mistake
     wrong = [request for step in mistakes if (request := log.steps[step]) is not None]
     good = len(steps) - len(mistakes)
-    details = join_words((f"step {step} {mistake}" for step, mistake in mistakes.items()), 7)
+    seen = f"the expected result in {good} of {len(steps)} steps"
+    if mistakes:
+        details = [f"step {step} {mistake}" for step, mistake in mistakes.items()]
+        seen += f": {join_words(details, 7)}"
     return RuleResult(
         (good, len(steps)),
         f"{expected} in steps {join_words(steps, 7)}",
-        f"the expected result in {good} of {len(steps)} steps"
-        + (f": {details}" if details else ""),
+        seen,
         _lines(wrong),
         sorted({request.coordinator for request in wrong}),
         _keys(wrong),
@@ -331,13 +339,13 @@ def stored(log: CourseLog) -> RuleResult:
     updated = any(request.successes for request in log.requests.of("update"))
     stale = [result for _, result in log.requests.stale_results()]
     if updated:
-        found = f"{pluralize(len(stale), 'line')} with an older value"
+        seen = f"{pluralize(len(stale), 'line')} with an older value"
     else:
-        found = "no successful update"
+        seen = "no successful update"
     return RuleResult(
         updated and not stale,
         "only the new value of a key after a successful update",
-        found,
+        seen,
         stale,
         sorted({result.peer for result in stale}),
         _keys(stale),

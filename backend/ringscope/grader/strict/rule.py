@@ -55,8 +55,7 @@ class StrictRule(NamedTuple):
     def check(self, log: CourseLog) -> Check:
         """Evaluate this rule on a log, and return the check. Partial points are rounded down."""
         found = self.evaluate(log)
-        good, total = found.earned if isinstance(found.earned, tuple) else (found.earned, 1)
-        points = self.points * good // total if total else 0
+        points = self._score(found.earned)
         # A program that does nothing breaks few rules, but must not earn points for that.
         if points and log.is_idle:
             activity = (
@@ -85,6 +84,12 @@ class StrictRule(NamedTuple):
             tick=evidence[0].tick if evidence else None,
             explanation=None if passed else explanation,
         )
+
+    def _score(self, earned: bool | tuple[int, int]) -> int:
+        if not isinstance(earned, tuple):
+            return self.points if earned else 0
+        good, total = earned
+        return self.points * good // total if total else 0
 
 
 def strict_rule(
