@@ -126,7 +126,8 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         # One script fits several editions, so only the rules of the graded assignments matter.
         is_mp1_same = used._replace(punishes_crash=script.punishes_crash) == script
         is_same = {"mp1": is_mp1_same, "mp2": used.punishes_crash == script.punishes_crash}
-        if all(is_same[kind] for kind in self.kinds or is_same):
+        graded = self.kinds or ("mp1", "mp2")
+        if all(is_same[kind] for kind in graded):
             return ", as in the skeleton's script"
         return f", although the skeleton's script is like {self.script_edition}"
 
@@ -142,4 +143,5 @@ def list_common_kinds(submitted: Iterable[Collection[Assignment]]) -> list[Assig
     """
     students = [kinds for kinds in submitted if kinds]
     counts = Counter(kind for kinds in students for kind in kinds)
-    return sorted([kind for kind in counts if 2 * counts[kind] > len(students)] or counts)
+    of_majority = [kind for kind, count in counts.items() if 2 * count > len(students)]
+    return sorted(of_majority or counts)

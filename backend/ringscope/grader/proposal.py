@@ -58,7 +58,7 @@ def propose_settings(
     logs = [log_set for log_set in log_class.sets if log_set.problem != NO_LOGS]
     found = max(
         _find_classes(uploaded_tree(files, limits), roster),
-        key=lambda found: len({w.student.key for w in found.submissions if _is_program(w)}),
+        key=_count_students_with_program,
         default=FoundClass([]),
     )
     programs = [*filter(_is_program, found.submissions)]
@@ -74,9 +74,9 @@ def propose_settings(
     return Proposal(
         AssignmentSettings("logs" if is_by_logs else "programs", kinds),
         is_class,
-        len(with_program),
-        len(with_logs),
-        any(not work.is_node and work.files.keys().isdisjoint(MAKEFILES) for work in programs),
+        programs=len(with_program),
+        logs=len(with_logs),
+        needs_skeleton=any(map(_lacks_makefile, programs)),
     )
 
 
@@ -85,6 +85,14 @@ def _find_classes(tree: FileTree, roster: Roster | None) -> Iterator[FoundClass]
     for skeleton in {}, _EMPTY_SKELETON:
         with suppress(IntakeError):  # There is no program.
             yield class_in(tree, Path("upload"), skeleton, None, "any", roster)
+
+
+def _count_students_with_program(found: FoundClass) -> int:
+    return len({work.student.key for work in found.submissions if _is_program(work)})
+
+
+def _lacks_makefile(work: Submission) -> bool:
+    return not work.is_node and work.files.keys().isdisjoint(MAKEFILES)
 
 
 def _is_program(work: Submission) -> bool:

@@ -250,23 +250,25 @@ def find_crash(
                 tick = last_tick(log)
             output = printed.read_text("utf-8", "replace")
             report = read_crash(output, code, logged, confs[conf])
-            if report := report and report.applicable_part(tick, confs[conf]):
-                found[conf] = report
+            applicable = report.applicable_part(tick, confs[conf]) if report else None
+            if applicable:
+                found[conf] = applicable
             if stopped:
                 break
     return found
 
 
 def _read_student_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
-    return {
-        path.name: path.read_bytes()
-        for path in work.rglob("*")
-        if path.suffix in (".cpp", ".cc", ".c", ".h", ".hpp")
-        and path.is_file()
-        and not FRAMEWORK.fullmatch(path.stem)
-        and path.relative_to(work).as_posix() not in lent
-        and (path.parent == work or not (work / path.name).exists())
-    }
+    code = {}
+    for path in work.rglob("*"):
+        if path.suffix not in (".cpp", ".cc", ".c", ".h", ".hpp") or not path.is_file():
+            continue
+        is_given = FRAMEWORK.fullmatch(path.stem) or path.relative_to(work).as_posix() in lent
+        # Reports name only the file, so one in the top folder takes precedence.
+        is_shadowed = path.parent != work and (work / path.name).exists()
+        if not (is_given or is_shadowed):
+            code[path.name] = path.read_bytes()
+    return code
 
 
 def read_crash(
@@ -346,7 +348,7 @@ def _find_iterator_after_erase(
         error = "advances an iterator whose element was erased at {}"
     else:
         return None
-    erasing_stack = details.partition(heading)[2].partition("\n\n")[0]
+    erasing_stack = _stack_after(heading, details)
     if "@erase" not in erasing_stack:
         return None
     # A helper that erases is correct by itself. The mistake is its call from the loop.
@@ -384,7 +386,7 @@ def _faulty_lines(
         if not error:
             continue
         line, error = _find_written_line(list(_student_frames(stack, code)), error)
-        freed = _innermost(origin.partition("freed by")[2].partition("\n\n")[0], code)
+        freed = _innermost(_stack_after("freed by", origin), code)
         if line and freed:
             yield line._replace(error=f"{error} at {freed.place}", freed_at=freed.place)
         elif line:
@@ -406,6 +408,13 @@ def _find_written_line(frames: Sequence[FaultyLine], error: str) -> tuple[Faulty
             error = f"calls the implicit {frames[index - 1].function}, which {error}"
         return frame, error
     return next(iter(frames), None), error
+
+
+def _stack_after(heading: str, report: str) -> str:
+    """Return the call stack that follows `heading`, up to the next blank line."""
+    _, _, rest = report.partition(heading)
+    stack, _, _ = rest.partition("\n\n")
+    return stack
 
 
 def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | None:

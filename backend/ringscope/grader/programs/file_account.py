@@ -75,7 +75,9 @@ class FileAccount:
         self.sources = {path: SourceFile(path, file) for path, file in submitted.items()}
         self._paths = {id(file): path for path, file in submitted.items()}
         self.given = starter.sources.get(work.kind) or next(iter(starter.sources.values()), {})
-        messages = grade.reason, grade.error, *grade.compiler, *(grade.notes * work.is_node)
+        messages = [grade.reason, grade.error, *grade.compiler]
+        if work.is_node:
+            messages += grade.notes
         self.not_found = "\n".join(filter(_NOT_FOUND.search, messages))
         self.used = {
             self._paths[id(work.files[name])]: role
@@ -110,34 +112,42 @@ class FileAccount:
         kinds = [kind for kind, name in SOLUTION.items() if folder + name in self.sources]
         if not (kinds and self.grade.kind) or self.find_source(source.name) is source:
             return False
-        return kinds[-1] != self.grade.kind and not (
-            self.grade.kind == "mp2" and any(role.startswith("MP2") for role in source.roles)
+        if kinds[-1] == self.grade.kind:
+            return False
+        # A file of the store belongs to MP2, even if it lies in the folder of MP1.
+        is_of_store = self.grade.kind == "mp2" and any(
+            role.startswith("MP2") for role in source.roles
         )
+        return not is_of_store
 
     @cached_property
     def uses(self) -> dict[str, FileUse]:
         """The use of each file, by its path. The folder of a tool has a single entry."""
-        uses, tools = dict[str, tuple[bool, str, bool]](), Counter[str]()
+        uses: dict[str, FileUse] = {}
+        tools: Counter[str] = Counter()
         for path, source in self.sources.items():
             if folder := self._find_tool_folder(source):
                 tools[folder] += 1
-            elif path in self.used:
-                is_replaced = self.grade.staff_mp1 and source.name.startswith("MP1Node.")
-                role = "tried, but the staff's MP1 counts" if is_replaced else self.used[path]
-                uses[path] = not is_replaced, role, False
-            elif path in self.used_by_others:
-                uses[path] = False, f"graded separately, in {self.used_by_others[path]}", False
             else:
-                uses[path] = False, *self._explain_unused(source)
+                uses[path] = self._describe_use(source)
         for folder, count in tools.items():
-            uses[f"{folder}/"] = False, f"a tool's folder with {pluralize(count, 'file')}", False
+            reason = f"a tool's folder with {pluralize(count, 'file')}"
+            uses[f"{folder}/"] = _make_use(f"{folder}/", reason)
         for path, why in self.work.home.unopened.items():
             if not any(folder in tools for folder in upwards(path)):
-                uses[path] = False, f"not opened: {why}", True
-        return {
-            path: FileUse(blank_unprintable(path), is_used, blank_unprintable(reason), is_own_work)
-            for path, (is_used, reason, is_own_work) in sorted(uses.items())
-        }
+                uses[path] = _make_use(path, f"not opened: {why}", is_own_work=True)
+        return {path: uses[path] for path in sorted(uses)}
+
+    def _describe_use(self, source: SourceFile) -> FileUse:
+        path = source.path
+        if path in self.used:
+            if self.grade.staff_mp1 and source.name.startswith("MP1Node."):
+                return _make_use(path, "tried, but the staff's MP1 counts")
+            return _make_use(path, self.used[path], is_used=True)
+        if path in self.used_by_others:
+            return _make_use(path, f"graded separately, in {self.used_by_others[path]}")
+        reason, is_own_work = self._explain_unused(source)
+        return _make_use(path, reason, is_own_work=is_own_work)
 
     def _find_tool_folder(self, source: SourceFile) -> str | None:
         for folder in reversed([*upwards(parent_of(source.path))]):
@@ -172,3 +182,9 @@ class FileAccount:
     def _used_contents(self) -> set[str]:
         used = (self.sources[path] for path in (*self.used, *self.used_by_others))
         return {source.content for source in used if source.language}
+
+
+def _make_use(
+    path: str, reason: str, *, is_used: bool = False, is_own_work: bool = False
+) -> FileUse:
+    return FileUse(blank_unprintable(path), is_used, blank_unprintable(reason), is_own_work)

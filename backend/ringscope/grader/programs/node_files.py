@@ -41,13 +41,11 @@ class NodeFiles:
         for path in paths:
             for entry in filter(None, upwards(path)):
                 self._names[parent_of(entry)].add(basename(entry))
-        self._lineages = {
-            path: lineage
-            for path in paths
-            if path.endswith(".py") and "class" in self._text(path)
-            if (lineage := self._outline(path, self._student_of(path)).lineage())
-            and not (len(lineage) > 1 and _TEST.fullmatch(basename(path)))
-        }
+        #: For each file that defines a node, that file and then the files of its base classes.
+        self._lineages: dict[str, Sequence[str]] = {}
+        for path in paths:
+            if lineage := self._find_lineage(path):
+                self._lineages[path] = lineage
         self.mains = {*self._lineages} - self._bases()
         self._with_nodes = {up for path in self.mains for up in upwards(path)}
 
@@ -89,6 +87,14 @@ class NodeFiles:
             )
         ]
 
+    def _find_lineage(self, path: str) -> Sequence[str]:
+        if not path.endswith(".py") or "class" not in self._text(path):
+            return []
+        lineage = self._outline(path, self._student_of(path)).lineage()
+        # A test may extend the student's node, but is not a node to grade.
+        is_test = len(lineage) > 1 and _TEST.fullmatch(basename(path))
+        return [] if is_test else lineage
+
     def _bases(self) -> set[str]:
         """Return the files that need no grade, as they define a base class of the student's node.
 
@@ -97,13 +103,15 @@ class NodeFiles:
         pairs = [(main, base) for main, (_, *bases) in self._lineages.items() for base in bases]
         bases = {base for _, base in pairs}
         derived = [path for path in self._lineages if path not in bases]
+        # How many nodes of each assignment are in each folder, at any depth.
         kinds = Counter((up, self.likely_kind(path)) for path in derived for up in upwards(path))
-        return {
-            base
-            for main, base in pairs
-            if self._student_of(main)
-            or all(kinds[commonpath([main, base]), kind] < 2 for kind in ("mp1", "mp2"))
-        }
+
+        def is_shared(main: str, base: str) -> bool:
+            # A student has at most one node for each assignment.
+            folder = commonpath([main, base])
+            return kinds[folder, "mp1"] > 1 or kinds[folder, "mp2"] > 1
+
+        return {base for main, base in pairs if self._student_of(main) or not is_shared(main, base)}
 
     def _student_of(self, path: str) -> str:
         """Return the folder of the student who submitted `path`, or "" if it is unknown.

@@ -88,13 +88,26 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         The points of `section` are scaled to the points of the test, and rounded down.
         """
         share = min(int(section.total), section.max) * self.points // section.max
-        name, title = f"{HIDDEN if self.hidden else 'own.'}{self.name}", f"Scenario {self.name}"
+        prefix = HIDDEN if self.hidden else "own."
+        name = prefix + self.name
+        title = f"Scenario {self.name}"
         lost = [check for check in section.checks if check.points < check.max]
         if not lost:
             return Check(name, title, share, self.points, True, "All checks passed.")
-        first, reason = lost[0], " ".join(dict.fromkeys(check.reason for check in lost))
-        known = first.explanation or with_unknown_cause(first, first.title).explanation
-        why = known and LostPoints(
+        first = lost[0]
+        reason = " ".join(dict.fromkeys(check.reason for check in lost))
+        why = self._explain(section, first, reason)
+        return Check(
+            name, title, share, self.points, False, reason, first.evidence, first.tick, why
+        )
+
+    def _explain(self, section: Section, first_lost: Check, reason: str) -> LostPoints | None:
+        known = first_lost.explanation
+        if known is None:
+            known = with_unknown_cause(first_lost, first_lost.title).explanation
+        if known is None:
+            return None
+        return LostPoints(
             rule=(
                 f"The run is graded with the {self.rubric} rubric. If the run earns, for example, "
                 "half of the rubric's points, it earns half of this test's points, rounded down."
@@ -104,9 +117,6 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             causes=known.causes,
             specific=known.specific,
             defects=known.defects,
-        )
-        return Check(
-            name, title, share, self.points, False, reason, first.evidence, first.tick, why
         )
 
 
@@ -132,7 +142,8 @@ def read_own_tests(path: Path, find: Callable[[str], Path] | None = None) -> Own
     folder as `path`. Raises `IntakeError` if the file or a scenario is invalid.
     """
     try:
-        found = _parse(unwrap(read_file(path, MAX_FILE).log_notes(path.name)).log_notes(path.name))
+        text = read_file(path, MAX_FILE).log_notes(path.name)
+        found = _parse(unwrap(text).log_notes(path.name))
     except IntakeError as error:
         raise IntakeError(f"{path.name}: {error}") from None
     names = [*COURSE_SCENARIOS, *(test.name for test in found.test)]
@@ -149,13 +160,11 @@ def _parse(text: str) -> OwnTests:
     try:
         table: Any = read_toml(text, OwnTests)
     except tomllib.TOMLDecodeError as error:
-        found = re.search(r"\(at line (\d+)", str(error))
-        line = (
-            f"line {found[1]}, {shown(split_lines(text)[int(found[1]) - 1])},"
-            if found
-            else "the file"
-        )
-        raise IntakeError(f"{line} cannot be read; {_SYNTAX}") from None
+        where = "the file"
+        if found := re.search(r"\(at line (\d+)", str(error)):
+            line = split_lines(text)[int(found[1]) - 1]
+            where = f"line {found[1]}, {shown(line)},"
+        raise IntakeError(f"{where} cannot be read; {_SYNTAX}") from None
     except (RecursionError, ValueError):
         raise IntakeError(
             f"the file has too many nested brackets, or a number with too many digits; {_SYNTAX}"
@@ -224,26 +233,33 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
         properties = tuple(read_choice(name, known) for name in named)
     except UnreadableError as error:
         raise IntakeError(f"{test.conf}: each item in the field `properties` {error}") from None
-    ticks = {*operation_ticks(scenario)}
-    if isinstance(test.succeed, tuple):
-        if unused := {*test.succeed} - ticks:
+    ticks = _find_required_ticks(test, scenario, kind)
+    return replace(test, properties=properties, succeed=tuple(sorted(ticks)))
+
+
+def _find_required_ticks(test: OwnTest, scenario: Scenario, kind: Assignment) -> set[int]:
+    """Return the ticks at which the operations begin that must succeed."""
+    ticks = set(operation_ticks(scenario))
+    if test.succeed == "all":
+        return ticks
+    if test.succeed is not None:
+        if unused := set(test.succeed) - ticks:
             raise IntakeError(
                 f"{test.conf}: the field `succeed` lists tick {min(unused)}, but no operation "
                 "begins at that tick"
             )
-        ticks = {*test.succeed}
-    elif test.succeed is None and kind == "mp1":
-        ticks = set()
-    elif test.succeed is None:
-        for seed in _SEEDS:
-            ticks -= {*NodeReport.of(scenario, seed).failed_ticks(scenario)}
-        if not ticks and test.properties is None:
-            raise IntakeError(
-                f"{test.conf}: this test does not require any operation to succeed, so a node "
-                "that does nothing would pass; add operations, list the properties to check, or "
-                'write assignment = "mp1"'
-            )
-    return replace(test, properties=properties, succeed=tuple(sorted(ticks)))
+        return set(test.succeed)
+    if kind == "mp1":
+        return set()
+    for seed in _SEEDS:
+        ticks -= set(NodeReport.of(scenario, seed).failed_ticks(scenario))
+    if not ticks and test.properties is None:
+        raise IntakeError(
+            f"{test.conf}: this test does not require any operation to succeed, so a node that "
+            "does nothing would pass; add operations, list the properties to check, or write "
+            'assignment = "mp1"'
+        )
+    return ticks
 
 
 def _for_framework(scenario: Scenario) -> str:

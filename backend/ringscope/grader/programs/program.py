@@ -99,11 +99,14 @@ def build(
             (work / _PROGRAM_IN_C).rename(work / PROGRAM)
     result = _build_result(_failure(outcome, work / PROGRAM), printed, time.monotonic() - began)
     output += "\n".join(_lines(printed))
-    warnings, slips = (
-        tuple(blank_unprintable(str(warning)) for warning in find(output, names)[:_LINES])
-        for find in (warnings_in, likely_typos_in)
+    return result._replace(
+        warnings=_format_warnings(warnings_in(output, names)),
+        slips=_format_warnings(likely_typos_in(output, names)),
     )
-    return result._replace(warnings=warnings, slips=slips)
+
+
+def _format_warnings(warnings: Sequence[object]) -> tuple[str, ...]:
+    return tuple(blank_unprintable(str(warning)) for warning in warnings[:_LINES])
 
 
 def build_node(
@@ -118,15 +121,14 @@ def build_node(
     with log_of(sandbox) as log:
         written = log.read(_CHARACTERS)
     kinds = [kind for kind in TESTS if kind.encode() in written]
-    reason = (
-        ""
-        if kinds
-        else "the node does not set self.members, and has no handler for any client operation"
-    )
-    if stopped := _stop_reason(outcome, limits, 0):
+    stopped = _stop_reason(outcome, limits, 0)
+    reason = ""
+    if stopped:
         reason = _describe_exceeded_limit(stopped, limits)
     elif outcome.code:
         reason = "the node cannot be loaded"
+    elif not kinds:
+        reason = "the node does not set self.members, and has no handler for any client operation"
     built = _build_result(reason, printed, outcome.seconds)
     # Reports show `error` instead of `reason`. The error alone does not say which limit was
     # exceeded, so we append the reason.
@@ -217,6 +219,7 @@ def run_scenario(
         stopped = _stop_reason(outcome, limits, size)
         ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)
         crashed = not stopped and not 0 <= outcome.code <= 128
+        is_log_missing = isinstance(log, BytesIO)
         if stopped:
             section = test.without_points(
                 defects.WITHIN_LIMITS, _describe_exceeded_limit(stopped, limits)
@@ -225,7 +228,7 @@ def run_scenario(
             words = [f"Its last output was: {' '.join(output[-2:])}"] if output else []
             seen = f"the program crashed ({ended})"
             section = test.without_points(defects.NO_CRASH, seen, words)
-        elif isinstance(log, BytesIO) and test.punishes_crash:
+        elif is_log_missing and test.punishes_crash:
             section = test.without_points(
                 defects.A_LOG, f"the program did not write dbg.log ({ended})"
             )
@@ -234,9 +237,16 @@ def run_scenario(
             if section.total < section.max and test.own is None:
                 section = _with_full_network(section, test, sandbox)
     return ProgramRun(
-        ended, bool(stopped), outcome.seconds, section, digest if size else "", output, crashed,
-        tick, ended_well=not (stopped or outcome.code),
-    )  # fmt: skip
+        ended=ended,
+        stopped=bool(stopped),
+        seconds=outcome.seconds,
+        section=section,
+        digest=digest if size else "",
+        last_lines=output,
+        crashed=crashed,
+        last_tick=tick,
+        ended_well=not (stopped or outcome.code),
+    )
 
 
 def _with_full_network(section: Section, test: ProgramTest, sandbox: Path) -> Section:
@@ -273,9 +283,8 @@ def log_of(sandbox: Path, name: str = "dbg.log") -> BufferedReader | BytesIO:
     with suppress(OSError):
         flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK
         file = os.open(sandbox / "work" / name, flags)
-        opened = os.fdopen(file, "rb") if stat.S_ISREG(os.fstat(file).st_mode) else None
-        if opened is not None:
-            return opened
+        if stat.S_ISREG(os.fstat(file).st_mode):
+            return os.fdopen(file, "rb")
         os.close(file)
     return BytesIO()
 
@@ -311,7 +320,9 @@ def _stop_reason(outcome: CommandResult, limits: SandboxLimits, logged: int) -> 
     killed = outcome.code == -signal.SIGKILL and outcome.seconds >= limits.cpu
     if outcome.code == -signal.SIGXCPU or killed:
         return "time"
-    return "output" if outcome.code == -signal.SIGXFSZ or logged >= limits.output else ""
+    if outcome.code == -signal.SIGXFSZ or logged >= limits.output:
+        return "output"
+    return ""
 
 
 def last_lines(printed: Path) -> tuple[str, ...]:

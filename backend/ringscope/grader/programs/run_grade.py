@@ -88,12 +88,13 @@ def program_tests(
     `own` holds the staff's custom tests, and can turn the official tests off. Custom tests that
     require a Python node are included only if `is_node` is true.
     """
-    names = TESTS[kind] if kind and own.official else ()
-    return [ProgramTest(load_scenario(shipped()[name]), edition) for name in names] + [
-        ProgramTest(parse_scenario(test.text, test.name), edition, test)
-        for test in own.test
-        if test.assignment == kind and (is_node or not test.nodes)
-    ]
+    tests = []
+    if kind and own.official:
+        tests += [ProgramTest(load_scenario(shipped()[name]), edition) for name in TESTS[kind]]
+    for test in own.test:
+        if test.assignment == kind and (is_node or not test.nodes):
+            tests.append(ProgramTest(parse_scenario(test.text, test.name), edition, test))
+    return tests
 
 
 def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Section:
@@ -103,4 +104,6 @@ def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Secti
     """
     report = msgspec.json.decode(written.read(), type=NodeReport)
     faults = " ".join(report.unmet_demands(scenario, demands))
-    return Section.of([Check("", "", int(not faults), 1, not faults, faults)])
+    passed = not faults
+    check = Check(id="", title="", points=1 if passed else 0, max=1, passed=passed, reason=faults)
+    return Section.of([check])

@@ -5,6 +5,7 @@ apply with or without it. This does not stop a determined attacker. For details,
 docs/reference/submissions.md.
 """
 
+import math
 import os
 import select
 import shlex
@@ -165,7 +166,8 @@ class Sandboxes:
         numbers.
         """
         sandbox.chmod(0o700)
-        if (user := self._users.of(slot)) is not None:
+        user = self._users.of(slot)
+        if user is not None:
             # Change the owner only before the first command, not for files that a command created.
             if sandbox.stat().st_gid != user:
                 _change_owner(sandbox, user)
@@ -228,7 +230,8 @@ class Sandboxes:
         printed.touch(0o600)  # Other programs must not read the output.
         printed.write_bytes(output.kept)
         sandbox.chmod(0o700)
-        if (work := sandbox / "work").is_symlink():  # The grader must not follow such a link.
+        work = sandbox / "work"
+        if work.is_symlink():  # The grader must not follow such a link.
             work.unlink()
             work.mkdir()
         # The shell inside bubblewrap reports a signal as 128 plus the signal's number.
@@ -330,9 +333,10 @@ def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
         own_user: Whether the command runs under a user id that is reserved for it.
         slots: How many commands may run at the same time.
     """
-    seconds = max(1, -int(-limits.cpu // 1))
+    seconds = max(1, math.ceil(limits.cpu))
     # The kernel counts all processes of the user, which may be the one who runs the grader.
-    processes = limits.processes + (2 if own_user else _count_tasks() + _HEADROOM * (slots - 1))
+    other_processes = 2 if own_user else _count_tasks() + _HEADROOM * (slots - 1)
+    processes = limits.processes + other_processes
     wanted = [
         "-c 0",
         "-n 256",

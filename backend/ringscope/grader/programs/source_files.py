@@ -56,9 +56,15 @@ class SourceFile:
     @cached_property
     def language(self) -> str:
         """Either "cpp" or "python", or "" if this is not source code."""
-        last = "".join(self._endings[-1:])
-        if last in (*_PYTHON_ENDINGS, *_HEADER_ENDINGS, *_UNIT_ENDINGS):
-            return "python" if last in _PYTHON_ENDINGS else "cpp"
+        last = self._endings[-1] if self._endings else ""
+        if last in _PYTHON_ENDINGS:
+            return "python"
+        if last in _HEADER_ENDINGS or last in _UNIT_ENDINGS:
+            return "cpp"
+        return self._recognise_language()
+
+    def _recognise_language(self) -> str:
+        """Return the `language` of a file whose name does not end like source code."""
         head = head_of(self.file, _START_BYTES)
         if found := format_of(head):
             is_document = found in ("a PDF", "an office document", "rich text (RTF)")
@@ -68,8 +74,9 @@ class SourceFile:
             return ""
         if ".py" in self._endings or _PYTHON.search(start):
             return "python"
-        is_cpp = _CPP.search(start) and not start.startswith("#!")
-        return "cpp" if is_cpp or (self.ending and ".o" not in self._endings) else ""
+        looks_like_cpp = _CPP.search(start) and not start.startswith("#!")
+        is_named_like_cpp = self.ending and ".o" not in self._endings
+        return "cpp" if looks_like_cpp or is_named_like_cpp else ""
 
     @property
     def ending(self) -> str:

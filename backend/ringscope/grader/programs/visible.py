@@ -25,23 +25,18 @@ class Visible:
     """
 
     def __init__(self, secrets: Iterable[Path] = ()) -> None:
-        named = (*secrets, *map(Path, _ALWAYS_HIDDEN), Path(), Path(os.path.expanduser("~")))
         tools = [Path(found).resolve().parent for found in map(shutil.which, _TOOLS) if found]
-        needed = [*tools, Path("/usr/lib"), Path("/usr/include"), Path("/usr/local/bin")]
-        # A folder that contains the compiler or libraries cannot be hidden. Secrets inside it can.
-        found = {*map(Path.resolve, named)} - {
-            up for path in needed for up in (path, *path.parents)
-        }
-        self._secrets = found
+        self._secrets = _list_hideable(secrets, tools)
         self._within: dict[Path, list[Path]] = {}  # The outermost secrets below each folder.
-        for secret in sorted(found):
+        for secret in sorted(self._secrets):
             for above in secret.parents:
                 self._within.setdefault(above, []).append(secret)
-                if above in found:
+                if above in self._secrets:
                     break
         self._links: list[str] = []
         shown = [path for pattern in _NEEDED_IN_ETC for path in sorted(Path("/etc").glob(pattern))]
-        for path in (Path("/", name) for name in _SYSTEM):
+        for name in _SYSTEM:
+            path = Path("/", name)
             if path.is_symlink():
                 self._links += ["--symlink", os.readlink(path), str(path)]
             else:
@@ -56,7 +51,7 @@ class Visible:
         folder.
         """
         options = [*self._links]
-        mounts = {**self._mounts, **{target: folder.resolve() for target, folder in shared.items()}}
+        mounts = self._mounts | {target: folder.resolve() for target, folder in shared.items()}
         for target, source in mounts.items():
             options += ["--ro-bind", str(source), str(target)]
         for target, source in mounts.items():
@@ -70,6 +65,19 @@ class Visible:
 
     def _is_secret(self, path: Path) -> bool:
         return not self._secrets.isdisjoint((path, *path.parents))
+
+
+def _list_hideable(secrets: Iterable[Path], tools: Iterable[Path]) -> set[Path]:
+    """Return the real paths of `secrets` and of the folders that are always secret.
+
+    A folder that contains the compiler or libraries cannot be hidden. Secrets inside it can.
+    """
+    named = [*secrets, *map(Path, _ALWAYS_HIDDEN), Path(), Path(os.path.expanduser("~"))]
+    needed = [*tools, Path("/usr/lib"), Path("/usr/include"), Path("/usr/local/bin")]
+    hideable = {path.resolve() for path in named}
+    for path in needed:
+        hideable -= {path, *path.parents}
+    return hideable
 
 
 def _installed_in_opt(tools: Iterable[Path]) -> Iterator[Path]:
@@ -86,7 +94,8 @@ def _installed_in_opt(tools: Iterable[Path]) -> Iterator[Path]:
 
 def is_readable_by_programs(path: Path) -> bool:
     """Return whether a student's program could read `path` when it runs without bubblewrap."""
-    if not _is_reachable(path := path.resolve()):
+    path = path.resolve()
+    if not _is_reachable(path):
         return False
     return os.geteuid() != 0 or bool(path.stat().st_mode & (stat.S_IROTH | stat.S_IXOTH))
 
