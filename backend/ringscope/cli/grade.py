@@ -4,7 +4,6 @@ from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
-from itertools import islice
 from pathlib import Path
 from textwrap import shorten
 from typing import TYPE_CHECKING
@@ -28,7 +27,7 @@ from ringscope.cli.scenarios import (
     print_code_warnings,
     takes_runs,
 )
-from ringscope.course.report import Check, Report
+from ringscope.course.report import Check, Report, Section
 from ringscope.course.verdict import HAND_IN, verdict_of, worst_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.parallel.map import map_parallel
@@ -81,7 +80,8 @@ def grade(
     from ringscope.cli._advice import AdvicePrinter
     from ringscope.course.campaign import needs_confirmation, runs_to_grade
 
-    if (seed := names[0].seed) is not None and seeds is not None:
+    seed = names[0].seed
+    if seed is not None and seeds is not None:
         raise click.UsageError("give either --seed or --seeds, not both")
     with advice_if_unbuilt(is_shown=not as_json):
         load(names, examined=False, reviewed=True)
@@ -155,7 +155,7 @@ def _confirm_with_official_runs(
     from ringscope.grader import decide_grading, folders_of
     from ringscope.simulation.determinism import find_memory_dependence
 
-    unexamined = [*{s.code: s for s in reversed(scenarios) if needs_confirmation(s)}.values()]
+    unexamined = _pick_one_per_code(list(filter(needs_confirmation, scenarios)))
     shown = confirmation_progress(advice.print_provisional) if advice else confirmation_progress()
     with shown as show, ThreadPoolExecutor(1) as examiner:
 
@@ -174,6 +174,11 @@ def _confirm_with_official_runs(
             jobs=jobs,
             on_progress=on_progress,
         )
+
+
+def _pick_one_per_code(scenarios: "Sequence[Scenario]") -> "list[Scenario]":
+    """Return the first scenario of each solution. The solution that is used last comes first."""
+    return list({scenario.code: scenario for scenario in reversed(scenarios)}.values())
 
 
 def _print_advice(
@@ -213,9 +218,10 @@ def _print_json(
         click.echo(report_json(report, run_ids(scenarios, report.seed)))
     for standing in standings:
         # `_print_first_violation` prints the obstacle.
-        causes = [c for c in (standing.next, *standing.warnings) if c and c.kind == "build"]
-        mark_as_reported(msgspec.structs.replace(standing, next=None, warnings=causes))
-    for scenario in {scenario.code: scenario for scenario in reversed(scenarios)}.values():
+        causes = [standing.next, *standing.warnings]
+        obstacles = [cause for cause in causes if cause and cause.kind == "build"]
+        mark_as_reported(msgspec.structs.replace(standing, next=None, warnings=obstacles))
+    for scenario in _pick_one_per_code(scenarios):
         print_code_warnings(scenario)
     for standing in standings:
         if standing.confirmation and standing.confirmation.summary:
@@ -223,14 +229,12 @@ def _print_json(
 
 
 def _print_first_violation(reports: Sequence[Report]) -> None:
-    broken = (
-        (r.seed, check)
-        for r in reports
-        for check in r.properties
-        if check.passed is False or check.id.endswith(HAND_IN)
-    )
-    for seed, check in islice(broken, 1):
-        click.secho(f"{check.title}, seed {seed}: {check.reason}", fg="red", err=True)
+    for report in reports:
+        for check in report.properties:
+            if check.passed is False or check.id.endswith(HAND_IN):
+                line = f"{check.title}, seed {report.seed}: {check.reason}"
+                click.secho(line, fg="red", err=True)
+                return
 
 
 def _print_interrupted(
@@ -335,26 +339,38 @@ def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
 
 def report_json(report: Report, runs: Mapping[str, str]) -> str:
     """Return a report as one line of JSON. `runs` maps scenario names to run ids."""
-    fields = ("id", "points", "max", "passed", "reason")
-    value: dict[str, object] = {"seed": report.seed}
-    for name, section in ("mp1", report.mp1), ("mp2", report.mp2):
-        checks = [{field: getattr(check, field) for field in fields} for check in section.checks]
-        for entry, check in zip(checks, section.checks, strict=True):
-            entry["changed_premise"] = check.changed_premise
-        value[name] = {"total": section.total, "max": section.max, "checks": checks}
-    value["properties"] = [{f: getattr(check, f) for f in fields} for check in report.properties]
-    return msgspec.json.encode(
-        value
-        | {
-            "unchecked": report.unchecked,
-            "unchanged": report.unchanged,
-            "runs": runs,
-            "verdict": verdict_of([report]),
-            "tolerance": report.tolerance,
-            "subjects": report.subjects,
-            "changed_scenarios": report.changed_scenarios,
-        }
-    ).decode()
+    value = {
+        "seed": report.seed,
+        "mp1": _section_fields(report.mp1),
+        "mp2": _section_fields(report.mp2),
+        "properties": [_check_fields(check) for check in report.properties],
+        "unchecked": report.unchecked,
+        "unchanged": report.unchanged,
+        "runs": runs,
+        "verdict": verdict_of([report]),
+        "tolerance": report.tolerance,
+        "subjects": report.subjects,
+        "changed_scenarios": report.changed_scenarios,
+    }
+    return msgspec.json.encode(value).decode()
+
+
+def _section_fields(section: Section) -> dict[str, object]:
+    checks = [
+        {**_check_fields(check), "changed_premise": check.changed_premise}
+        for check in section.checks
+    ]
+    return {"total": section.total, "max": section.max, "checks": checks}
+
+
+def _check_fields(check: Check) -> dict[str, object]:
+    return {
+        "id": check.id,
+        "points": check.points,
+        "max": check.max,
+        "passed": check.passed,
+        "reason": check.reason,
+    }
 
 
 # --- a student's code in other commands -----------------------------------------------------------

@@ -145,10 +145,8 @@ def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[...
     """Return a decorator that adds `--edition`, the version of the course's grading scripts."""
     from ringscope.course.editions import EDITIONS
 
-    editions, words = (
-        click.Choice([*EDITIONS]),
-        "Grade by this edition of the course's grading scripts.",
-    )
+    editions = click.Choice(list(EDITIONS))
+    words = "Grade by this edition of the course's grading scripts."
     return click.option("--edition", type=editions, default=default, help=words)
 
 
@@ -174,7 +172,7 @@ class Command(ReadingCommand):
         everyday = (
             flag for commands in EVERYDAY.values() for flag in commands.get(str(self.name), ())
         )
-        first = [*map(rows.pop, everyday)]
+        first = [rows.pop(flag) for flag in everyday]
         others = [*rows.values()]
         sections = {"Options": first, "More options": others} if first else {"Options": others}
         for title, section in sections.items():
@@ -209,9 +207,8 @@ class LazyGroup(click.Group):
         for purpose, section in EVERYDAY.items():
             with formatter.section(purpose):
                 formatter.write_dl([(name.ljust(width), COMMANDS[name][1]) for name in section])
-        others = (
-            name for name in COMMANDS if all(name not in commands for commands in EVERYDAY.values())
-        )
+        described = {name for section in EVERYDAY.values() for name in section}
+        others = [name for name in COMMANDS if name not in described]
         with formatter.section("More commands (see COMMAND --help)"):
             formatter.write_text(", ".join(others))
 

@@ -28,7 +28,11 @@ def new(name: str, file: Path | None, example: bool) -> None:
     if name == "program":
         if limit := missing_posix("a program with sockets"):
             click.secho(f"Warning: {limit}.", fg="yellow", err=True)
-        return _copy_program(file or Path("heartbeat")) if example else _describe_program(file)
+        if example:
+            _copy_program(file or Path("heartbeat"))
+        else:
+            _describe_program(file)
+        return
     skeletons = {path.stem: path for path in sorted(NODES_DIR.glob("skeletons/*.py"))}
     name = name.removesuffix(".py")
     source = (shipped_nodes() if example else skeletons).get(name)
@@ -41,9 +45,7 @@ def new(name: str, file: Path | None, example: bool) -> None:
     file = file or Path(source.name)
     if not is_node_name(file.name):
         raise BadInput(f"a node's file name must end with .py; use {file.stem}.py")
-    return _write(
-        file, source.read_bytes(), f"choose another file name, as in: ringscope new {name} FILE"
-    )
+    _write(file, source.read_bytes(), f"choose another file name, as in: ringscope new {name} FILE")
 
 
 def _write(file: Path, content: bytes, suggested_fix: str) -> None:
@@ -79,7 +81,8 @@ def _describe_program(folder: Path | None) -> None:
     resolved = folder.resolve()
     # Inside the folder, a file with the folder's name may belong to the program, so we add
     # "-peers".
-    file = Path(f"{resolved.name}{'-peers' * Path.cwd().is_relative_to(resolved)}.py")
+    suffix = "-peers" if Path.cwd().is_relative_to(resolved) else ""
+    file = Path(f"{resolved.name}{suffix}.py")
     text, guesses = guess_class(resolved, Path(os.path.relpath(resolved)).as_posix())
     _write(file, text.encode(), "edit it, or remove it first")
     click.echo("Ringscope guessed these settings. Please check them:")

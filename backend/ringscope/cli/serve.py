@@ -155,13 +155,18 @@ def serve(
         )
     if guest_programs and not guests:
         raise BadInput("--guest-programs and --no-guests contradict each other; give only one")
-    print_chosen_files(named := each_assignment(files, membership))
+    named = each_assignment(files, membership)
+    print_chosen_files(named)
     from ringscope.server.web import app  # Import late, because the server is slow to load.
 
+    if token_file:
+        token: str | None = _token_in(token_file)
+    else:
+        token = os.environ.get("RINGSCOPE_TOKEN") or None
     app.serve(
         host=host,
         port=port,
-        token=_token_in(token_file) if token_file else os.environ.get("RINGSCOPE_TOKEN") or None,
+        token=token,
         guests=guests,
         grade_programs=grade_programs,
         guest_programs=guest_programs,
