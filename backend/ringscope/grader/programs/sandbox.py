@@ -5,7 +5,6 @@ apply with or without it. This does not stop a determined attacker. For details,
 docs/reference/submissions.md.
 """
 
-import math
 import os
 import select
 import shlex
@@ -333,7 +332,7 @@ def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
         own_user: Whether the command runs under a user id that is reserved for it.
         slots: How many commands may run at the same time.
     """
-    seconds = max(1, math.ceil(limits.cpu))
+    seconds = max(1, -int(-limits.cpu // 1))  # `ulimit` takes whole seconds, so we round up.
     # The kernel counts all processes of the user, which may be the one who runs the grader.
     other_processes = 2 if own_user else _count_tasks() + _HEADROOM * (slots - 1)
     processes = limits.processes + other_processes
