@@ -1,0 +1,210 @@
+"""What the reports of a grade book say: "Read the grade book" in docs/how-to/grade-a-class.md."""
+
+import csv
+import json
+from io import StringIO
+
+import pytest
+from msgspec.structs import replace
+from tests.grader.reports.examples import ANN, BOB, CY, TEAM, check_of, program_of, roster_of
+
+from ringscope.grader import BOOK_FORMATS, Correction, FoundClass, GradeBook, StaffChoices
+from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.file_use import FileUse
+from ringscope.grader.inventory import Inventory
+from ringscope.grader.programs.own_tests import HIDDEN
+from ringscope.grader.reports.formats import round_points
+from ringscope.grader.reports.grade_book import write_files_table
+
+IN_DOUBT = program_of(ANN, 40, doubt="the machine failed")
+UNBUILT = program_of(ANN, 0, built=False, reason="make failed")
+
+
+def book_of(*grades, roster=None, **choices):
+    return GradeBook("2015", 5, "median", grades, (), Inventory(), roster, StaffChoices(**choices))
+
+
+def write(book, form):
+    out = StringIO()
+    BOOK_FORMATS[form](book, out)
+    return out.getvalue()
+
+
+def rows_of(book):
+    return list(csv.DictReader(StringIO(write(book, "csv"))))
+
+
+def test_table_has_a_row_for_each_student_and_a_column_for_each_check():
+    membership = program_of(ANN, 30, "mp1", checks=(check_of(30, name="join"),))
+    book = book_of(program_of(ANN, 60, is_late=True), membership, program_of(BOB, 90))
+    assert write(book, "csv").splitlines() == [
+        "student,id,late,total,max,mp1,mp2,counted,error,notes,join,read.1",
+        "Ann,1,late,90,180,30,60,median of 5,,,30,60",
+        "Bob,2,,90,90,,90,median of 5,,,,90",
+    ]
+
+
+def test_maximum_in_the_table_includes_a_chosen_assignment_that_is_missing():
+    [row] = rows_of(book_of(program_of(ANN, 60), assignments=["mp1", "mp2"]))
+    assert (row["total"], row["max"]) == ("60", "180")
+    [row] = rows_of(book_of(program_of(ANN, 0, None), assignments=["mp1", "mp2"]))
+    assert (row["total"], row["max"]) == ("0", "180")
+
+
+def test_cells_of_a_grade_in_doubt_are_empty():
+    [row] = rows_of(book_of(IN_DOUBT, program_of(ANN, 90, "mp1")))
+    assert (row["total"], row["mp1"], row["mp2"]) == ("", "90", "")
+    assert row["error"] == "the machine failed"
+
+
+def test_table_shows_whose_store_was_graded_with_the_staffs_mp1():
+    book = book_of(program_of(ANN, 90, staff_mp1=True), program_of(BOB, 90))
+    assert [row["staff_mp1"] for row in rows_of(replace(book, has_staff_mp1=True))] == ["yes", ""]
+    assert book.remarks[-1].endswith("The staff's MP1 counts for 1 student.")
+
+
+def test_each_member_of_a_group_has_a_row():
+    rows = rows_of(book_of(program_of(TEAM, 60)))
+    assert [(row["student"], row["total"]) for row in rows] == [("Ann", "60"), ("Bob", "60")]
+    assert rows[0]["notes"] == "Submitted by the group Team."
+    only_ann = TEAM._replace(members=ANN.people)
+    assert rows_of(book_of(program_of(only_ann, 60)))[0]["notes"] == ""
+
+
+@pytest.mark.parametrize(("points", "total"), [(89, ""), (90, "90")])
+def test_unread_files_are_a_doubt_unless_the_program_has_full_marks(points, total):
+    [row] = rows_of(book_of(program_of(ANN, points, unread="more.zip cannot be opened")))
+    assert row["total"] == total
+
+
+def test_json_marks_submissions_that_do_not_count():
+    book = book_of(program_of(ANN, 60), program_of(ANN, 50, name="old"), program_of(BOB, 9))
+    assert [line.is_superseded for line in book.lines] == [False, True, False]
+    [line] = book_of(program_of(ANN, 60, unread="more.zip cannot be opened")).lines
+    assert line.doubt.endswith("more.zip cannot be opened")
+
+
+def test_json_has_the_corrected_grade_of_each_student():
+    corrections = [
+        Correction("Ann", 90, "seen"),
+        Correction("Bob", "excused", "ill"),
+        Correction("Cy", 0, "missing"),
+    ]
+    book = book_of(program_of(TEAM, 60), roster=roster_of(ANN, BOB, CY), corrections=corrections)
+    ann, bob, cy = book.lines
+    assert (ann.points, ann.passed, ann.verdict, ann.is_excused) == (90, True, "pass", False)
+    assert (bob.student, bob.student_id, bob.is_excused) == ("Bob", "2", True)
+    assert (cy.points, cy.max, cy.kind, cy.passed, cy.verdict) == (0, 90, "mp2", False, "fail")
+
+
+@pytest.mark.parametrize("passed", [True, False])
+def test_full_marks_fail_if_a_run_that_does_not_count_has_lost_points(passed):
+    [shown] = book_of(program_of(ANN, 90, passed=passed)).sets
+    assert (shown.section.total, shown.has_failed) == (90, not passed)
+
+
+def test_files_of_a_submission_that_does_not_count_are_not_used():
+    files = (FileUse("MP2Node.cpp", True, "solution"), FileUse("a.pdf", False, "no source"))
+    book = book_of(program_of(ANN, 60, files=files), program_of(ANN, 50, name="old", files=files))
+    out = StringIO()
+    write_files_table(book, out)
+    assert out.getvalue().splitlines()[1:] == [
+        "Ann,1,ann/mp2,mp2,MP2Node.cpp,yes,solution",
+        "Ann,1,ann/mp2,mp2,a.pdf,no,no source",
+        "Ann,1,old,mp2,MP2Node.cpp,no,another submission of this student counts",
+        "Ann,1,old,mp2,a.pdf,no,no source",
+    ]
+
+
+@pytest.mark.parametrize(("grade", "note"), [
+    (UNBUILT, "no program could be built or loaded: Ann (1)."),
+    (program_of(ANN, 3, is_starter_code=True), "is still the starter code: Ann (1)."),
+    (program_of(ANN, 3, lacks_mp1=True), "have a store (MP2), but no MP1: Ann (1)."),
+])  # fmt: skip
+def test_staff_are_told_about_a_likely_mistake_until_they_correct_the_grade(grade, note):
+    assert note in book_of(grade, program_of(BOB, 90)).remarks[0]
+    [routine] = book_of(grade, corrections=[Correction("Ann", 0, "checked")]).remarks
+    assert "Ann" not in routine
+
+
+def test_missing_mp1_needs_no_note_if_staff_have_given_theirs():
+    book = book_of(program_of(ANN, 3, lacks_mp1=True))
+    assert len(replace(book, has_staff_mp1=True).remarks) == 1
+
+
+@pytest.mark.parametrize(("with_cpp", "settings", "is_warned"), [
+    ([BOB], None, False),
+    ([BOB, CY], None, True),
+    ([BOB, CY], AssignmentSettings("programs"), True),
+    ([BOB, CY], AssignmentSettings("programs", language="any"), False),
+    ([BOB, CY], AssignmentSettings("programs", skeleton="mp2"), False),
+])  # fmt: skip
+def test_node_in_a_class_of_cpp_is_a_warning_until_staff_decide(with_cpp, settings, is_warned):
+    others = [program_of(student, 60) for student in with_cpp]
+    book = replace(book_of(program_of(ANN, 90, is_node=True), *others), settings=settings)
+    assert ("graded by a Python node: Ann (1)." in book.remarks[0]) == is_warned
+    assert len(book_of(*others).remarks) == 1
+
+
+@pytest.mark.parametrize(("found", "corrections", "is_class"), [
+    (FoundClass([]), [], False),
+    (FoundClass([], roster=roster_of(ANN)), [], True),
+    (FoundClass([], Inventory(["Canvas"])), [], True),
+    (FoundClass([]), [Correction("Ann", 9, "seen")], True),
+])  # fmt: skip
+def test_single_submission_is_reported_without_the_notes_on_a_class(found, corrections, is_class):
+    book = GradeBook("2015", 5, "median", [program_of(ANN, 60)])
+    assert bool(book.of_class(found, StaffChoices(corrections=corrections)).remarks) == is_class
+
+
+@pytest.mark.parametrize(("points", "kind"), [(89, "mp2"), (90, "mp1")])
+def test_autograder_waits_for_an_assignment_in_doubt_unless_the_other_has_full_marks(points, kind):
+    book = book_of(IN_DOUBT, program_of(ANN, points, "mp1"))
+    assert [shown.kind for shown in book.list_scored_sets(book.rows[0])] == [kind]
+
+
+def test_autograders_get_the_sum_of_the_chosen_assignments():
+    book = book_of(program_of(ANN, 45), program_of(ANN, 90, "mp1"), assignments=["mp1", "mp2"])
+    results = json.loads(write(book, "gradescope"))
+    assert (results["score"], results["extra_data"]["max_score"]) == (135, 180)
+    tests = [(test["score"], test["max_score"], test["status"]) for test in results["tests"]]
+    assert tests == [(90, 90, "passed"), (45, 90, "failed")]
+    results = json.loads(write(book, "prairielearn"))
+    assert (results["gradable"], results["score"]) == (True, 0.75)
+    lines = write(book, "github").splitlines()
+    assert lines[0].startswith("::error title=read.1 (45/90)::")
+    assert lines[1:] == [
+        "::notice title=Autograding complete::Points 135/180",
+        '::notice title=Autograding report::{"totalPoints":135,"maxPoints":180}',
+    ]
+
+
+def test_autograders_get_no_score_for_a_grade_in_doubt():
+    book = book_of(IN_DOUBT, program_of(ANN, 90, "mp1"), assignments=["mp1", "mp2"])
+    results = json.loads(write(book, "gradescope"))
+    assert ("score" in results, results["tests"]) == (False, [])
+    assert not json.loads(write(book, "prairielearn"))["gradable"]
+    assert write(book, "github") == "::warning title=Ringscope::the machine failed\n"
+    assert "<error" in write(book, "junit")
+
+
+def test_program_that_does_not_build_gets_0_but_costs_no_attempt_in_prairielearn():
+    assert json.loads(write(book_of(UNBUILT), "gradescope"))["score"] == 0
+    results = json.loads(write(book_of(UNBUILT), "prairielearn"))
+    assert (results["gradable"], results["format_errors"]) == (False, ["make failed"])
+
+
+def test_prairielearn_gets_at_most_full_marks():
+    book = book_of(program_of(ANN, 60), corrections=[Correction("Ann", 99, "bonus")])
+    assert json.loads(write(book, "prairielearn"))["score"] == 1
+
+
+def test_gradescope_shows_a_hidden_test_only_after_the_grades_are_published():
+    checks = check_of(9), check_of(9, name=f"{HIDDEN}twenty")
+    tests = json.loads(write(book_of(program_of(ANN, 18, checks=checks)), "gradescope"))["tests"]
+    assert [test["visibility"] for test in tests] == ["visible", "after_published"]
+
+
+@pytest.mark.parametrize(("points", "text"), [(0.125, "0.13"), (2.675, "2.68"), (89.999, "90")])
+def test_points_are_rounded_half_up_to_two_decimals(points, text):
+    assert str(round_points(points)) == text

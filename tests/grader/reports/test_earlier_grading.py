@@ -1,0 +1,135 @@
+"""Comparisons of two gradings: "Grade through a term" in docs/how-to/grade-a-class.md."""
+
+import pytest
+from msgspec.structs import replace
+from tests.grader.reports.examples import (
+    ANN,
+    BOB,
+    CY,
+    DEE,
+    TEAM,
+    roster_of,
+    sheet_of,
+    unreadable,
+    work_of,
+)
+
+from ringscope.grader import Correction, EarlierGrading, StoredBook
+from ringscope.grader.reports.earlier_grading import ChangedGrade
+
+CORRECTION = Correction("Ann", 70, "seen", "mp2", 90)
+
+
+def class_of(*students, **options):
+    return sheet_of(*[work_of(student, 60, work="old") for student in students], **options)
+
+
+@pytest.mark.parametrize(("points", "work", "is_resubmitted", "is_routine"), [
+    (59, "old", False, False), (61, "old", False, False),
+    (59, "new", True, False), (61, "new", True, True),
+])  # fmt: skip
+def test_changed_points_are_routine_only_if_new_work_earns_more(
+    points, work, is_resubmitted, is_routine
+):
+    earlier = EarlierGrading.of(class_of(BOB, ANN))
+    sheet = sheet_of(work_of(ANN, points, work=work), work_of(BOB, 60, work="new"), work_of(CY, 9))
+    [change] = earlier.list_changed_grades(sheet)
+    assert change == ChangedGrade("Ann (1)", "mp2", 60, points, is_resubmitted)
+    assert change.is_routine == is_routine
+
+
+@pytest.mark.parametrize("sheet", [
+    pytest.param(sheet_of((ANN, unreadable("ann.zip", "mp2"))), id="in doubt"),
+    pytest.param(sheet_of(work_of(ANN, 50), corrections=[CORRECTION]), id="corrected"),
+    pytest.param(sheet_of(work_of(ANN, 50), assignments=["mp1"]), id="not exported"),
+])  # fmt: skip
+def test_changed_points_are_not_listed_if_they_are_not_the_grade(sheet):
+    assert EarlierGrading.of(class_of(ANN)).list_changed_grades(sheet) == []
+
+
+def test_old_correction_does_not_hide_changed_points_if_the_work_was_not_recorded():
+    earlier = EarlierGrading.of(class_of(ANN, corrections=[CORRECTION]))
+    sheet = sheet_of(work_of(ANN, 90, work="new"), corrections=[CORRECTION])
+    unrecorded = replace(earlier, digests=())
+    assert earlier.list_changed_grades(sheet) == []
+    assert unrecorded.list_changed_grades(sheet) == [ChangedGrade("Ann (1)", "mp2", 60, 90)]
+    assert replace(unrecorded, corrections=()).list_changed_grades(sheet) == []
+
+
+def test_name_of_a_group_does_not_identify_a_member():
+    other_team = TEAM._replace(members=(*BOB.people, *CY.people))
+    changes = EarlierGrading.of(class_of(TEAM)).list_changed_grades(
+        sheet_of(work_of(other_team, 9))
+    )
+    assert [change.student for change in changes] == ["Bob (2)"]
+
+
+@pytest.mark.parametrize(("students", "is_same", "left_out"), [
+    ([ANN, DEE], True, 2),
+    ([DEE], False, 3),
+    ([ANN, DEE, DEE._replace(name="Eve", id="5")], False, 2),
+])  # fmt: skip
+def test_two_gradings_are_of_one_class_if_they_share_half_of_the_smaller(
+    students, is_same, left_out
+):
+    earlier = EarlierGrading.of(class_of(ANN, BOB, CY))
+    assert earlier.is_same_class(class_of(*students)) == is_same
+    assert earlier.count_left_out(class_of(*students)) == left_out
+
+
+def test_student_who_is_only_on_the_roster_is_no_submitter():
+    roster = roster_of(ANN, BOB, CY)
+    earlier = EarlierGrading.of(class_of(ANN, BOB, roster=roster))
+    assert earlier.count_left_out(class_of(ANN, roster=roster)) == 1
+
+
+@pytest.mark.parametrize(("sheet", "is_same"), [
+    (class_of(ANN), True),
+    (sheet_of((ANN, unreadable("ann.zip", "mp2", work="old"))), True),
+    (class_of(ANN, BOB), False),
+    (class_of(ANN, maxima={"mp2": 120}), False),
+    (sheet_of(work_of(ANN, 61, work="old")), False),
+    (sheet_of(work_of(ANN, 60, work="new")), False),
+])  # fmt: skip
+def test_results_are_the_same_if_submitters_work_and_points_are(sheet, is_same):
+    assert EarlierGrading.of(class_of(ANN)).has_same_results(EarlierGrading.of(sheet)) == is_same
+
+
+def test_earlier_correction_is_missed_only_in_its_own_class_and_assignment():
+    earlier = EarlierGrading.of(class_of(ANN, BOB, corrections=[CORRECTION]))
+    assert earlier.list_omitted(class_of(ANN, BOB)) == [CORRECTION]
+    assert earlier.list_omitted(class_of(ANN, BOB, corrections=[CORRECTION])) == []
+    assert earlier.list_omitted(class_of(ANN, BOB, assignments=["mp1"])) == []
+
+
+def test_correction_is_missed_without_its_student_unless_this_is_another_section():
+    roster = roster_of(ANN, BOB, CY)
+    earlier = EarlierGrading.of(class_of(ANN, BOB, roster=roster, corrections=[CORRECTION]))
+    assert earlier.list_omitted(class_of(BOB, roster=roster)) == [CORRECTION]
+    assert earlier.list_omitted(class_of(CY, roster=roster)) == []
+
+
+def test_correction_with_other_points_is_listed_as_changed():
+    earlier = EarlierGrading.of(class_of(ANN, corrections=[CORRECTION]))
+    other = replace(CORRECTION, points=75)
+    assert earlier.list_changed(class_of(ANN, corrections=[other])) == [(CORRECTION, other)]
+    assert earlier.list_changed(class_of(ANN, corrections=[replace(CORRECTION, reason="x")])) == []
+
+
+@pytest.mark.parametrize(("work", "deleted"), [("old", [CORRECTION]), ("new", [])])
+def test_correction_for_replaced_work_may_be_deleted_without_a_warning(work, deleted):
+    first = class_of(ANN, corrections=[CORRECTION])
+    sheet = sheet_of(work_of(ANN, 60, work=work), after=first)
+    assert EarlierGrading.of(first).list_deleted(sheet) == deleted
+
+
+def test_warning_about_changed_points_stays_until_the_points_change_again(tmp_path):
+    compared_with = []
+    for points in 60, 50, 50, 40:
+        sheet = sheet_of(work_of(ANN, points))
+        book = StoredBook(tmp_path)
+        compared_with += [
+            change.before for change in book.find_baseline(sheet).list_changed_grades(sheet)
+        ]
+        book.save_record(sheet)
+    assert compared_with == [60, 60, 50]

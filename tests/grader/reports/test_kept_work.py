@@ -1,0 +1,115 @@
+"""The rules under "What a grade book keeps" in docs/reference/submissions.md."""
+
+import pytest
+from tests.grader.reports.examples import ANN, BOB, TEAM
+
+from ringscope.grader import FoundClass, KeptWork, Submission, find_newest_work
+from ringscope.grader.programs.submissions import StudentFolder
+from ringscope.intake import DiskFile, Student
+
+FIRST = ANN._replace(attempt="1")
+SECOND = ANN._replace(attempt="2")
+IN_FOLDER = Student("ann", "", "")
+
+
+@pytest.fixture
+def grade(tmp_path):
+    """Return a function that grades one input in the same book, and lists the work in the class.
+
+    An input is a download or a folder, with pairs of a student and a word for the work's content.
+    """
+    store = KeptWork(tmp_path / "state")
+    store.folder.mkdir(parents=True)
+
+    def grade(name, *works, rule="last", kind="mp2", files=None):
+        source = tmp_path / name
+        if not source.suffix:
+            source.mkdir(exist_ok=True)
+        submissions = [
+            Submission(
+                student.name,
+                source / student.name,
+                student,
+                files or {},
+                kind,
+                home=StudentFolder(files or {}),
+                digest=content,
+            )
+            for student, content in works
+        ]
+        newest = find_newest_work(FoundClass(submissions), [source], store, [kind], rule)
+        store.save(newest.attempts, [], newest.obsolete)
+        grade.submissions = newest.found.submissions
+        return [work.digest for work in newest.found.submissions]
+
+    return grade
+
+
+def test_book_grades_its_copy_of_work_that_is_left_out(grade):
+    grade("a.zip", (ANN, "ann"))
+    assert grade("b.zip", (BOB, "bob")) == ["bob", "ann"]
+    assert grade("a.zip", (ANN, "ann")) == ["ann", "bob"]
+
+
+def test_later_attempt_is_newer_if_the_platform_numbers_them(grade):
+    grade("a.zip", (FIRST, "old"))
+    assert grade("b.zip", (SECOND, "new")) == ["new"]
+    assert grade("a.zip", (FIRST, "old")) == ["new"]
+
+
+@pytest.mark.parametrize("content", ["old", "new"])
+def test_earlier_attempt_that_arrives_later_replaces_nothing(grade, content):
+    grade("b.zip", (SECOND, "new"))
+    assert grade("a.zip", (FIRST, content)) == [content, "new"]
+
+
+def test_all_numbered_attempts_stay_if_the_best_counts(grade):
+    grade("a.zip", (FIRST, "old"), rule="best")
+    assert grade("b.zip", (SECOND, "new"), rule="best") == ["new", "old"]
+
+
+@pytest.mark.parametrize("second", ["a.zip", "b.zip"])
+def test_work_that_the_book_has_never_seen_is_newer(grade, second):
+    grade("a.zip", (ANN, "old"))
+    assert grade(second, (ANN, "new")) == ["new"]
+    assert grade("a.zip", (ANN, "old")) == ["new"]
+
+
+def test_edited_folder_counts_as_it_is_now(grade):
+    for content in "old", "new", "old":
+        assert grade("class", (IN_FOLDER, content)) == [content]
+
+
+def test_work_by_mail_is_another_attempt_beside_the_download(grade):
+    grade("a.zip", (ANN, "download"))
+    by_mail = Student("ann", "", "", members=ANN.people)
+    assert grade("mailed", (by_mail, "mail")) == ["mail", "download"]
+
+
+def test_renamed_folder_is_not_graded_twice(grade):
+    grade("class", (IN_FOLDER, "work"), (Student("bob", "", ""), "bob"))
+    assert grade("class", (Student("ann lee", "", ""), "work")) == ["work", "bob"]
+
+
+def test_member_who_has_left_a_group_keeps_its_work(grade):
+    grade("a.zip", (TEAM, "old"))
+    assert grade("a.zip", (TEAM._replace(members=ANN.people), "new")) == ["new", "old"]
+
+
+def test_book_keeps_mp1_while_only_mp2_is_graded(grade):
+    grade("a.zip", (ANN, "membership"), kind="mp1")
+    assert grade("a.zip", (ANN, "store")) == ["store"]
+    assert grade("a.zip", kind="mp1") == ["membership"]
+
+
+def test_copy_leaves_out_files_above_64_kb_that_cannot_earn_points(grade, tmp_path):
+    sizes = {"MP2Node.cpp": 65537, "notes.txt": 65536, "video.mp4": 65537}
+    for name, size in sizes.items():
+        (tmp_path / name).write_bytes(b"x" * size)
+    grade("a.zip", (ANN, "work"), files={name: DiskFile(tmp_path / name) for name in sizes})
+    grade("b.zip")
+    [work] = grade.submissions
+    assert {name: file.size for name, file in work.files.items()} == {
+        "MP2Node.cpp": 65537,
+        "notes.txt": 65536,
+    }
