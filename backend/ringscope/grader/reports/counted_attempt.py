@@ -50,46 +50,57 @@ def split_replaced(
     attempts: Sequence[_Attempt], rule: CountedAttempt
 ) -> tuple[list[GradedLogSet], list[GradedLogSet]]:
     """Return one person's grades that may count, and those that a later attempt has replaced."""
-    current, replaced = list[GradedLogSet](), list[GradedLogSet]()
+    current = []
+    replaced = []
     for attempt in attempts:
-        is_replaced = rule == "last" and any(_replaces(other, attempt) for other in attempts)
-        (replaced if is_replaced else current).append(attempt[1])
+        _, grade = attempt
+        if rule == "last" and any(_replaces(other, attempt) for other in attempts):
+            replaced.append(grade)
+        else:
+            current.append(grade)
     return current, replaced
 
 
 def _replaces(later: _Attempt, earlier: _Attempt) -> bool:
-    (new, new_grade), (old, old_grade) = later, earlier
-    is_later = (new.platform, new.task) == (old.platform, old.task) and new.attempt > old.attempt
+    new, new_grade = later
+    old, old_grade = earlier
+    if not _is_known_to_be_later(new, old):
+        return False
     # Work without a kind, such as a broken archive, is meant for its download's assignment.
-    is_for_task = bool(new.task) and None in (new_grade.kind, old_grade.kind)
-    return bool(old.attempt) and is_later and (is_for_task or new_grade.kind == old_grade.kind)
+    if new.task and None in (new_grade.kind, old_grade.kind):
+        return True
+    return new_grade.kind == old_grade.kind
+
+
+def _is_known_to_be_later(new: Student, old: Student) -> bool:
+    """A platform orders only the attempts at one of its tasks, and some platforms order none."""
+    is_same_task = (new.platform, new.task) == (old.platform, old.task)
+    return is_same_task and bool(old.attempt) and new.attempt > old.attempt
 
 
 def find_other_attempt(
     counted: GradedLogSet, current: Sequence[GradedLogSet], replaced: Sequence[GradedLogSet]
 ) -> OtherAttempt | None:
     """Return a replaced attempt with more points, or else a current one with different points."""
-    others = [
-        *((grade, True) for grade in replaced if _points(grade) > _points(counted)),
-        *((grade, False) for grade in current if _points(grade) != _points(counted)),
-    ]
-    found = (
-        OtherAttempt(grade.path, _points(grade), is_earlier)
-        for grade, is_earlier in others
-        if grade.sections
-    )
-    return max(found, key=lambda other: (other.points, other.path), default=None)
+    others = []
+    for grade in replaced:
+        if grade.sections and _points(grade) > _points(counted):
+            others.append(OtherAttempt(grade.path, _points(grade), is_earlier=True))
+    for grade in current:
+        if grade.sections and _points(grade) != _points(counted):
+            others.append(OtherAttempt(grade.path, _points(grade), is_earlier=False))
+    return max(others, key=lambda other: (other.points, other.path), default=None)
 
 
 def with_uncounted_files(counted: GradedLogSet, others: Iterable[GradedLogSet]) -> GradedLogSet:
     """Return `counted` with the files of the student's other attempts added as unused."""
-    files = (
-        FileUse(file.path, False, f"it is in {other.path}, and another attempt counts")
-        for other in others
-        if other.kind in (None, counted.kind or other.kind)
-        for file in other.files
-    )
-    return replace(counted, files=(*counted.files, *files))
+    files = list(counted.files)
+    for other in others:
+        may_be_same_assignment = counted.kind is None or other.kind in (counted.kind, None)
+        if may_be_same_assignment:
+            reason = f"it is in {other.path}, and another attempt counts"
+            files += [FileUse(file.path, is_used=False, reason=reason) for file in other.files]
+    return replace(counted, files=tuple(files))
 
 
 def _points(grade: GradedLogSet) -> float:

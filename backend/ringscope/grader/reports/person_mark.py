@@ -1,7 +1,11 @@
-"""Collect one person's points from all of their submissions, before any correction."""
+"""Collect one person's points from all of their submissions, before any correction.
 
-from collections.abc import Mapping, Sequence
+The manual states the rules under "Attempts" in `reference/submissions.md`.
+"""
+
+from collections.abc import Mapping, Sequence, Set
 from posixpath import basename
+from typing import NamedTuple
 
 import msgspec
 
@@ -78,37 +82,28 @@ class PersonMark(msgspec.Struct, frozen=True):
 
         If a submission could not be graded, the reason is recorded for staff to resolve.
         """
-        grades, replaced = split_replaced(graded, attempt)
-        grades.sort(key=_rank_key, reverse=True)
-        points, counted = {}, dict[str, CountedWork]()
-        for kind in dict.fromkeys(grade.kind for grade in grades):
-            best, *_ = of_kind = [grade for grade in grades if grade.kind == kind]
-            worst = of_kind[-1] if best.sections else best
-            doubt = f"{worst.path}: " * (worst is not best) + str(worst.problem)
-            doubt = "" if worst.sections else doubt
-            unused = [file.path for file in best.files if file.is_own_work and not file.is_used]
-            earlier = [grade for grade in replaced if kind in (None, grade.kind or kind)]
-            other = find_other_attempt(best, of_kind, earlier) if attempt == "last" else None
-            # Students also upload a report or a forgotten file, and do not mean it as an attempt.
-            if other and other.is_earlier and best.problem and not doubt:
-                doubt = (
-                    f"the last attempt has no program that builds, but {other.path} earns "
-                    f"{other.points:g} points; remove the attempt that should not count"
-                )
-            count, is_last = len(of_kind) + len(earlier), bool(earlier) and len(of_kind) == 1
-            digests = [grade.work for grade in of_kind]
-            is_late = any(student.is_late for student, grade in graded if grade.path == best.path)
-            counted[kind or ""] = CountedWork(
-                best.path, best.maximum, doubt, count, unused, is_last, other, digests, is_late
-            )
-            if kind and best.sections:  # The oldest scripts can give more than full marks.
-                points[kind] = min(best.section.total, best.section.max)
-        is_certain = all(grade.sections for grade in grades)
-        has_other = any(grade.sections and not grade.kind for grade in grades)
-        names = [grade.path for grade in grades + replaced], [student.name for student, _ in graded]
-        notes = (note for grade in grades for note in grade.notes)
-        has_identical_logs = any(note.startswith(IDENTICAL_LOGS) for note in notes)
-        return cls(*who, points, is_certain, has_other, *names, counted, has_identical_logs)
+        current, replaced = split_replaced(graded, attempt)
+        current.sort(key=_rank_key, reverse=True)
+        late_paths = {grade.path for student, grade in graded if student.is_late}
+        points: dict[Assignment, int | float] = {}
+        counted: dict[str, CountedWork] = {}
+        for kind in dict.fromkeys(grade.kind for grade in current):
+            attempts = _Attempts.select(kind, current, replaced)
+            counted[kind or ""] = attempts.describe_counted(attempt, late_paths)
+            if kind and attempts.best.sections:
+                points[kind] = _limit_to_full_marks(attempts.best)
+        return cls(
+            name=who.name,
+            id=who.id,
+            platform=who.platform,
+            points=points,
+            is_certain=all(grade.sections for grade in current),
+            has_other=any(grade.sections and not grade.kind for grade in current),
+            paths=[grade.path for grade in current + replaced],
+            folders=[student.name for student, _ in graded],
+            counted=counted,
+            has_identical_logs=any(_has_identical_logs(grade) for grade in current),
+        )
 
     @property
     def who(self) -> Member:
@@ -131,9 +126,89 @@ class PersonMark(msgspec.Struct, frozen=True):
         unknown = self.counted.get("")
         if unknown and (unknown.doubt or not works):
             works.append(unknown)
-        return combine_digests(digest for work in works for digest in work.digests or [""])
+        digests: list[str] = []
+        for work in works:
+            digests += work.digests or [""]  # Releases up to 0.13 stored none.
+        return combine_digests(digests)
+
+
+class _Attempts(NamedTuple):
+    """One person's attempts at one assignment.
+
+    Attributes:
+        current: The attempts that may count, best first. Those that could not be graded come last.
+        replaced: The attempts that do not count, because the platform shows a later one.
+    """
+
+    current: Sequence[GradedLogSet]
+    replaced: Sequence[GradedLogSet]
+
+    @classmethod
+    def select(
+        cls,
+        kind: Assignment | None,
+        current: Sequence[GradedLogSet],
+        replaced: Sequence[GradedLogSet],
+    ) -> "_Attempts":
+        """Return the attempts at `kind`. Replaced work without a kind may have been for any."""
+        return cls(
+            [grade for grade in current if grade.kind == kind],
+            [grade for grade in replaced if kind is None or grade.kind in (kind, None)],
+        )
+
+    @property
+    def best(self) -> GradedLogSet:
+        """The attempt that counts."""
+        return self.current[0]
+
+    def describe_counted(self, rule: CountedAttempt, late_paths: Set[str]) -> CountedWork:
+        """Return the facts about the attempt that counts."""
+        best = self.best
+        other = find_other_attempt(best, self.current, self.replaced) if rule == "last" else None
+        return CountedWork(
+            path=best.path,
+            max=best.maximum,
+            doubt=self._describe_ungraded_attempt() or self._describe_unbuilt_last_attempt(other),
+            submissions=len(self.current) + len(self.replaced),
+            unused=[file.path for file in best.files if file.is_own_work and not file.is_used],
+            is_last=bool(self.replaced) and len(self.current) == 1,
+            other=other,
+            digests=[grade.work for grade in self.current],
+            is_late=best.path in late_paths,
+        )
+
+    def _describe_ungraded_attempt(self) -> str:
+        """An attempt that could not be graded is a doubt, because it might earn more points."""
+        if not self.best.sections:
+            return str(self.best.problem)
+        worst = self.current[-1]
+        if not worst.sections:
+            return f"{worst.path}: {worst.problem}"
+        return ""
+
+    def _describe_unbuilt_last_attempt(self, other: OtherAttempt | None) -> str:
+        """A last attempt that does not build is a doubt if an earlier one earns more points.
+
+        Students also upload a report or a forgotten file, and do not mean it as an attempt.
+        """
+        if self.best.problem and other and other.is_earlier:
+            return (
+                f"the last attempt has no program that builds, but {other.path} earns "
+                f"{other.points:g} points; remove the attempt that should not count"
+            )
+        return ""
 
 
 def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:
+    """The best attempt is the graded one with the most points. The other items break a tie."""
     is_graded = bool(grade.sections)
     return is_graded, grade.section.total, not grade.problem, not grade.has_failed, grade.path
+
+
+def _limit_to_full_marks(grade: GradedLogSet) -> int | float:
+    """A submission never gets more than full marks, although the oldest scripts can give more."""
+    return min(grade.section.total, grade.section.max)
+
+
+def _has_identical_logs(grade: GradedLogSet) -> bool:
+    return any(note.startswith(IDENTICAL_LOGS) for note in grade.notes)
