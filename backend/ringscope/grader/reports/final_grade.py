@@ -48,9 +48,9 @@ class FinalGrade(NamedTuple):
         notes = [self.correction.note(self.earned, self.max)] if self.correction else []
         if self.submissions > 1:
             which = "last" if self.is_last else "best"
+            path, _ = self.source
             notes.append(
-                f"There are {self.submissions} submissions, and the {which} one counts "
-                f"({self.source[0]})."
+                f"There are {self.submissions} submissions, and the {which} one counts ({path})."
             )
         return notes
 
@@ -59,25 +59,39 @@ class FinalGrade(NamedTuple):
 
         If `self.points` is None, the copy has neither points nor checks.
         """
-        graded, section = replace(graded, notes=(*self.notes, *graded.notes)), graded.section
-        if self.points is None:
+        graded = replace(graded, notes=(*self.notes, *graded.notes))
+        points = self.points
+        if points is None:
             kind = graded.kind if self.doubt else self.kind
             return replace(
                 graded, kind=kind, official=None, strict=None, problem=self.doubt or None
             )
-        full_marks = section.max if graded.kind and not self.correction else self.max
         if self.correction:
-            has_passed = self.points >= self.max
-            verdict = Check("correction", "Corrected by staff", 0, 0, has_passed, self.notes[0])
-            notes = (*graded.notes, *filter(None, [graded.problem]))
-            graded = replace(graded, verdict=verdict, problem=None, notes=notes)
-        elif section.total > self.points:
-            note = (
-                f"This edition of the course's grading scripts gives {section.total} points, but "
-                f"the grade is limited to the maximum of {full_marks} points."
-            )
-            graded = replace(graded, notes=(*graded.notes, note))
-        rubric = "strict" if graded.strict and not graded.official else "official"
-        return replace(
-            graded, kind=self.kind, **{rubric: Section(self.points, full_marks, section.checks)}
-        )
+            full_marks = self.max
+            graded = self._with_verdict_of_staff(graded, points)
+        else:
+            full_marks = graded.section.max if graded.kind else self.max
+            graded = _with_note_on_limit(graded, points, full_marks)
+        section = Section(points, full_marks, graded.section.checks)
+        if graded.strict and not graded.official:
+            return replace(graded, kind=self.kind, strict=section)
+        return replace(graded, kind=self.kind, official=section)
+
+    def _with_verdict_of_staff(self, graded: GradedLogSet, points: float) -> GradedLogSet:
+        """The student passes if the correction gives full marks. A problem becomes a note."""
+        has_passed = points >= self.max
+        verdict = Check("correction", "Corrected by staff", 0, 0, has_passed, self.notes[0])
+        notes = list(graded.notes)
+        if graded.problem:
+            notes.append(graded.problem)
+        return replace(graded, verdict=verdict, problem=None, notes=tuple(notes))
+
+
+def _with_note_on_limit(graded: GradedLogSet, points: float, full_marks: int) -> GradedLogSet:
+    if graded.section.total <= points:
+        return graded
+    note = (
+        f"This edition of the course's grading scripts gives {graded.section.total} points, but "
+        f"the grade is limited to the maximum of {full_marks} points."
+    )
+    return replace(graded, notes=(*graded.notes, note))

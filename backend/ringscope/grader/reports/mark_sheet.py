@@ -2,6 +2,7 @@
 
 A `MarkSheet` stores the points that each person has earned, and the decisions of staff.
 `MarkSheet.final_grades` combines the two. Reports should use its result, so that they agree.
+`_grade_rules` has the rules, in the order of the manual.
 """
 
 from collections import defaultdict
@@ -16,15 +17,16 @@ from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader._work_digest import NO_WORK
-from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
+from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
+from ringscope.grader.reports import _grade_rules as rules
+from ringscope.grader.reports._class_list import ClassList
 from ringscope.grader.reports._memory import GradingMemory, name_work
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.counted_attempt import with_uncounted_files
 from ringscope.grader.reports.final_grade import FinalGrade
-from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.person_mark import CountedWork as CountedWork
 from ringscope.grader.reports.person_mark import PersonMark as PersonMark
 from ringscope.grader.reports.remarks import (
@@ -33,13 +35,11 @@ from ringscope.grader.reports.remarks import (
     list_remarks,
 )
 from ringscope.grader.reports.shared_logs import find_shared_logs
-from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
+from ringscope.intake import Member, Roster, Student, label_of
 from ringscope.intake.tables import plain_key
 
-_UNCLEAR_CORRECTION = (
-    "a correction by staff was not applied, because it is not clear which student or assignment "
-    "it is for"
-)
+#: A person who gets the grade of a submission, with that person's final grade.
+_Owner = tuple[Member, FinalGrade]
 
 
 class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -64,10 +64,18 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         """
         titles: dict[Assignment | None, str] = {}
         for column in self.columns:
-            before, _, title = column.partition("=")
-            kind = next((kind for kind in TESTS if title and kind == before.strip().lower()), None)
-            titles[kind] = (title if kind else column).strip()
+            kind, title = _parse_column(column)
+            titles[kind] = title
         return titles
+
+
+def _parse_column(column: str) -> tuple[Assignment | None, str]:
+    """Split `mp2=TITLE` into the assignment and the title. Any other text is only a title."""
+    prefix, _, title = column.partition("=")
+    for kind in TESTS:
+        if title and prefix.strip().lower() == kind:
+            return kind, title.strip()
+    return None, column.strip()
 
 
 def _name_work(who: Member, path: str) -> str:
@@ -78,24 +86,53 @@ def _name_work(who: Member, path: str) -> str:
     return path if is_clear else f"{label_of(who)}, {path}"
 
 
-def _describe_old_scale(correction: Correction, full_marks: int) -> str:
-    assert correction.given is not None
-    assert correction.max is not None
-    scaled = round_points(correction.given * full_marks / correction.max)
+def _describe_unclear_student(correction: Correction, people: Set[Member]) -> str:
+    matches = "; ".join(sorted(map(label_of, people))) or "no student"
     return (
-        f"the correction to {correction.points} points was entered for a maximum of "
-        f"{correction.max}, but the maximum is now {full_marks}; enter its points again on the "
-        f"new scale, such as `{scaled} of {full_marks}`"
+        f"The correction for {correction.student} is not applied, because it matches {matches}. "
+        "Use the student's id instead."
     )
 
 
-def _describe_other_work(correction: Correction, digest: str, earned: float | None) -> str:
-    worth = "" if earned is None else f". The work earns {earned:g} points"
+def _describe_unclear_assignment(correction: Correction) -> str:
     return (
-        f"the correction `{correction.points}` was entered before this work arrived{worth}. "
-        f"Confirm the correction (in a table, write `{correction.points} for {digest}` as its "
-        "points), change it, or delete it"
+        f"The correction for {correction.student} is not applied. Specify its assignment, mp1 or "
+        "mp2."
     )
+
+
+def _describe_absent_assignment(correction: Correction, kind: Assignment) -> str:
+    return (
+        f"The correction for {correction.student} is not applied, because it was entered for "
+        f"{kind.upper()}, and nobody has submitted {kind.upper()}. Write the right assignment in "
+        "its row, or move the row to that assignment's corrections."
+    )
+
+
+def _collect_marks(
+    graded: Iterable[tuple[Student, GradedLogSet]], attempt: CountedAttempt
+) -> list[PersonMark]:
+    """Return a mark for each person. A group's submission counts for each of its members."""
+    people = {}
+    submissions = defaultdict(list)
+    for student, grade in graded:
+        for person in student.people:
+            people[person.key] = person
+            submissions[person.key].append((student, grade))
+    return [PersonMark.of(person, submissions[key], attempt) for key, person in people.items()]
+
+
+def _show_to_owners(grade: GradedLogSet, owners: Sequence[_Owner]) -> Iterator[GradedLogSet]:
+    """Yield `grade` with its final points, once for each owner if their grades differ."""
+    outcomes = {(final.points, final.doubt, *final.notes) for _, final in owners}
+    if len(outcomes) > 1:
+        for who, final in owners:
+            yield final.apply(replace(grade, path=f"{grade.path} ({who.name})"))
+        return
+    # An unreadable submission can put two assignments in doubt. One report covers both.
+    distinct = {final.doubt or final.kind: final for _, final in owners}
+    for final in distinct.values():
+        yield final.apply(grade)
 
 
 class Decisions(NamedTuple):
@@ -145,21 +182,14 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
         `maxima` gives the full marks of each assignment, and defaults to `compute_maxima()`.
         """
-        graded, people, sets = [*graded], {}, defaultdict(list)
-        for student, grade in graded:
-            for person in student.people:
-                people[person.key] = person
-                sets[person.key].append((student, grade))
-        attempt = settings.attempt if settings else "last"
-        marks = [PersonMark.of(person, sets[key], attempt) for key, person in people.items()]
-        choices, maxima = choices or StaffChoices(), maxima or compute_maxima()
+        graded = list(graded)
+        marks = _collect_marks(graded, settings.attempt if settings else "last")
+        choices = choices or StaffChoices()
+        all_maxima = maxima or compute_maxima()
         kinds = {*choices.assignments, *choices.titles, *(grade.kind for _, grade in graded)}
-        maxima = {
-            kind: full_marks for kind, full_marks in maxima.items() if kind in kinds and full_marks
-        }
         return cls(
             marks,
-            maxima,
+            {kind: points for kind, points in all_maxima.items() if kind in kinds and points},
             roster,
             choices,
             inventory or Inventory(),
@@ -171,7 +201,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     def assignment(self) -> AssignmentSettings | None:
         """The `settings`, completed with the graded assignments and their full marks."""
         maxima = {kind: self.maxima[kind] for kind in self.assignments}
-        return self.settings and replace(self.settings, kinds=self.assignments, maxima=maxima)
+        if self.settings is None:
+            return None
+        return replace(self.settings, kinds=self.assignments, maxima=maxima)
 
     @cached_property
     def assignments(self) -> list[Assignment]:
@@ -183,33 +215,18 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """
         if self.choices.assignments:
             return sorted(self.maxima.keys() & self.choices.assignments)
-        common = list_common_kinds(mark.points for mark in self.marks) or [*self.maxima]
-        return sorted({*common, *(kind for kind in self.maxima if kind in self.choices.titles)})
+        common = list_common_kinds(mark.points for mark in self.marks) or list(self.maxima)
+        with_column = [kind for kind in self.maxima if kind in self.choices.titles]
+        return sorted(set(common + with_column))
 
     @cached_property
     def everybody(self) -> list[PersonMark]:
         """Each person's points, with empty entries for enrolled students without submissions."""
-        return [mark for mark, _ in self._people]
+        return [person.mark for person in self._class_list.people]
 
     @cached_property
-    def _people(self) -> list[tuple[PersonMark, Enrolled]]:
-        """Each person's mark and roster entry, which is empty if the person is not enrolled."""
-        roster, index = self.roster or Roster(()), RosterIndex(self.roster)
-        not_enrolled = {*self.inventory.unknown, *self.inventory.left}
-        people, present = [], set()
-        for mark in self.marks:
-            # A roster may list a student twice, for example in two sections.
-            found = [
-                roster.students[n] for n in index.by_id(mark.who) or index.find_indexes(mark.who)
-            ]
-            keys = {(student.name, student.id) for student in found}
-            is_enrolled = len(keys) == 1 and label_of(mark.who) not in not_enrolled
-            people.append((mark, found[0] if is_enrolled else Enrolled("")))
-            present |= keys if is_enrolled else set()
-        absent = (
-            student for student in roster.students if (student.name, student.id) not in present
-        )
-        return people + [(PersonMark(who.name, who.id, roster.platform), who) for who in absent]
+    def _class_list(self) -> ClassList:
+        return ClassList(self.marks, self.roster, self.inventory)
 
     @cached_property
     def decisions(self) -> Decisions:
@@ -219,43 +236,21 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """
         decided: dict[Member, dict[Assignment, Correction]] = {}
         overridden: dict[tuple[Member, Assignment], Correction] = {}
-        problems, unclear = [], set()
+        problems = []
+        unclear: set[Member] = set()
         for correction in self.choices.corrections:
-            found = [index.find_by_name(correction.student) for index in self._indexes]
-            found.append(self._indexes[0].find_by_email(correction.student))
-            marks = [self._people[index][0] for index in next(filter(None, found), ())]
-            is_group = bool(group := self._list_members(correction.student))
-            marks = group or marks
+            group = self._class_list.list_group(correction.student)
+            marks = group or self._class_list.find(correction.student)
             people = {mark.who for mark in marks}
-            kinds = [correction.assignment] if correction.assignment else [*TESTS]
-            if not correction.assignment and correction.given is not None:
-                # With --kind, the assignment is ambiguous only if this student has also submitted
-                # the other one.
-                candidates = {
-                    *self.choices.assignments,
-                    *(kind for m in marks for kind in m.counted),
-                }
-                kinds = [
-                    kind
-                    for kind in self.maxima
-                    if kind in candidates or not self.choices.assignments
-                ]
-            prefix = f"The correction for {correction.student} is not applied"
-            if len(people) != 1 and not is_group:
-                matches = "; ".join(sorted(map(label_of, people))) or "no student"
-                problems.append(
-                    f"{prefix}, because it matches {matches}. Use the student's id instead."
-                )
+            kinds = self._list_corrected_kinds(correction, marks)
+            if len(people) != 1 and not group:
+                problems.append(_describe_unclear_student(correction, people))
                 unclear |= people
             elif len(kinds) != 1 and correction.given is not None:
-                problems.append(f"{prefix}. Specify its assignment, mp1 or mp2.")
+                problems.append(_describe_unclear_assignment(correction))
                 unclear |= people
             elif correction.assignment and correction.assignment not in self.maxima:
-                problems.append(
-                    f"{prefix}, because it was entered for {kinds[0].upper()}, and nobody has "
-                    f"submitted {kinds[0].upper()}. Write the right assignment in its row, or "
-                    "move the row to that assignment's corrections."
-                )
+                problems.append(_describe_absent_assignment(correction, correction.assignment))
             else:
                 for mark, kind in product(marks, kinds):
                     rows = decided.setdefault(mark.who, {})
@@ -263,6 +258,23 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                         overridden.setdefault((mark.who, kind), rows[kind])
                     rows[kind] = correction
         return Decisions(decided, problems, unclear, overridden)
+
+    def _list_corrected_kinds(
+        self, correction: Correction, marks: Sequence[PersonMark]
+    ) -> list[Assignment]:
+        """Return the assignments that a correction for the owners of `marks` may be for."""
+        if correction.assignment:
+            return [correction.assignment]
+        if correction.given is None:  # "Excused" and "dropped" are for all assignments.
+            return list(TESTS)
+        if not self.choices.assignments:
+            return list(self.maxima)
+        # With --kind, the assignment is ambiguous only if this student has also submitted the
+        # other one.
+        candidates: set[str] = set(self.choices.assignments)
+        for mark in marks:
+            candidates.update(mark.counted)
+        return [kind for kind in self.maxima if kind in candidates]
 
     @property
     def work_form(self) -> str:
@@ -277,44 +289,25 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def unconfirmed(self) -> dict[tuple[Member, Assignment | None], Correction]:
         """The corrections that were entered for other work, by person and assignment."""
-        return {
-            (mark.who, kind): correction
-            for mark in self.marks
-            for kind, correction in self.decisions.of.get(mark.who, {}).items()
-            if mark.compute_digest(kind) not in ("", NO_WORK, *self.list_corrected_work(mark, kind))
-        }
-
-    def _list_members(self, name: str) -> list[PersonMark]:
-        """Return the members of the roster's group `name`, or [] if a student has that name."""
-        index = self._indexes[0]
-        return [] if index.find_by_name(name) else [self._people[n][0] for n in index.group(name)]
+        unconfirmed: dict[tuple[Member, Assignment | None], Correction] = {}
+        for mark in self.marks:
+            for kind, correction in self.decisions.of.get(mark.who, {}).items():
+                # If the work is missing, or its content is not known, no other work has arrived.
+                accepted = ["", NO_WORK, *self.list_corrected_work(mark, kind)]
+                if mark.compute_digest(kind) not in accepted:
+                    unconfirmed[mark.who, kind] = correction
+        return unconfirmed
 
     @property
     def bound_corrections(self) -> list[Correction]:
         """The corrections in the form to store: each has its assignment and its maximum."""
         exported = {kind: self.maxima[kind] for kind in self.assignments}
         applied = {row for rows in self.decisions.of.values() for row in rows.values()}
-        return [
-            row.bind(exported if row in applied and not row.assignment else self.maxima)
-            for row in self.choices.corrections
-        ]
-
-    @cached_property
-    def _indexes(self) -> list[RosterIndex]:
-        """Two indexes for finding the person whom a correction names, to be tried in order.
-
-        The first searches names and ids, and the second searches the names of submitted folders.
-        """
-        people, folders = [], []
-        for mark, enrolled in self._people:
-            aliases = [mark.id, label_of(mark.who), label_of(enrolled), *enrolled.aliases]
-            people.append(
-                Enrolled(enrolled.name or mark.name, aliases=aliases, group=enrolled.group)
-            )
-            folders.append(
-                Enrolled("", aliases=[*map(basename, (mark.name, *mark.folders, *mark.paths))])
-            )
-        return [RosterIndex(Roster(people)), RosterIndex(Roster(folders))]
+        bound = []
+        for row in self.choices.corrections:
+            is_for_exported = row in applied and not row.assignment
+            bound.append(row.bind(exported if is_for_exported else self.maxima))
+        return bound
 
     @cached_property
     def _unmatched_work(self) -> dict[Member, list[PersonMark]]:
@@ -322,25 +315,14 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
         For example, GitHub Classroom calls a student's second repository `kv-ann-1`.
         """
-        unknown, found = {*self.inventory.unknown}, defaultdict(list)
+        unknown = set(self.inventory.unknown)
+        found = defaultdict(list)
         for mark in self.marks:
-            if label_of(mark.who) in unknown and not mark.id and mark.who not in self.decisions.of:
-                for index in self._indexes:
-                    for position in index.list_mentioned_in(basename(mark.name)):
-                        person, enrolled = self._people[position]
-                        if enrolled.name:
-                            found[person.who].append(mark)
+            is_unmatched = label_of(mark.who) in unknown and not mark.id
+            if is_unmatched and mark.who not in self.decisions.of:
+                for namesake in self._class_list.list_enrolled_in_name(basename(mark.name)):
+                    found[namesake.who].append(mark)
         return found
-
-    def _describe_unmatched_work(self, mark: PersonMark, kind: Assignment | None) -> str:
-        for other in self._unmatched_work.get(mark.who, ()):
-            is_better = kind and other.points.get(kind, 0) > mark.points.get(kind, 0)
-            if is_better or not other.is_certain:
-                return (
-                    f"{basename(other.name)} matches nobody on the roster, but may be better work "
-                    "by this student; if so, put it in place of this submission"
-                )
-        return ""
 
     @cached_property
     def final_grades(self) -> dict[Member, dict[Assignment | None, FinalGrade]]:
@@ -348,65 +330,37 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
         A person is included if they submitted work, or if staff entered a correction for them.
         """
-        return {
-            mark.who: grades
-            for mark in self.everybody
-            if (grades := {final.kind: final for final in self._finalize(mark)})
-        }
+        final_grades = {}
+        for mark in self.everybody:
+            grades = {final.kind: final for final in self._finalize(mark)}
+            if grades:
+                final_grades[mark.who] = grades
+        return final_grades
 
     def _finalize(self, mark: PersonMark) -> Iterator[FinalGrade]:
-        # Release 0.11 stored only whether all of a person's grades were certain.
-        stored = CountedWork(
-            doubt="" if mark.is_certain else "a problem on the grading machine affected a run"
-        )
-        works = mark.counted or dict.fromkeys((*mark.points, *[""] * mark.has_other), stored)
-        unknown_work, corrections = works.get(""), self.decisions.of.get(mark.who, {})
-        # If the assignment of a submission is unknown, it may be meant for any of the class's
-        # assignments. It earns a definite 0 only if the class has just one.
-        is_attributed = unknown_work and (unknown_work.doubt or len(self.assignments) == 1)
-        kinds: list[Assignment | None] = [
-            kind
-            for kind in TESTS
-            if kind in works
-            or (kind in corrections and corrections[kind].given is not None)
-            or (kind in self.assignments and (kind in corrections or is_attributed))
-        ]
-        if unknown_work and not (kinds or corrections):
-            kinds.append(None)
-        for kind in kinds:
-            work = works.get(kind or "") or unknown_work or CountedWork()
-            earned = mark.points.get(kind) if kind else None
-            full_marks = (
-                self.maxima.get(kind, 0)
-                if kind and (work is unknown_work or not work.max)
-                else work.max
-            )
-            doubt = work.doubt or (
-                f"{unknown_work.path}: {unknown_work.doubt}"
-                if unknown_work and unknown_work.doubt
-                else ""
-            )
-            doubt = doubt or self._describe_unmatched_work(mark, kind)
-            if earned is not None and earned >= full_marks:
-                doubt = ""  # An ungraded submission cannot be better than full marks.
-            earned = None if doubt else 0 if work is unknown_work and not earned else earned
-            correction = corrections.get(kind) if kind else None
-            # This comes first, because points on a new scale would also confirm the new work.
-            if kind and correction and (mark.who, kind) in self.unconfirmed:
-                doubt = _describe_other_work(correction, mark.compute_digest(kind), earned)
-                earned = correction = None
-            # Zero points mean the same on every scale.
-            scales = None, full_marks, kind and self.maxima.get(kind)
-            if correction and correction.given and correction.max not in scales:
-                doubt = _describe_old_scale(correction, full_marks)
-                earned = correction = None
+        work = rules.PersonWork(mark)
+        corrections = self.decisions.of.get(mark.who, {})
+        for kind in work.list_graded_kinds(self.assignments, corrections):
+            doubt = work.describe_ungraded_work(kind)
+            if not doubt:
+                namesakes = self._unmatched_work.get(mark.who, ())
+                doubt = rules.describe_unmatched_work(mark, kind, namesakes)
+            grade = work.grade(kind, self.maxima, doubt)
             if mark.who in self.decisions.unclear:
-                earned, correction, doubt = None, None, _UNCLEAR_CORRECTION
-            source = work.path, kind if kind in works else None
-            doubt = "" if correction else doubt
-            yield FinalGrade(
-                kind, full_marks, source, earned, doubt, correction, work.submissions, work.is_last
-            )
+                yield rules.doubt_unclear_person(grade)
+            elif kind and kind in corrections:
+                yield self._correct(grade, corrections[kind], mark)
+            else:
+                yield grade
+
+    def _correct(self, grade: FinalGrade, correction: Correction, mark: PersonMark) -> FinalGrade:
+        assert grade.kind is not None
+        # This comes first, because points on a new scale would also confirm the new work.
+        if (mark.who, grade.kind) in self.unconfirmed:
+            return rules.doubt_other_work(grade, correction, mark.compute_digest(grade.kind))
+        if rules.is_for_other_maximum(correction, grade.max, self.maxima.get(grade.kind)):
+            return rules.doubt_other_maximum(grade, correction)
+        return rules.apply_correction(grade, correction)
 
     def pair_final_sets(
         self, graded: Iterable[GradedLogSet]
@@ -417,31 +371,40 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         once per member if the members' grades differ. Corrections for people who submitted nothing
         come last, with None as the original.
         """
-        owners = defaultdict(list)
+        yield from self._pair_submissions(list(graded))
+        for kind in (None, *TESTS):
+            for who, final in self._owners.get(("", kind), ()):
+                if final.correction:
+                    yield None, final.apply(GradedLogSet(label_of(who), final.kind))
+
+    def _pair_submissions(
+        self, graded: Sequence[GradedLogSet]
+    ) -> Iterator[tuple[GradedLogSet, GradedLogSet]]:
+        known_paths = {path for mark in self.marks for path in mark.paths}
+        paths_of = {mark.who: sorted(set(mark.paths)) for mark in self.marks}
+        uncounted = defaultdict(list)
+        for grade in graded:
+            if (grade.path, grade.kind) not in self._owners:
+                uncounted[grade.path].append(grade)
+        for grade in graded:
+            owners = self._owners.get((grade.path, grade.kind))
+            if grade.path not in known_paths:
+                # Release 0.11 stored no path for the members of a group.
+                yield grade, grade
+            elif owners:
+                first_owner, _ = owners[0]
+                others = [other for path in paths_of[first_owner] for other in uncounted[path]]
+                for shown in _show_to_owners(with_uncounted_files(grade, others), owners):
+                    yield grade, shown
+
+    @cached_property
+    def _owners(self) -> dict[tuple[str, Assignment | None], list[_Owner]]:
+        """The people for whom a submission counts, by its `FinalGrade.source`."""
+        owners: dict[tuple[str, Assignment | None], list[_Owner]] = {}
         for who, grades in self.final_grades.items():
             for final in grades.values():
-                owners[final.source].append((who, final))
-        known = {path for mark in self.marks for path in mark.paths}
-        graded, uncounted = [*graded], defaultdict(list)
-        for grade in graded:
-            if not owners[grade.path, grade.kind]:
-                uncounted[grade.path].append(grade)
-        paths = {mark.who: sorted({*mark.paths}) for mark in self.marks}
-        for grade in graded:
-            shared = owners[grade.path, grade.kind]
-            others = (g for who, _ in shared[:1] for path in paths[who] for g in uncounted[path])
-            listed = with_uncounted_files(grade, others)
-            if grade.path not in known:  # Release 0.11 stored no path for the members of a group.
-                yield grade, grade
-            elif len({(final.points, final.doubt, *final.notes) for _, final in shared}) > 1:
-                for who, final in shared:
-                    yield grade, final.apply(replace(listed, path=f"{grade.path} ({who.name})"))
-            else:
-                by_kind = {final.doubt or final.kind: final for _, final in shared}
-                yield from ((grade, final.apply(listed)) for final in by_kind.values())
-        for who, final in (pair for kind in (None, *TESTS) for pair in owners["", kind]):
-            if final.correction:
-                yield None, final.apply(GradedLogSet(label_of(who), final.kind))
+                owners.setdefault(final.source, []).append((who, final))
+        return owners
 
     def list_final_sets(self, graded: Iterable[GradedLogSet]) -> list[GradedLogSet]:
         """Return the submissions in `graded` that count, with their final points and notes."""
@@ -449,21 +412,25 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     def corrected(self, grade: GradedLogSet) -> GradedLogSet:
         """Return `grade` with its final points and notes. Kept for users of release 0.11."""
-        return next((shown for source, shown in self.pair_final_sets([grade]) if source), grade)
+        for original, shown in self.pair_final_sets([grade]):
+            if original:
+                return shown
+        return grade
 
     @property
     def problems(self) -> list[str]:
         """Messages about the files, people, corrections and grades that staff must look into."""
-        settled = {
-            label_of(who)
-            for who, corrections in self.decisions.of.items()
-            if all(correction.given is None for correction in corrections.values())
-        }
+        # A student who is excused or dropped need not be on the roster.
+        settled = set()
+        for who, corrections in self.decisions.of.items():
+            if all(correction.given is None for correction in corrections.values()):
+                settled.add(label_of(who))
+        # `decisions.problems` already describes the unclear corrections.
         doubts = dict.fromkeys(
             self._describe_doubt(who, final)
             for who, grades in self.final_grades.items()
             for final in grades.values()
-            if final.doubt not in ("", _UNCLEAR_CORRECTION)
+            if final.doubt not in ("", rules.UNCLEAR_CORRECTION)
         )
         return [*self.inventory.without(settled).problems, *self.decisions.problems, *doubts]
 
@@ -471,9 +438,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         doubt = final.doubt.rstrip(".")
         if (who, final.kind) in self.unconfirmed:
             return f"{label_of(who)}: {doubt}. Until then, this grade is in doubt."
+        path, _ = final.source
         return (
-            f"{_name_work(who, final.source[0])}: {doubt}. This grade is in doubt. Fix the problem "
-            "and grade again, or enter a correction."
+            f"{_name_work(who, path)}: {doubt}. This grade is in doubt. Fix the problem and grade "
+            "again, or enter a correction."
         )
 
     @property
@@ -505,10 +473,13 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return lines
 
     def _describe_overridden(self) -> Iterator[str]:
-        descriptions = dict.fromkeys(
-            f"{label_of(who)} has several corrections: {last.points} counts, not {first.points}."
-            for (who, kind), first in self.decisions.overridden.items()
-            if (last := self.decisions.of[who][kind]).points != first.points
-        )
+        descriptions = []
+        for (who, kind), first in self.decisions.overridden.items():
+            last = self.decisions.of[who][kind]
+            if last.points != first.points:
+                descriptions.append(
+                    f"{label_of(who)} has several corrections: {last.points} counts, not "
+                    f"{first.points}."
+                )
         if descriptions:
-            yield " ".join(descriptions)
+            yield " ".join(dict.fromkeys(descriptions))
