@@ -45,21 +45,23 @@ class SentGrade(msgspec.Struct, frozen=True, omit_defaults=True):
         last_points = self.points
         if not last_points and is_same_grade(self.cell, cell):
             last_points = points
-        earlier = [*self.earlier, self.cell]
         found = self.found
-        overruled = [*self.overruled]
-        if existing is None or (found is not None and is_same_grade(existing, found)):
-            pass
-        elif is_same_grade(existing, cell) and points not in overruled:
-            return SentGrade(cell, points)
-        elif is_same_grade(existing, self.cell) and last_points not in overruled:
-            return SentGrade(cell, points, [self.cell])
-        elif not self.is_ours(existing):
-            overruled.append(last_points)
-            # The change was made to our last grade. It says nothing against a newer one.
-            found = existing if points != last_points else None
-        earlier = [value for value in dict.fromkeys(earlier) if value != cell]
-        return SentGrade(cell, points, earlier, found, [*dict.fromkeys(overruled)])
+        overruled = list(self.overruled)
+        if existing is not None and not self._was_found(existing):
+            if is_same_grade(existing, cell) and points not in overruled:
+                return SentGrade(cell, points)  # The platform already has the new grade.
+            if is_same_grade(existing, self.cell) and last_points not in overruled:
+                return SentGrade(cell, points, [self.cell])  # Our last table was imported.
+            if not self.is_ours(existing):
+                overruled.append(last_points)
+                # The change was made to our last grade. It says nothing against a newer one.
+                found = existing if points != last_points else None
+        all_cells = dict.fromkeys((*self.earlier, self.cell))
+        earlier = [value for value in all_cells if value != cell]
+        return SentGrade(cell, points, earlier, found, list(dict.fromkeys(overruled)))
+
+    def _was_found(self, value: str) -> bool:
+        return self.found is not None and is_same_grade(value, self.found)
 
 
 def is_excused(grade: str | None) -> bool:
@@ -71,7 +73,10 @@ def is_same_grade(before: str, after: str) -> bool:
     """Return whether two cells are the same grade, such as 90.00 and 90."""
     if is_excused(after):
         return is_excused(before)
-    return before == after or parse_number(before) == parse_number(after) is not None
+    if before == after:
+        return True
+    number = parse_number(before)
+    return number is not None and number == parse_number(after)
 
 
 def parse_number(text: str) -> float | None:
