@@ -85,19 +85,23 @@ class Correction(msgspec.Struct, frozen=True):
         kind = self.assignment
         if kind is None and len(maxima) == 1 and self.points != "dropped":
             [kind] = maxima
-        full_marks = maxima.get(kind) if kind and self.given is not None else None
-        maximum = self.max or full_marks or None
-        return msgspec.structs.replace(self, assignment=kind, max=maximum, work=())
+        maximum = self.max
+        if not maximum and kind and self.given is not None:
+            maximum = maxima.get(kind)
+        return msgspec.structs.replace(self, assignment=kind, max=maximum or None, work=())
 
     def note(self, graded: float | None, most: int) -> str:
         """Return a sentence that explains this correction to the student.
 
         `graded` is the points before the correction, if there were any. `most` is the full marks.
         """
-        before = "" if graded is None else f" from {graded}"
-        decision = {"excused": "Excused", "dropped": "Has dropped the course"}.get(
-            str(self.points), f"Corrected by staff{before} to {self.points} of {most} points"
-        )
+        if self.points == "excused":
+            decision = "Excused"
+        elif self.points == "dropped":
+            decision = "Has dropped the course"
+        else:
+            before = "" if graded is None else f" from {graded}"
+            decision = f"Corrected by staff{before} to {self.points} of {most} points"
         return blank_unprintable(f"{decision}: {self.reason.rstrip('.')}.")
 
 
@@ -110,55 +114,93 @@ def read_corrections(path: Path) -> list[Correction]:
         rows = rows_of(table_text(path), [key for keys in _HEADINGS.values() for key in keys])
     except (IntakeError, csv.Error) as error:
         raise IntakeError(f"{path.name}: {error}") from None
-    headings = [plain_key(cell) for row in rows[:1] for cell in row.cells]
-    columns = {
-        field: [headings.index(key) for key in keys if key in headings]
-        for field, keys in _HEADINGS.items()
-    }
-    if rows and not (columns["student"] and columns["points"] and columns["reason"]):
+    if not rows:
+        return []
+    heading, *body = rows
+    layout = _Layout(heading.cells)
+    if not layout.is_complete:
         raise IntakeError(f"{path.name}: its first row must be {NO_CORRECTIONS.strip()}")
     corrections = []
-    for line, cells in rows[1:]:
-        start = columns["points"][0]
-        is_split = len(cells) > len(headings) or start + 1 in columns["reason"]
-        if is_split and re.fullmatch(_DECIMAL_COMMA, joined := ",".join(cells[start : start + 2])):
-            if _is_valid_as_written(cells, columns):
-                logging.getLogger("ringscope.intake").warning(
-                    "%s, line %d: %s is read as two columns: %s points, and the reason %s. If you "
-                    "mean one number, write a decimal point instead of the comma",
-                    path.name, line, joined, *cells[start : start + 2],
-                )  # fmt: skip
-            else:
-                cells[start : start + 2] = [joined]  # The comma is a decimal mark.
-        # The reason may contain unquoted commas.
-        if columns["reason"] == [last := len(headings) - 1]:
-            cells[last:] = [", ".join(filter(None, cells[last:]))]
+    for line, cells in body:
+        location = f"{path.name}, line {line}"
+        layout.join_decimal_comma(cells, location)
+        layout.join_reason(cells)
         try:
-            corrections.append(
-                _parse_correction(*(_cell(cells, columns[field]) for field in _HEADINGS))
-            )
+            corrections.append(layout.parse(cells))
         except IntakeError as error:
-            raise IntakeError(f"{path.name}, line {line}: {error}") from None
+            raise IntakeError(f"{location}: {error}") from None
     return corrections
 
 
-def _is_valid_as_written(cells: Sequence[str], columns: Mapping[str, Sequence[int]]) -> bool:
-    """Return whether a CSV row parses as a correction as it is, with no cells left over.
+class _Layout:
+    """The columns of a table of corrections, which may come in any order.
 
-    This decides what `67,5` means in the row. If the result is true, it means 67 points with the
-    reason "5", such as a ticket number. Otherwise it means 67.5 points.
+    Staff often type the table by hand, and do not quote a cell that contains a comma. The `join_`
+    methods repair such a row in place.
     """
-    try:
-        _parse_correction(*(_cell(cells, columns[field]) for field in _HEADINGS))
-    except IntakeError:
-        return False
-    last_known = max(column for indexes in columns.values() for column in indexes)
-    return not any(cells[last_known + 1 :])
 
+    def __init__(self, headings: Sequence[str]) -> None:
+        found = [plain_key(heading) for heading in headings]
+        self._width = len(headings)
+        # A field can have several columns, such as a name and an id.
+        self._columns: dict[str, list[int]] = {}
+        for field, keys in _HEADINGS.items():
+            self._columns[field] = [found.index(key) for key in keys if key in found]
 
-def _cell(cells: Sequence[str], columns: Sequence[int]) -> str:
-    """Return the first non-empty cell in the given columns, or "" if there is none."""
-    return next((cells[column] for column in columns if column < len(cells) and cells[column]), "")
+    @property
+    def is_complete(self) -> bool:
+        return all(self._columns[field] for field in ("student", "points", "reason"))
+
+    def join_decimal_comma(self, cells: list[str], location: str) -> None:
+        """Join points such as `67,5` into one cell, unless the row is also valid as it is."""
+        start = self._columns["points"][0]
+        parts = cells[start : start + 2]
+        joined = ",".join(parts)
+        may_be_split = len(cells) > self._width or start + 1 in self._columns["reason"]
+        if not may_be_split or not re.fullmatch(_DECIMAL_COMMA, joined):
+            return
+        if self._is_valid_as_written(cells):
+            logging.getLogger("ringscope.intake").warning(
+                "%s: %s is read as two columns: %s points, and the reason %s. If you mean one "
+                "number, write a decimal point instead of the comma",
+                location, joined, *parts,
+            )  # fmt: skip
+        else:
+            cells[start : start + 2] = [joined]
+
+    def _is_valid_as_written(self, cells: Sequence[str]) -> bool:
+        """Return whether a CSV row parses as a correction as it is, with no cells left over.
+
+        This decides what `67,5` means in the row. If the result is true, it means 67 points with
+        the reason "5", such as a ticket number. Otherwise it means 67.5 points.
+        """
+        try:
+            self.parse(cells)
+        except IntakeError:
+            return False
+        last_known = max(column for columns in self._columns.values() for column in columns)
+        return not any(cells[last_known + 1 :])
+
+    def join_reason(self, cells: list[str]) -> None:
+        """If the reason is the last column, add any surplus cells to it."""
+        last = self._width - 1
+        if self._columns["reason"] == [last]:
+            cells[last:] = [", ".join(cell for cell in cells[last:] if cell)]
+
+    def parse(self, cells: Sequence[str]) -> Correction:
+        return _parse_correction(
+            student=self._read(cells, "student"),
+            points=self._read(cells, "points"),
+            reason=self._read(cells, "reason"),
+            assignment=self._read(cells, "assignment"),
+        )
+
+    def _read(self, cells: Sequence[str], field: str) -> str:
+        """Return the first non-empty cell in the columns of `field`, or "" if there is none."""
+        for column in self._columns[field]:
+            if column < len(cells) and cells[column]:
+                return cells[column]
+        return ""
 
 
 def _parse_correction(student: str, points: str, reason: str, assignment: str) -> Correction:
@@ -171,17 +213,21 @@ def _parse_correction(student: str, points: str, reason: str, assignment: str) -
     full_marks = None
     if with_maximum := _WITH_MAXIMUM.fullmatch(points):
         points, full_marks = with_maximum[1], int(with_maximum[2])
-    is_number = _POINTS.fullmatch(points)
-    if not is_number and points.casefold() not in _STATUS_WORDS:
-        raise IntakeError(
-            f"the points must be a number, `excused` or `dropped`, not {points[:40]!r}. A number "
-            "is the new grade in Ringscope's points: for example, write 67.5 to give 75 % of 90 "
-            "points"
-        )
-    if not (student and reason):
-        raise IntakeError(
-            f"the {'reason' if student else 'student'} is missing; fill in that column"
-        )
-    new_points = float(points.replace(",", ".")) if is_number else _STATUS_WORDS[points.casefold()]
+    new_points = _parse_points(points)
+    if not student:
+        raise IntakeError("the student is missing; fill in that column")
+    if not reason:
+        raise IntakeError("the reason is missing; fill in that column")
     kind = _ASSIGNMENTS[plain_key(assignment)]
     return Correction(student[:1000], new_points, reason[:1000], kind, full_marks, work)
+
+
+def _parse_points(text: str) -> float | Literal["excused", "dropped"]:
+    if _POINTS.fullmatch(text):
+        return float(text.replace(",", "."))
+    if text.casefold() in _STATUS_WORDS:
+        return _STATUS_WORDS[text.casefold()]
+    raise IntakeError(
+        f"the points must be a number, `excused` or `dropped`, not {text[:40]!r}. A number is the "
+        "new grade in Ringscope's points: for example, write 67.5 to give 75 % of 90 points"
+    )
