@@ -153,7 +153,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         simplest case: one student, no roster, no corrections and nothing to report.
         """
         choices = choices or self.choices
-        if found.students > 1 or found.roster or found.inventory.is_notable or choices.corrections:
+        is_class = found.students > 1 or bool(found.roster)
+        if is_class or found.inventory.is_notable or choices.corrections:
             return replace(self, inventory=found.inventory, roster=found.roster, choices=choices)
         return replace(self, choices=choices)
 
@@ -172,32 +173,21 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             return [*self.notes, *self.routine]
         rows = self.rows
         remarks = [*self.notes, *_describe_missing_work(rows)]
+        if not self.has_staff_mp1:
+            remarks += _describe_missing_mp1(rows)
+        if self._is_language_undecided:
+            remarks += _describe_nodes_among_cpp(rows)
+        # The sheet reports a notable inventory itself.
         routine = [] if self.inventory.is_notable else self.inventory.remarks
         if count := sum(row.has_staff_mp1 for row in rows):
             routine.append(f"The staff's MP1 counts for {pluralize(count, 'student')}.")
-        without_mp1 = [
-            row.label
-            for row in rows
-            for kind, grade in row.grades.items()
-            if grade.lacks_mp1 and not row.finals[kind].correction
-        ]
-        if without_mp1 and not self.has_staff_mp1:
-            remarks.append(
-                f"These submissions have a store (MP2), but no MP1: {'; '.join(without_mp1)}. To "
-                "grade them with your own MP1, pass it with --staff-mp1."
-            )
-        with_node = [row.label for row in rows if any(g.is_node for g in row.grades.values())]
-        is_undecided = self.settings is None or (
-            self.settings.language == "auto" and not self.settings.skeleton
-        )
-        with_cpp = sum(any(g.kind and not g.is_node for g in row.grades.values()) for row in rows)
-        if is_undecided and 0 < len(with_node) < with_cpp:
-            remarks.append(
-                "Warning: most students submitted C++, but these are graded by a Python node: "
-                f"{'; '.join(with_node)}. `ringscope new --example` writes a perfect node. Use "
-                "--language cpp to reject nodes, or --language any to accept them."
-            )
         return self.sheet.list_notes([*remarks, *more], [*routine, *self.routine])
+
+    @property
+    def _is_language_undecided(self) -> bool:
+        if self.settings is None:
+            return True
+        return self.settings.language == "auto" and not self.settings.skeleton
 
     @property
     def account(self) -> list[str]:
@@ -218,15 +208,14 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def sheet(self) -> MarkSheet:
         """The mark sheet, which combines points and corrections into final grades."""
-        graded = [(_student_of(grade), _as_log_set(grade)) for grade in self.grades]
-        graded += (  # An unreadable part of a submission may contain the other assignment.
-            (_student_of(grade), GradedLogSet(grade.name, None, problem=grade.unread))
-            for grade in self.grades
-            if grade.unread and grade.built and not grade.doubt
-        )
+        sets = [(grade, _as_log_set(grade)) for grade in self.grades]
+        for grade in self.grades:
+            if grade.unread and grade.built and not grade.doubt:
+                # An unreadable part of a submission may contain the other assignment.
+                sets.append((grade, GradedLogSet(grade.name, None, problem=grade.unread)))
         graded = [
-            (student, replace(grade, work=self.digests.get(grade.path, "")))
-            for student, grade in graded
+            (_student_of(grade), replace(log_set, work=self.digests.get(grade.name, "")))
+            for grade, log_set in sets
         ]
         stored = {grade.kind: grade.max for grade in self.grades if grade.kind}
         maxima = self.maxima or {**compute_maxima(self.edition), **stored}
@@ -253,15 +242,18 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     def rows(self) -> list[StudentRow]:
         """A row for each student who has a final grade, including each member of a group."""
         sources = {(grade.name, grade.kind): grade for grade in self.grades}
-        rows, taken = [], set[str]()
+        rows = []
+        taken: set[str] = set()
         for person, finals in self.sheet.final_grades.items():
-            rows.append(row := StudentRow(unique_name(label_of(person), taken), finals, {}, []))
+            label = unique_name(label_of(person), taken)
+            row = StudentRow(label, finals, grades={}, sets=[])
             for kind, final in finals.items():
-                grade = _for_member(
-                    sources.get(final.source) or self._grade_missing_submission(person), person
-                )
-                row.sets.append(shown := final.apply(replace(_as_log_set(grade), path=row.label)))
+                source = sources.get(final.source) or self._grade_missing_submission(person)
+                grade = _for_member(source, person)
+                shown = final.apply(replace(_as_log_set(grade), path=label))
+                row.sets.append(shown)
                 row.grades[kind] = _with_final(grade, final, has_passed=not shown.has_failed)
+            rows.append(row)
         return rows
 
     def _grade_missing_submission(self, person: Member) -> ProgramGrade:
@@ -284,12 +276,14 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         if self.choices.corrections:
             return [grade for row in self.rows for grade in row.grades.values()]
         finals = {final.source: final for row in self.rows for final in row.finals.values()}
-        return [
-            replace(grade, doubt=finals[source].doubt)
-            if (source := (grade.name, grade.kind)) in finals
-            else replace(grade, is_superseded=True)
-            for grade in self.grades
-        ]
+        lines = []
+        for grade in self.grades:
+            final = finals.get((grade.name, grade.kind))
+            if final is None:
+                lines.append(replace(grade, is_superseded=True))
+            else:
+                lines.append(replace(grade, doubt=final.doubt))
+        return lines
 
     def list_scored_sets(self, row: StudentRow) -> list[GradedLogSet]:
         """Return the grades that make up the student's score on a platform such as Gradescope.
@@ -298,8 +292,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         """
         if len(row.sets) == 1 or len(self.choices.assignments) > 1:
             return row.sets
-        # An assignment in doubt may be the better one, unless the other has full marks.
-        best = max(row.sets, key=lambda s: (s.full_marks, not s.sections, s.section.total, s.kind))
+        best = max(row.sets, key=_rank_for_score)
         note = (
             "The course staff have not specified which assignment to grade, so only the "
             "assignment with the most points counts."
@@ -322,6 +315,12 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             for grade in self.grades
         ]
         return replace(self, grades=grades)
+
+
+def _rank_for_score(graded: GradedLogSet) -> tuple[object, ...]:
+    """An assignment in doubt may be the better one, unless the other has full marks."""
+    is_in_doubt = not graded.sections
+    return graded.full_marks, is_in_doubt, graded.section.total, graded.kind
 
 
 def _describe_missing_work(rows: Sequence[StudentRow]) -> Iterator[str]:
@@ -347,6 +346,36 @@ def _describe_missing_work(rows: Sequence[StudentRow]) -> Iterator[str]:
         yield " ".join(sentences)
 
 
+def _describe_missing_mp1(rows: Sequence[StudentRow]) -> Iterator[str]:
+    without_mp1 = [
+        row.label
+        for row in rows
+        for kind, grade in row.grades.items()
+        if grade.lacks_mp1 and not row.finals[kind].correction
+    ]
+    if without_mp1:
+        yield (
+            f"These submissions have a store (MP2), but no MP1: {'; '.join(without_mp1)}. To "
+            "grade them with your own MP1, pass it with --staff-mp1."
+        )
+
+
+def _describe_nodes_among_cpp(rows: Sequence[StudentRow]) -> Iterator[str]:
+    with_node = []
+    with_cpp = []
+    for row in rows:
+        if any(grade.is_node for grade in row.grades.values()):
+            with_node.append(row.label)
+        if any(grade.kind and not grade.is_node for grade in row.grades.values()):
+            with_cpp.append(row.label)
+    if 0 < len(with_node) < len(with_cpp):
+        yield (
+            "Warning: most students submitted C++, but these are graded by a Python node: "
+            f"{'; '.join(with_node)}. `ringscope new --example` writes a perfect node. Use "
+            "--language cpp to reject nodes, or --language any to accept them."
+        )
+
+
 def _student_of(grade: ProgramGrade) -> Student:
     members = tuple(Member(person.name, person.id, person.platform) for person in grade.members)
     return Student(
@@ -367,12 +396,13 @@ def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
             "The run that is used for the grade has full marks, but another run has lost points."
         )
         verdict = Check("runs", "Every run passes", 0, 0, passed=False, reason=reason)
+    build_error = None if grade.built else grade.error or grade.reason
     return GradedLogSet(
         grade.name,
         grade.kind,
         None if grade.doubt else Section(grade.points, grade.max, grade.checks),
         notes=(*grade.notes, *grade.compiler),
-        problem=grade.doubt or (None if grade.built else grade.error or grade.reason),
+        problem=grade.doubt or build_error,
         maximum=grade.max,
         verdict=verdict if grade.built else None,
         files=grade.files,
@@ -380,9 +410,17 @@ def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
 
 
 def _for_member(grade: ProgramGrade, who: Member) -> ProgramGrade:
-    notes = [f"Submitted by the group {grade.student}."] * (len(grade.members) > 1)
-    person = {"student": who.name, "student_id": who.id, "platform": who.platform}
-    return replace(grade, **person, members=(), notes=(*notes, *grade.notes))
+    notes = list(grade.notes)
+    if len(grade.members) > 1:
+        notes.insert(0, f"Submitted by the group {grade.student}.")
+    return replace(
+        grade,
+        student=who.name,
+        student_id=who.id,
+        platform=who.platform,
+        members=(),
+        notes=tuple(notes),
+    )
 
 
 def _with_final(grade: ProgramGrade, final: FinalGrade, has_passed: bool) -> ProgramGrade:
@@ -406,54 +444,75 @@ def _conceal(check: Check) -> Check:
 def _find_similar_pairs(
     submissions: Sequence[Submission], options: BatchOptions
 ) -> Iterator[SimilarPair]:
-    def of(files: Files, name: str) -> frozenset[int]:
-        source = head_of(files[name], _MAX_COMPARED_BYTES) if name in files else b""
-        return fingerprint(source.decode(errors="replace"))
-
     skeleton = read_skeleton(options.skeleton)
     students = {submission.name: submission.student.key for submission in submissions}
     for kind, name in SOLUTION.items():
-        of_kind = (
-            submission
+        solutions = {
+            submission.name: _fingerprint_file(submission.files, name)
             for submission in submissions
             if submission.kind == kind and name in submission.files
-        )
-        solutions = {submission.name: of(submission.files, name) for submission in of_kind}
-        for pair in similar_pairs(solutions, of(skeleton.get(kind, {}), name)):
+        }
+        starter_code = _fingerprint_file(skeleton.get(kind, {}), name)
+        for pair in similar_pairs(solutions, starter_code):
             if students[pair.first] != students[pair.second]:
                 yield pair
 
 
+def _fingerprint_file(files: Files, name: str) -> frozenset[int]:
+    source = head_of(files[name], _MAX_COMPARED_BYTES) if name in files else b""
+    return fingerprint(source.decode(errors="replace"))
+
+
 def _write_csv(book: GradeBook, out: TextIO) -> None:
     """Write a row for each student. A cell for points is empty if there is no final grade."""
-    maxima, ordered = book.sheet.maxima, sorted(book.grades, key=lambda grade: grade.kind or "")
+    kinds = list(book.sheet.maxima)
+    ordered = sorted(book.grades, key=lambda grade: grade.kind or "")  # MP1's checks come first.
     checks = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
+    heading = ["student", "id", "late", "total", "max", *kinds, "counted"]
+    if book.has_staff_mp1:
+        heading.append("staff_mp1")
     table = csv.writer(out, lineterminator="\n")
-    mp1_column = ["staff_mp1"] if book.has_staff_mp1 else []
-    table.writerow([
-        "student", "id", "late", "total", "max", *maxima, "counted", *mp1_column, "error", "notes",
-        *checks,
-    ])  # fmt: skip
+    table.writerow([*heading, "error", "notes", *checks])
     for row in book.rows:
         points = {check.id: check.points for graded in row.sets for check in graded.checks}
-        finals = [final.points for final in row.finals.values() if final.points is not None]
-        selected = {kind: maxima[kind] for kind in book.choices.assignments if kind in maxima}
-        maxes = selected | {
-            kind: final.max for kind, final in row.finals.items() if kind or not selected
-        }
-        notes = " ".join(note for grade in row.grades.values() for note in grade.notes)
-        table.writerow([
-            escape_csv_cell(row.first.student), escape_csv_cell(row.first.student_id),
-            "late" * row.is_late,
-            round_points(sum(finals)) if len(finals) == len(row.finals) else "",
-            sum(maxes.values()),
-            *(row.finals[kind].points if kind in row.finals else "" for kind in maxima),
-            f"{book.counted} of {book.runs}",
-            *("yes" * row.has_staff_mp1 for _ in mp1_column),
-            escape_csv_cell("; ".join(graded.problem for graded in row.sets if graded.problem)),
-            escape_csv_cell(notes),
-            *(points.get(check, "") for check in checks),
-        ])  # fmt: skip
+        table.writerow([*_list_cells(book, row), *(points.get(check, "") for check in checks)])
+
+
+def _list_cells(book: GradeBook, row: StudentRow) -> list[object]:
+    """Return a student's cells in the CSV table, up to the columns of the checks."""
+    cells: list[object] = [
+        escape_csv_cell(row.first.student),
+        escape_csv_cell(row.first.student_id),
+        "late" if row.is_late else "",
+        _sum_final_points(row),
+        _sum_full_marks(book, row),
+    ]
+    for kind in book.sheet.maxima:
+        cells.append(row.finals[kind].points if kind in row.finals else None)
+    cells.append(f"{book.counted} of {book.runs}")
+    if book.has_staff_mp1:
+        cells.append("yes" if row.has_staff_mp1 else "")
+    problems = "; ".join(graded.problem for graded in row.sets if graded.problem)
+    notes = " ".join(note for grade in row.grades.values() for note in grade.notes)
+    return [*cells, escape_csv_cell(problems), escape_csv_cell(notes)]
+
+
+def _sum_final_points(row: StudentRow) -> float | None:
+    """Return the student's total, or None if one of the grades has no points."""
+    points = [final.points for final in row.finals.values() if final.points is not None]
+    return round_points(sum(points)) if len(points) == len(row.finals) else None
+
+
+def _sum_full_marks(book: GradeBook, row: StudentRow) -> int:
+    """Return the full marks of the student's assignments, and of those that staff have chosen."""
+    class_maxima = book.sheet.maxima
+    chosen = [kind for kind in book.choices.assignments if kind in class_maxima]
+    maxima: dict[Assignment | None, int] = {kind: class_maxima[kind] for kind in chosen}
+    for kind, final in row.finals.items():
+        # Work for an unknown assignment is meant for a chosen one, which is already counted.
+        if kind or not chosen:
+            maxima[kind] = final.max
+    return sum(maxima.values())
 
 
 def write_files_table(book: GradeBook, out: TextIO) -> None:
@@ -463,8 +522,11 @@ def write_files_table(book: GradeBook, out: TextIO) -> None:
     table.writerow(["student", "id", "submission", "assignment", "file", "used", "reason"])
     for grade in book.grades:
         for file in grade.files:
-            use = "yes" if file.is_used else "no", file.reason
-            if file.is_used and (grade.name, grade.kind) not in counted:
+            if not file.is_used:
+                use = "no", file.reason
+            elif (grade.name, grade.kind) in counted:
+                use = "yes", file.reason
+            else:
                 use = "no", "another submission of this student counts"
             row = grade.student, grade.student_id, grade.name, grade.kind or "", file.path, *use
             table.writerow(map(escape_csv_cell, row))

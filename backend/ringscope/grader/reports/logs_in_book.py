@@ -7,12 +7,13 @@ from posixpath import basename
 
 from msgspec.structs import replace
 
+from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.grade import grade_log_set
 from ringscope.grader.logs.log_sets import NO_LOGS, LogSet, log_sets_among
 from ringscope.grader.programs.batch import BatchOptions, log_path
 from ringscope.grader.programs.program_grade import ProgramGrade, Spread
 from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission, is_whole_class
-from ringscope.intake import UserFile
+from ringscope.intake import Student, UserFile
 
 _BY_LOGS = "The grade is based on the submitted logs. No program was run."
 _UNDECIDED = (
@@ -34,36 +35,59 @@ def counting_logs(
     Anyone can copy a log. So in a class, None leaves these grades for staff to decide.
     """
     by_name = {submission.name: submission for submission in submissions}
-    with_program = {submission.student for submission in submissions if _has_program(submission)}
-    is_class = is_whole_class(submissions)
-    # The files of each attempt, from all of its folders.
-    files: dict[object, dict[str, UserFile]] = defaultdict(dict)
-    for item in submissions:
-        files[item.student] |= {f"{item.name}/{path}": file for path, file in item.files.items()}
-    may_count = (is_class if logs is None else logs) and not options.tests.test
+    submitted_logs = _SubmittedLogs(submissions, options)
+    may_count = _may_logs_count(logs, submitted_logs.is_class, options)
     for grade in grades:
-        submission, sets = by_name[grade.name], []
-        if may_count and submission.student not in with_program:
-            only_kind = options.kind or (submission.kind if options.skeleton else None)
-            student_files = files.pop(submission.student, {})
-            found = (
-                log_set
-                for log_set in log_sets_among(
-                    student_files, submission.name if is_class else "", only_kind
-                )
-                if log_set.problem != NO_LOGS
-            )
-            sets = [log_set for log_set in found if only_kind in (None, log_set.kind or only_kind)]
+        submission = by_name[grade.name]
+        sets = submitted_logs.take(submission) if may_count else []
         if _has_unused_sources(grade, submission):
             # Every run leaves one log behind, which the student did not mean to submit.
             sets = [log_set for log_set in sets if len(log_set.logs) > 1]
         if not sets:
             yield grade
         elif logs is None:
-            yield replace(grade, doubt="; ".join(filter(None, (grade.doubt, _UNDECIDED))))
+            doubt = f"{grade.doubt}; {_UNDECIDED}" if grade.doubt else _UNDECIDED
+            yield replace(grade, doubt=doubt)
         else:
             for log_set in sets:
                 yield _grade_by_logs(grade, submission, log_set, options)
+
+
+def _may_logs_count(choice: bool | None, is_class: bool, options: BatchOptions) -> bool:
+    """Logs never count if staff have added tests. Only a class waits for the staff's `choice`."""
+    if options.tests.test:
+        return False
+    return is_class if choice is None else choice
+
+
+class _SubmittedLogs:
+    """Finds the logs of the students who have submitted no program."""
+
+    def __init__(self, submissions: Sequence[Submission], options: BatchOptions) -> None:
+        self.is_class = is_whole_class(submissions)
+        self._options = options
+        self._with_program = {work.student for work in submissions if _has_program(work)}
+        # The files of each attempt, from all of its folders.
+        self._files: dict[Student, dict[str, UserFile]] = defaultdict(dict)
+        for work in submissions:
+            for path, file in work.files.items():
+                self._files[work.student][f"{work.name}/{path}"] = file
+
+    def take(self, submission: Submission) -> list[LogSet]:
+        """Return the logs of the submission's attempt. Its other folders will get none."""
+        if submission.student in self._with_program:
+            return []
+        only_kind = self._options.kind
+        if not only_kind and self._options.skeleton:
+            only_kind = submission.kind
+        files = self._files.pop(submission.student, {})
+        owner = submission.name if self.is_class else ""
+        sets = []
+        for log_set in log_sets_among(files, owner, only_kind):
+            is_other_assignment = only_kind and log_set.kind not in (only_kind, None)
+            if log_set.problem != NO_LOGS and not is_other_assignment:
+                sets.append(log_set)
+        return sets
 
 
 def _has_program(submission: Submission) -> bool:
@@ -80,11 +104,27 @@ def _save_logs(logs: LogSet, name: str, options: BatchOptions) -> None:
 
     They are saved as if they came from the first run of the program `name`.
     """
-    for test, log in logs.logs.items() if options.logs else ():
-        assert options.logs is not None
-        (path := log_path(options.logs, name, test, 1)).parent.mkdir(parents=True, exist_ok=True)
+    if options.logs is None:
+        return
+    for test, log in logs.logs.items():
+        path = log_path(options.logs, name, test, 1)
+        path.parent.mkdir(parents=True, exist_ok=True)
         with log.open() as source, path.open("wb") as kept:
             shutil.copyfileobj(source, kept)
+
+
+def _merge_file_uses(
+    as_program: Sequence[FileUse], as_logs: Sequence[FileUse], folder: str
+) -> tuple[FileUse, ...]:
+    """Give each file the role that it has among the logs, unless it is the student's own source."""
+    log_uses = {use.path.removeprefix(f"{folder}/"): use for use in as_logs}
+    merged = []
+    for use in as_program:
+        if use.path in log_uses and not use.is_own_work:
+            merged.append(replace(log_uses[use.path], path=use.path))
+        else:
+            merged.append(use)
+    return tuple(merged)
 
 
 def _grade_by_logs(
@@ -95,14 +135,10 @@ def _grade_by_logs(
         return replace(unbuilt, kind=graded.kind or unbuilt.kind, doubt=graded.problem)
     _save_logs(logs.with_logs(graded.counted), unbuilt.name, options)
     points = min(graded.section.total, graded.section.max)
-    uses = {use.path.removeprefix(f"{submission.name}/"): use for use in graded.files}
     doubt = unbuilt.doubt if _has_unused_sources(unbuilt, submission) else submission.doubt
     return replace(
         unbuilt,
-        files=tuple(
-            use if use.is_own_work else replace(uses.get(use.path, use), path=use.path)
-            for use in unbuilt.files
-        ),
+        files=_merge_file_uses(unbuilt.files, graded.files, submission.name),
         kind=graded.kind,
         built=True,
         reason="",
