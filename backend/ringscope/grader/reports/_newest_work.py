@@ -54,11 +54,7 @@ def find_newest_work(
     """
     given = _group_attempts(unmatched.submissions, kinds)
     # A book of both assignments keeps the work for MP1 while only MP2 is graded.
-    stored = [
-        attempt
-        for attempt in store.list_attempts()
-        if not (kinds and attempt.kinds) or {*kinds} & {*attempt.kinds}
-    ]
+    stored = [attempt for attempt in store.list_attempts() if _may_be_for(attempt, kinds)]
     merge = _Merge(given, stored, unmatched, inputs, rule)
     attempts = merge.list_given()
     platforms = [*unmatched.inventory.platforms]
@@ -77,6 +73,12 @@ def find_newest_work(
     submissions = [work for attempt in attempts for work in attempt.works]
     found = FoundClass(submissions, Inventory(platforms, unmatched.inventory.unassigned))
     return NewestWork(found.with_roster(unmatched.roster), attempts, obsolete)
+
+
+def _may_be_for(attempt: Attempt, kinds: Sequence[Assignment]) -> bool:
+    if not kinds or not attempt.kinds:
+        return True
+    return not set(kinds).isdisjoint(attempt.kinds)
 
 
 def _group_attempts(
@@ -219,5 +221,8 @@ def _is_same_attempt(first: Attempt, second: Attempt) -> bool:
 
 
 def _may_be_same_assignment(first: Attempt, second: Attempt) -> bool:
-    kinds = [{work.kind for work in attempt.works} for attempt in (first, second)]
-    return None in kinds[0] | kinds[1] or bool(kinds[0] & kinds[1])
+    first_kinds = {work.kind for work in first.works}
+    second_kinds = {work.kind for work in second.works}
+    if None in first_kinds or None in second_kinds:
+        return True
+    return not first_kinds.isdisjoint(second_kinds)

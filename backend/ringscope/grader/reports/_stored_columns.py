@@ -56,7 +56,8 @@ def _find_created_column(book: StoredBook, kind: Assignment, roster: Roster | No
     """Return the column that an import of our table has added to the roster since the last one."""
     with suppress(IntakeError, OSError):
         before = read_roster(book.results / ROSTER_COPY).maxima
-        for heading in roster.maxima if roster else ():
+        headings = roster.maxima if roster else {}
+        for heading in headings:
             if heading not in before and heading.startswith(f"{kind.upper()} ("):
                 return heading
     return None

@@ -117,8 +117,11 @@ def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
     names = [unique_name(folder_name(student), taken) for student in students]
     yield _INDEX, partial(write_book_page, book, pages=[*map(_PAGE.format, names)])
     yield "files.csv", partial(write_files_table, book)
-    tables = (table.form for table in platform_tables(book.sheet) if not table.problem)
-    for path, form in (*_STAFF_FORMATS.items(), *((f"{form}.csv", form) for form in tables)):
+    formats = dict(_STAFF_FORMATS)
+    for table in platform_tables(book.sheet):
+        if not table.problem:
+            formats[f"{table.form}.csv"] = table.form
+    for path, form in formats.items():
         yield path, partial(BOOK_FORMATS[form], book)
     for name, row, public in zip(names, book.rows, book.without_secrets().rows, strict=True):
         yield _PAGE.format(name), partial(write_book_page, book, row=public)
@@ -126,7 +129,8 @@ def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
 
 
 def _render(write: Callable[[TextIO], None]) -> bytes:
-    write(text := StringIO())
+    text = StringIO()
+    write(text)
     return text.getvalue().encode()
 
 

@@ -5,7 +5,7 @@ So two gradings are compared by their assignments and their students.
 """
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TypeVar
 
 import msgspec
@@ -15,7 +15,7 @@ from ringscope.course.official import Assignment
 from ringscope.grader._work_digest import NO_WORK
 from ringscope.grader.reports._memory import GradingMemory, SeenWork, name_work
 from ringscope.grader.reports.corrections import Correction
-from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark
 from ringscope.intake import label_of
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
@@ -85,15 +85,10 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         """Return the facts to remember about `sheet`."""
         maxima = {kind: sheet.maxima[kind] for kind in sheet.assignments}
         absent = len(sheet.everybody) - len(sheet.marks)
-        earned = [
-            {
-                kind: final.earned
-                for kind, final in sheet.final_grades.get(mark.who, {}).items()
-                if kind and final.earned is not None
-            }
-            for mark in sheet.everybody
-        ]
-        digests = [{kind: mark.compute_digest(kind) for kind in maxima} for mark in sheet.everybody]
+        earned = [_collect_earned(sheet, mark) for mark in sheet.everybody]
+        digests = []
+        for mark in sheet.everybody:
+            digests.append({kind: mark.compute_digest(kind) for kind in maxima})
         return cls(maxima, _list_students(sheet), sheet.bound_corrections, absent, earned, digests)
 
     def has_same_results(self, other: "EarlierGrading") -> bool:
@@ -122,9 +117,8 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         if not self.students:
             return GradingMemory()
         seen = {name: SeenWork() for names in self._submitters for name in names}
-        return GradingMemory({
-            name_work(form, kind): seen for form in ("programs", "logs") for kind in self.maxima
-        })  # fmt: skip
+        keys = [name_work(form, kind) for form in ("programs", "logs") for kind in self.maxima]
+        return GradingMemory(dict.fromkeys(keys, seen))
 
     def is_same_class(self, sheet: MarkSheet) -> bool:
         """Return whether at least half of the smaller class is also in the other class.
@@ -145,34 +139,37 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
         This reveals many mistakes without knowing their cause, such as grading an older download.
         """
-        indexes = defaultdict(list)
-        for index, names in enumerate(self.students[: len(self.earned)]):
-            for name in {*names}:
-                indexes[name].append(index)
         corrected = {(row.student, row.points) for row in self.corrections}
         changes = []
-        for mark in sheet.everybody:
-            # A name that several students share, such as their group's, identifies nobody.
-            matches = {indexes[name][0] for name in mark.names if len(indexes[name]) == 1}
-            if len(matches) != 1:
-                continue
-            [index] = matches
-            for kind, final in sheet.final_grades.get(mark.who, {}).items():
-                if not kind or kind not in sheet.assignments or final.earned is None:
+        for mark, index in self._match_students(sheet):
+            earned_before = self.earned[index]
+            digests_before = self.digests[index] if self.digests else {}
+            for kind, after in _collect_earned(sheet, mark).items():
+                before = earned_before.get(kind, after)
+                if kind not in sheet.assignments or before == after:
                     continue
-                before = self.earned[index].get(kind, final.earned)
-                digest = self.digests[index].get(kind, "") if self.digests else ""
-                if before == final.earned:
-                    continue
+                digest = digests_before.get(kind, "")
                 # Without a digest, an earlier correction may hide a better resubmission.
-                row = final.correction
+                row = sheet.final_grades[mark.who][kind].correction
                 if row and (digest or (row.student, row.points) not in corrected):
                     continue
                 is_resubmitted = digest not in ("", NO_WORK, mark.compute_digest(kind))
                 changes.append(
-                    ChangedGrade(label_of(mark.who), kind, before, final.earned, is_resubmitted)
+                    ChangedGrade(label_of(mark.who), kind, before, after, is_resubmitted)
                 )
         return changes
+
+    def _match_students(self, sheet: MarkSheet) -> Iterator[tuple[PersonMark, int]]:
+        """Yield each person of `sheet` whose earlier points are known, with their index."""
+        indexes = defaultdict(list)
+        for index, names in enumerate(self.students[: len(self.earned)]):
+            for name in set(names):
+                indexes[name].append(index)
+        for mark in sheet.everybody:
+            # A name that several students share, such as their group's, identifies nobody.
+            matches = {indexes[name][0] for name in mark.names if len(indexes[name]) == 1}
+            if len(matches) == 1:
+                yield mark, matches.pop()
 
     def list_deleted(self, sheet: MarkSheet) -> list[Correction]:
         """Like `list_omitted`, but without corrections for work that has been replaced since."""
@@ -198,15 +195,27 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         earlier = replace(sheet, choices=replace(sheet.choices, corrections=self.corrections))
         # Sections that are graded separately may share a roster, but they share no submitter.
         is_other_section = 0 < self.count_left_out(sheet) == len(self.students) - self.absent
-        relevant = {mark.who for mark in (sheet.marks if is_other_section else sheet.everybody)}
-        pairs = (
-            (correction, sheet.decisions.of.get(who, {}).get(kind))
-            for who, corrections in earlier.decisions.of.items()
-            if who in relevant
-            for kind, correction in corrections.items()
-            if kind in sheet.assignments and (correction.assignment or kind in self.maxima)
-        )
-        return [*dict.fromkeys(pairs)]
+        marks = sheet.marks if is_other_section else sheet.everybody
+        relevant = {mark.who for mark in marks}
+        pairs = []
+        for who, corrections in earlier.decisions.of.items():
+            if who not in relevant:
+                continue
+            for kind, old in corrections.items():
+                # A row without an assignment was meant for the assignments of its own grading.
+                is_meant = old.assignment or kind in self.maxima
+                if is_meant and kind in sheet.assignments:
+                    pairs.append((old, sheet.decisions.of.get(who, {}).get(kind)))
+        return list(dict.fromkeys(pairs))
+
+
+def _collect_earned(sheet: MarkSheet, mark: PersonMark) -> dict[Assignment, int | float]:
+    """Return a person's points before any correction, without those that are in doubt."""
+    return {
+        kind: final.earned
+        for kind, final in sheet.final_grades.get(mark.who, {}).items()
+        if kind and final.earned is not None
+    }
 
 
 def _list_students(sheet: MarkSheet) -> list[list[str]]:

@@ -87,26 +87,13 @@ class NearbyBooks:
 
     def __init__(self, inputs: Sequence[Path]) -> None:
         paths = [path.resolve() for path in inputs]
-        self._stem, inside, here = paths[0].stem, {*paths}, Path.cwd()
-        stems = "|".join(re.escape(path.stem) for path in paths)
-        is_named = re.compile(rf"({stems})((-mp[12]|-new)+(-\d+)?)?-grades").fullmatch
-        names = sorted(filter(is_named, glob("*-grades", include_hidden=True)))
-        self.named = [StoredBook(Path(name)) for name in sorted(names, key=len)]
-        roots = {(Path(), "*"), (Path(), "*/*"), *((path.parent, "*") for path in paths)}
-        folders = {
-            (root / state).parent.resolve()
-            for root, pattern in roots
-            for state in glob(f"{pattern}/{BOOK_STATE}", root_dir=root)
-        }
-        # A student could submit a book. So one inside the inputs counts only if we have listed it.
-        folders = {folder for folder in folders if inside.isdisjoint((folder, *folder.parents))}
+        self._stem = paths[0].stem
+        self.named = _find_named_books(paths)
         homes = sorted({Path.cwd() / _RECEIPTS, *(path.parent / _RECEIPTS for path in paths)})
+        folders = _search_book_folders(paths)
         folders |= {(home / path).resolve() for home in homes for path in _read_book_list(home)}
         folders -= {book.folder.resolve() for book in self.named}
-        self._books = self.named + [
-            StoredBook(folder.relative_to(here) if folder.is_relative_to(here) else folder)
-            for folder in sorted(folders)
-        ]
+        self._books = self.named + [StoredBook(_shorten(folder)) for folder in sorted(folders)]
         self._receipts_folder = paths[0].parent / _RECEIPTS
         self._receipts = [
             StoredBook(home / name) for home in homes for name in sorted(glob("*", root_dir=home))
@@ -152,30 +139,33 @@ class NearbyBooks:
         A book of both assignments also gets the corrections of the named book of one assignment.
         The `table` overrides the book only if it `is_given` on the command line.
         """
-        books = self.list_others(book, sheet)
-        rows = [
-            row
-            for other in books
-            if book and other in self.named and other.kinds < {*sheet.assignments}
-            for row in _read_book(other)
-        ]
+        rows = []
         if book:
-            others = book.kinds - {*(sheet.assignments or book.kinds)}
-            rows += (
-                row for row in _read_table(book.corrections, book) if row.assignment not in others
-            )
-        if table:
-            is_stored = book and book.options.get("corrections") == table.resolve()
-            home = book if book and is_stored else StoredBook(table.parent)
-            known = [*filter(None, [book]), *books, *self._list_receipts(sheet)]
-            known.sort(key=lambda other: other.kinds.isdisjoint(sheet.assignments))
-            bound = [
-                _bind(row, home, known)
-                for row in read_corrections(table)
-                if not _is_settled_elsewhere(row, sheet, known)
-            ]
-            rows = [*rows, *bound] if is_given else [*bound, *rows]
-        return rows
+            for other in self.list_others(book, sheet):
+                if other in self.named and other.kinds < set(sheet.assignments):
+                    rows += _read_book(other)
+            rows += _read_rows_for_sheet(book, sheet)
+        if table is None:
+            return rows
+        table_rows = self._read_own_table(table, book, sheet)
+        return rows + table_rows if is_given else table_rows + rows
+
+    def _read_own_table(
+        self, table: Path, book: StoredBook | None, sheet: MarkSheet
+    ) -> list[Correction]:
+        """Read a table from outside the book, which may have rows for the whole term."""
+        if book and book.options.get("corrections") == table.resolve():
+            home = book
+        else:
+            home = StoredBook(table.parent)
+        known = [book] if book else []
+        known += self.list_others(book, sheet) + self._list_receipts(sheet)
+        known.sort(key=lambda other: other.kinds.isdisjoint(sheet.assignments))
+        return [
+            _bind(row, home, known)
+            for row in read_corrections(table)
+            if not _is_settled_elsewhere(row, sheet, known)
+        ]
 
     def recall(self, book: StoredBook | None, sheet: MarkSheet) -> GradingMemory:
         """Return the memory of all gradings of the class of `sheet`.
@@ -183,7 +173,9 @@ class NearbyBooks:
         For corrections and columns, `book` prevails. For the exports, the newest grading does,
         because the platform has only one gradebook, whichever book wrote the table.
         """
-        books = [*self.list_others(book, sheet), *self._list_receipts(sheet), *filter(None, [book])]
+        books = self.list_others(book, sheet) + self._list_receipts(sheet)
+        if book:
+            books.append(book)
         memory = GradingMemory()
         for stored in sorted(books, key=_find_time_of_record):
             if stored.kinds.isdisjoint(sheet.assignments):
@@ -226,10 +218,11 @@ class NearbyBooks:
         """Yield warnings if `sheet` lacks a receipt's corrections, or contradicts another book."""
         for receipt in self._list_receipts(sheet):
             if omitted := receipt.find_baseline(sheet).list_deleted(sheet):
+                students = join_words(f"{row.student} ({row.points})" for row in omitted)
                 yield (
                     "Warning: an earlier command had corrections that this command leaves out. "
-                    f"They were for {join_words(f'{r.student} ({r.points})' for r in omitted)}. "
-                    f"Pass them with --corrections. To forget them, delete {receipt.folder}."
+                    f"They were for {students}. Pass them with --corrections. To forget them, "
+                    f"delete {receipt.folder}."
                 )
         for other in self.list_others(book, sheet):
             if other.kinds.intersection(sheet.assignments):
@@ -251,7 +244,9 @@ class NearbyBooks:
             for row in other.grading.corrections
             if row.assignment and row.assignment not in sheet.assignments
         }
-        rows = read_corrections(book.corrections) if elsewhere and book.corrections.exists() else []
+        if not elsewhere or not book.corrections.exists():
+            return []
+        rows = read_corrections(book.corrections)
         return [row for row in rows if replace(row, max=None, work=()) in elsewhere]
 
     def find_omitted(
@@ -268,6 +263,31 @@ class NearbyBooks:
             if omitted := replace(other.grading, corrections=rows).list_omitted(sheet):
                 return other, omitted
         return None
+
+
+def _find_named_books(inputs: Sequence[Path]) -> list[StoredBook]:
+    """Return the books in the current folder that are named after an input, shortest name first."""
+    stems = "|".join(re.escape(path.stem) for path in inputs)
+    pattern = re.compile(rf"({stems})((-mp[12]|-new)+(-\d+)?)?-grades")
+    names = [name for name in glob("*-grades", include_hidden=True) if pattern.fullmatch(name)]
+    names.sort(key=lambda name: (len(name), name))
+    return [StoredBook(Path(name)) for name in names]
+
+
+def _search_book_folders(inputs: Sequence[Path]) -> set[Path]:
+    searches = {(Path(), "*"), (Path(), "*/*"), *((path.parent, "*") for path in inputs)}
+    folders = set()
+    for root, pattern in searches:
+        for state in glob(f"{pattern}/{BOOK_STATE}", root_dir=root):
+            folders.add((root / state).parent.resolve())
+    # A student could submit a book. So one inside the inputs counts only if we have listed it.
+    given = set(inputs)
+    return {folder for folder in folders if given.isdisjoint((folder, *folder.parents))}
+
+
+def _shorten(folder: Path) -> Path:
+    here = Path.cwd()
+    return folder.relative_to(here) if folder.is_relative_to(here) else folder
 
 
 def _find_time_of_record(book: StoredBook) -> float:
@@ -289,17 +309,28 @@ def _read_book(book: StoredBook) -> list[Correction]:
     return [row for table in tables for row in _read_table(table, book)]
 
 
+def _read_rows_for_sheet(book: StoredBook, sheet: MarkSheet) -> list[Correction]:
+    """Read the book's table, without the rows of an assignment that `sheet` does not grade."""
+    rows = _read_table(book.corrections, book)
+    if not sheet.assignments:
+        return rows
+    ungraded = book.kinds.difference(sheet.assignments)
+    return [row for row in rows if row.assignment not in ungraded]
+
+
 def _read_table(table: Path, home: StoredBook) -> list[Correction]:
     return [_bind(row, home) for row in read_corrections(table)] if table.exists() else []
 
 
 def _is_settled_elsewhere(row: Correction, sheet: MarkSheet, books: Sequence[StoredBook]) -> bool:
     """Return whether `row`, from a table for the whole term, has served another assignment."""
-    return row.assignment not in sheet.maxima and any(
-        row.assignment in book.kinds and book.kinds.isdisjoint(sheet.maxima or book.kinds)
-        for book in books
-        if book.find_recorded(row)
-    )
+    if not sheet.maxima or row.assignment in sheet.maxima:
+        return False
+    for book in books:
+        is_other_assignment = row.assignment in book.kinds and book.kinds.isdisjoint(sheet.maxima)
+        if is_other_assignment and book.find_recorded(row):
+            return True
+    return False
 
 
 def _bind(row: Correction, home: StoredBook, others: Sequence[StoredBook] = ()) -> Correction:
@@ -308,5 +339,7 @@ def _bind(row: Correction, home: StoredBook, others: Sequence[StoredBook] = ()) 
     Staff entered a new row while they looked at the last grading in `home`, so that grading's
     assignment and maximum apply.
     """
-    recorded = filter(None, (book.find_recorded(row) for book in (home, *others)))
-    return next(recorded, None) or replace(row.bind(home.grading.maxima), work=row.work)
+    for book in (home, *others):
+        if recorded := book.find_recorded(row):
+            return recorded
+    return replace(row.bind(home.grading.maxima), work=row.work)

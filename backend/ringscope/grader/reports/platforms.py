@@ -3,7 +3,7 @@
 import logging
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from posixpath import commonpath
 from typing import TextIO
@@ -40,15 +40,12 @@ def write_gradescope(
         extra: Additional fields for Gradescope's `extra_data`.
     """
     sets = list(grades)
-    tests = [
-        _gradescope_test(grade, rubric, check, weighs=section is grade.section)
-        for grade in sets
-        for rubric, section in grade.sections.items()
-        for check in section.checks
-    ]
+    tests = [test for grade in sets for test in _list_gradescope_tests(grade)]
     is_final = all(grade.sections for grade in sets)
-    results = {
-        **({"score": _combine_sections(sets).total} if is_final else {}),
+    results: dict[str, object] = {}
+    if is_final:
+        results["score"] = _combine_sections(sets).total
+    results |= {
         "output": "\n".join([*remarks, *_notes(sets)]),
         "output_format": "text",
         "visibility": "visible",
@@ -61,6 +58,12 @@ def write_gradescope(
         },
     }
     _write_results(results, out)
+
+
+def _list_gradescope_tests(grade: GradedLogSet) -> Iterator[dict[str, object]]:
+    for rubric, section in grade.sections.items():
+        for check in section.checks:
+            yield _gradescope_test(grade, rubric, check, weighs=section is grade.section)
 
 
 def _gradescope_test(
@@ -86,23 +89,14 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
     submissions: dict[str, list[GradedLogSet]] = {}
     for grade in grades:
         submissions.setdefault(grade.path, []).append(grade)
-    try:  # Leave the common parent folder out of the names.
-        common = commonpath({path.rpartition("/")[0] for path in submissions if "/" in path}) + "/"
-    except ValueError:  # Absolute and relative paths are mixed, or no path has a folder.
-        common = ""
     taken: set[str] = set()
-    owners = Counter(sets[0].owner for sets in submissions.values())
-    kinds = Counter((sets[0].owner, sets[0].kind) for sets in submissions.values())
-    for path, sets in submissions.items():
-        owner, kind = sets[0].owner, sets[0].kind
-        name = f"{owner}_{kind}" if kind and owners[owner] > 1 else owner
-        if not owner or kinds[owner, kind] > 1:
-            name = path.removeprefix(common)
-        name = unique_name(folder_name(name), taken)
+    for path, title in _name_submissions(submissions).items():
+        name = unique_name(folder_name(title), taken)
         (folder / name).mkdir(parents=True, exist_ok=True)
-        check_output(results := folder / name / GRADESCOPE_FILE, "gradescope")
+        results = folder / name / GRADESCOPE_FILE
+        check_output(results, "gradescope")
         with open(results, "w", encoding="utf-8", newline="\n") as file:
-            write_gradescope(sets, file)
+            write_gradescope(submissions[path], file)
     older = (path.parent.name for path in sorted(folder.glob(f"*/{GRADESCOPE_FILE}")))
     if stale := [name for name in older if name.casefold() not in taken]:
         logging.getLogger("ringscope.grader").warning(
@@ -110,6 +104,30 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
             folder,
             "; ".join(stale),
         )
+
+
+def _name_submissions(submissions: Mapping[str, Sequence[GradedLogSet]]) -> dict[str, str]:
+    """Name each path after its student, and if necessary the assignment. Else shorten the path."""
+    first_sets = {path: sets[0] for path, sets in submissions.items()}
+    per_owner = Counter(grade.owner for grade in first_sets.values())
+    per_assignment = Counter((grade.owner, grade.kind) for grade in first_sets.values())
+    common_parent = _find_common_parent(submissions)
+    names = {}
+    for path, grade in first_sets.items():
+        if not grade.owner or per_assignment[grade.owner, grade.kind] > 1:
+            names[path] = path.removeprefix(common_parent)
+        elif grade.kind and per_owner[grade.owner] > 1:
+            names[path] = f"{grade.owner}_{grade.kind}"
+        else:
+            names[path] = grade.owner
+    return names
+
+
+def _find_common_parent(paths: Iterable[str]) -> str:
+    try:
+        return commonpath({path.rpartition("/")[0] for path in paths if "/" in path}) + "/"
+    except ValueError:  # Absolute and relative paths are mixed, or no path has a folder.
+        return ""
 
 
 def folder_name(path: str) -> str:
@@ -135,16 +153,18 @@ def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) 
         }
         for check in combined.checks
     ]
+    is_final = all(grade.sections for grade in sets)
+    is_gradable = is_final and not all(grade.problem for grade in sets)
     results: dict[str, object] = {
         "grader": "ringscope",
-        "gradable": all(grade.sections for grade in sets) and not all(g.problem for g in sets),
+        "gradable": is_gradable,
         "score": min(1.0, combined.total / (combined.max or 1)),
         "message": message,
         "output": "\n".join(_notes(sets)),
         "tests": tests,
     }
-    if not results["gradable"]:
-        results["format_errors"] = [*filter(None, (grade.problem for grade in sets))]
+    if not is_gradable:
+        results["format_errors"] = [grade.problem for grade in sets if grade.problem]
     _write_results(results, out)
 
 

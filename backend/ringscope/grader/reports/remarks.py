@@ -88,13 +88,15 @@ def _describe_identical_logs(marks: Sequence[PersonMark]) -> Iterator[str]:
 def _describe_other_assignments(
     final_grades: _FinalGrades, assignments: Sequence[Assignment]
 ) -> Iterator[str]:
-    for kind in assignments if len(assignments) == 1 else ():
-        if names := [label_of(who) for who, finals in final_grades.items() if kind not in finals]:
-            yield (
-                f"These students have no grade for {kind.upper()}, because their work looks "
-                f"like the other assignment: {'; '.join(names)}. If that is wrong, use "
-                f"--kind {kind}, name any logs after their scenarios, or enter a correction."
-            )
+    if len(assignments) != 1:
+        return
+    [kind] = assignments
+    if names := [label_of(who) for who, finals in final_grades.items() if kind not in finals]:
+        yield (
+            f"These students have no grade for {kind.upper()}, because their work looks like the "
+            f"other assignment: {'; '.join(names)}. If that is wrong, use --kind {kind}, name any "
+            "logs after their scenarios, or enter a correction."
+        )
 
 
 def _list_uncorrected(
@@ -103,7 +105,8 @@ def _list_uncorrected(
     """Yield the student's label, the grade, its points and its work, for each certain grade."""
     for mark in marks:
         for final in final_grades.get(mark.who, {}).values():
-            work = mark.counted.get(final.source[1] or "")
+            _, submitted_kind = final.source
+            work = mark.counted.get(submitted_kind or "")
             if work is not None and final.earned is not None and not final.correction:
                 yield label_of(mark.who), final, final.earned, work
 

@@ -16,12 +16,13 @@ def find_shared_logs(graded: Iterable[tuple[Student, GradedLogSet]]) -> list[tup
     for student, grade in graded:
         for digest in grade.digests:
             owners[digest].append(student)
-    shared = {
-        tuple(sorted({label_of(who) for student in students for who in student.people}))
-        for students in owners.values()
+    shared = set()
+    for students in owners.values():
         # It is no copy if one person took part in all of these submissions.
-        if not set.intersection(*({*student.key} for student in students))
-    }
+        in_all = set.intersection(*(set(student.key) for student in students))
+        if not in_all:
+            names = {label_of(who) for student in students for who in student.people}
+            shared.add(tuple(sorted(names)))
     return sorted(shared)
 
 

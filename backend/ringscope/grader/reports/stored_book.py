@@ -114,11 +114,26 @@ class _Line(msgspec.Struct, frozen=True):
 
     def find_correction(self) -> Correction | None:
         # A correction from a table outside the book has left no trace but the first note.
-        note, student = "".join(self.notes[:1]), self.student_id or self.student
+        note = self.notes[0] if self.notes else ""
+        student = self.student_id or self.student
         if note.startswith("Corrected by"):
             return Correction(student, self.points, note, self.kind, self.max or None)
-        is_excused = note.startswith("Excused")
-        return Correction(student, "excused", note, self.kind) if is_excused else None
+        if note.startswith("Excused"):
+            return Correction(student, "excused", note, self.kind)
+        return None
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names and ids of the student, and of any members of the group."""
+        names = [basename(self.student), self.student_id]
+        for member in self.members:
+            names += member.name, member.id
+        return tuple(name for name in names if name)
+
+    @property
+    def is_earned(self) -> bool:
+        """Whether `points` is the student's grade, and comes from automatic grading."""
+        return not (self.doubt or self.is_superseded or self.find_correction())
 
 
 class StoredBook:
@@ -293,16 +308,27 @@ def _recover_record(grades: Path) -> _Record:
     students: dict[tuple[str, ...], set[Assignment]] = defaultdict(set)
     earned: dict[tuple[str, ...], dict[Assignment, float]] = defaultdict(dict)
     for line in lines:
-        members = (name for member in line.members for name in (member.name, member.id))
-        names = tuple(filter(None, (basename(line.student), line.student_id, *members)))
-        students[names].update([line.kind] if line.kind else [])
-        if line.kind and not (line.doubt or line.is_superseded or line.find_correction()):
-            earned[names][line.kind] = line.points
+        submitted = students[line.names]
+        if line.kind:
+            submitted.add(line.kind)
+            if line.is_earned:
+                earned[line.names][line.kind] = line.points
     kinds = list_common_kinds(students.values())
-    maxima = {kind: max(line.max for line in lines if line.kind == kind) for kind in kinds}
-    corrections = [row for line in lines if (row := line.find_correction())]
-    points = [earned[names] for names in students]
-    # Students with a correction but without a submission come last.
+    grading = EarlierGrading(
+        maxima={kind: _find_full_marks(lines, kind) for kind in kinds},
+        students=list(students),
+        corrections=[row for line in lines if (row := line.find_correction())],
+        absent=_count_absent(lines),
+        earned=[earned[names] for names in students],
+    )
+    return _Record(kinds, grading)
+
+
+def _find_full_marks(lines: Sequence[_Line], kind: Assignment) -> int:
+    return max(line.max for line in lines if line.kind == kind)
+
+
+def _count_absent(lines: Sequence[_Line]) -> int:
+    """Count the students with a correction but without a submission. Their lines come last."""
     absent = [line for line in lines if line.reason == "nothing was submitted"]
-    count = len({(line.student, line.student_id) for line in absent})
-    return _Record(kinds, EarlierGrading(maxima, [*students], corrections, count, points))
+    return len({(line.student, line.student_id) for line in absent})
