@@ -3,18 +3,41 @@
 import csv
 import json
 from io import StringIO
+from itertools import combinations
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
-from tests.grader.reports.examples import ANN, BOB, CY, TEAM, check_of, program_of, roster_of
+from tests.grader.reports.examples import (
+    ANN,
+    BOB,
+    CY,
+    TEAM,
+    check_of,
+    graded,
+    program_of,
+    roster_of,
+)
 
-from ringscope.grader import BOOK_FORMATS, Correction, FoundClass, GradeBook, StaffChoices
+from ringscope.grader import (
+    BOOK_FORMATS,
+    BatchOptions,
+    Correction,
+    FoundClass,
+    GradeBook,
+    StaffChoices,
+    Submission,
+)
 from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs.own_tests import HIDDEN
+from ringscope.grader.reports import grade_book
 from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.grade_book import write_files_table
+from ringscope.grader.reports.platforms import folder_name, write_gradescope_folders
+from ringscope.intake import DiskFile
 
 IN_DOUBT = program_of(ANN, 40, doubt="the machine failed")
 UNBUILT = program_of(ANN, 0, built=False, reason="make failed")
@@ -22,6 +45,10 @@ UNBUILT = program_of(ANN, 0, built=False, reason="make failed")
 
 def book_of(*grades, roster=None, **choices):
     return GradeBook("2015", 5, "median", grades, (), Inventory(), roster, StaffChoices(**choices))
+
+
+def submission_of(student, name="", files=None):
+    return Submission(name or student.name, Path(), student, files or {}, "mp2")
 
 
 def write(book, form):
@@ -147,7 +174,8 @@ def test_node_in_a_class_of_cpp_is_a_warning_until_staff_decide(with_cpp, settin
 
 
 @pytest.mark.parametrize(("found", "corrections", "is_class"), [
-    (FoundClass([]), [], False),
+    (FoundClass([submission_of(ANN)]), [], False),
+    (FoundClass([submission_of(ANN), submission_of(BOB)]), [], True),
     (FoundClass([], roster=roster_of(ANN)), [], True),
     (FoundClass([], Inventory(["Canvas"])), [], True),
     (FoundClass([]), [Correction("Ann", 9, "seen")], True),
@@ -208,3 +236,72 @@ def test_gradescope_shows_a_hidden_test_only_after_the_grades_are_published():
 @pytest.mark.parametrize(("points", "text"), [(0.125, "0.13"), (2.675, "2.68"), (89.999, "90")])
 def test_points_are_rounded_half_up_to_two_decimals(points, text):
     assert str(round_points(points)) == text
+
+
+def test_grade_in_doubt_is_not_reported_as_0_points():
+    [routine] = book_of(replace(UNBUILT, doubt="the machine failed")).remarks
+    assert "Ann" not in routine
+
+
+@pytest.mark.parametrize("grade", [IN_DOUBT, UNBUILT])
+def test_unread_files_add_no_doubt_to_a_program_that_was_not_graded(grade):
+    [mark] = book_of(replace(grade, unread="more.zip cannot be opened")).sheet.marks
+    assert list(mark.counted) == ["mp2"]
+
+
+def test_prairielearn_grades_one_assignment_that_builds_beside_one_that_does_not():
+    book = book_of(UNBUILT, program_of(ANN, 90, "mp1"), assignments=["mp1", "mp2"])
+    results = json.loads(write(book, "prairielearn"))
+    assert (results["gradable"], results["score"]) == (True, 0.5)
+
+
+@pytest.mark.parametrize("has_staff_mp1", [True, False])
+def test_gradescope_is_told_if_the_staffs_mp1_counts(has_staff_mp1):
+    results = json.loads(write(book_of(program_of(ANN, 90, staff_mp1=has_staff_mp1)), "gradescope"))
+    assert ("staff_mp1" in results["extra_data"]) == has_staff_mp1
+    assert results["tests"][0]["output"] == "as seen"
+
+
+def test_gradescope_folder_is_named_after_the_student_as_briefly_as_possible(tmp_path, caplog):
+    grades = [
+        graded("class/a", 10, owner="ann"),
+        graded("class/b1", 20, "mp1", owner="bob"),
+        graded("class/b2", 30, owner="bob"),
+        graded("class/c1", 40, owner="cy"),
+        graded("class/c2", 50, owner="cy"),
+        graded("class/d", 60),
+    ]
+    write_gradescope_folders(grades, tmp_path)
+    scores = {
+        path.parent.name: json.loads(path.read_text())["score"]
+        for path in tmp_path.glob("*/results.json")
+    }
+    assert scores == {"ann": 10, "bob_mp1": 20, "bob_mp2": 30, "c1": 40, "c2": 50, "d": 60}
+    assert caplog.text == ""
+    write_gradescope_folders(grades[1:], tmp_path)
+    assert caplog.messages[0].endswith("delete these folders: ann")
+
+
+@pytest.mark.parametrize(
+    ("path", "name"), [("../a/b c", "a_b_c"), ("con", "con_"), ("..", "submission")]
+)
+def test_folder_name_is_valid_on_every_system(path, name):
+    assert folder_name(path) == name
+
+
+def test_solutions_are_compared_only_between_different_students(tmp_path, monkeypatch):
+    def list_all_pairs(solutions, starter_code):
+        return [SimpleNamespace(first=a, second=b) for a, b in combinations(solutions, 2)]
+
+    monkeypatch.setattr(grade_book, "similar_pairs", list_all_pairs)
+    source = tmp_path / "MP2Node.cpp"
+    source.write_text("int a;")
+    files = {source.name: DiskFile(source)}
+    works = [
+        submission_of(ANN, "old", files),
+        submission_of(ANN, "new", files),
+        submission_of(BOB, "bob", files),
+        submission_of(CY, "no solution"),
+    ]
+    book = GradeBook.of([], works, BatchOptions.of("mp2", 1, None, None))
+    assert [(pair.first, pair.second) for pair in book.similar] == [("old", "bob"), ("new", "bob")]

@@ -262,3 +262,22 @@ def test_table_without_a_needed_column_is_refused(read, heading):
 
 def test_empty_table_has_no_corrections(read):
     assert read() == read("student,assignment,points,reason") == []
+
+
+def test_decimal_comma_is_joined_if_the_row_is_invalid_without_it(read):
+    assert read("student,points,reason,assignment", "Ann,67,5,seen") == [fix(67.5)]
+
+
+def test_stored_correction_keeps_its_own_assignment():
+    correction = fix(70, assignment="mp1")
+    assert correction.bind({"mp2": 90}) == correction
+
+
+def test_student_is_found_by_name_before_another_students_folder():
+    sheet = sheet_of(work_of(ANN, 10), (BOB, graded("ann", 10)), corrections=[fix(70)])
+    assert (points_of(sheet), points_of(sheet, BOB)) == ({"mp2": 70}, {"mp2": 10})
+
+
+def test_correction_for_work_of_unknown_content_is_for_the_next_known_work():
+    first = grade_again(None, "", fix(70))
+    assert points_of(grade_again(first, "known", fix(70))) == {"mp2": 70}

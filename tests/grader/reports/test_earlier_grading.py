@@ -8,13 +8,21 @@ from tests.grader.reports.examples import (
     CY,
     DEE,
     TEAM,
+    program_of,
     roster_of,
     sheet_of,
     unreadable,
     work_of,
 )
 
-from ringscope.grader import Correction, EarlierGrading, StoredBook
+from ringscope.grader import (
+    BOOK_FORMATS,
+    Correction,
+    EarlierGrading,
+    GradeBook,
+    StaffChoices,
+    StoredBook,
+)
 from ringscope.grader.reports.earlier_grading import ChangedGrade
 
 CORRECTION = Correction("Ann", 70, "seen", "mp2", 90)
@@ -133,3 +141,37 @@ def test_warning_about_changed_points_stays_until_the_points_change_again(tmp_pa
         ]
         book.save_record(sheet)
     assert compared_with == [60, 60, 50]
+
+
+def test_correction_of_another_class_is_not_missed_for_a_student_who_repeats_the_course():
+    earlier = EarlierGrading.of(class_of(ANN, BOB, CY, corrections=[CORRECTION]))
+    assert earlier.list_omitted(class_of(ANN, DEE, DEE._replace(name="Eve", id="5"))) == []
+
+
+def test_student_who_dropped_the_course_during_mp1_is_no_missed_correction_in_mp2():
+    dropped = Correction("Ann", "dropped", "left")
+    earlier = EarlierGrading.of(sheet_of(work_of(ANN, 60, "mp1"), corrections=[dropped]))
+    assert earlier.list_omitted(class_of(ANN)) == []
+
+
+def test_book_of_release_0_12_is_recovered_from_its_reports(tmp_path):
+    corrections = [Correction("Bob", 70, "seen"), Correction("Dee", "excused", "ill")]
+    grades = [program_of(ANN, 60), program_of(BOB, 40), program_of(CY, 9, doubt="unreadable")]
+    book = GradeBook(
+        "2015", 5, "worst", grades, roster=roster_of(ANN, BOB, CY, DEE),
+        choices=StaffChoices(corrections=corrections),
+    )  # fmt: skip
+    for name, form in ("grades.jsonl", "json"), ("canvas.csv", "canvas"):
+        with (tmp_path / name).open("w") as out:
+            BOOK_FORMATS[form](book, out)
+    (tmp_path / "index.html").write_text(f'<p class="faint">{book.rules}')
+    stored = StoredBook(tmp_path)
+    grading = stored.grading
+    assert (stored.kinds, grading.maxima, grading.absent) == ({"mp2"}, {"mp2": 90}, 1)
+    assert grading.students == [("Ann", "1"), ("Bob", "2"), ("Cy", "3"), ("Dee", "4")]
+    assert grading.earned == [{"mp2": 60}, {}, {}, {}]
+    rows = [(row.student, row.points, row.max) for row in grading.corrections]
+    assert rows == [("2", 70, 90), ("4", "excused", None)]
+    assert stored.options == {"count": "worst", "edition": "2015"}
+    assert stored.memory.sent["canvas mp2"]["1"].cell == "60"
+    assert list(stored.memory.seen["programs mp2"]) == ["Ann", "1", "Bob", "2", "Cy", "3"]

@@ -249,3 +249,75 @@ def test_column_can_only_be_chosen_in_the_export_of_canvas():
     check_columns(StaffChoices(columns=["MP2"]), canvas({MP2: ""}))
     with pytest.raises(IntakeError, match="use the grades exported from Canvas"):
         check_columns(StaffChoices(columns=["Grade"]), moodle())
+
+
+def test_grade_in_doubt_does_not_replace_the_history_of_its_cell():
+    roster = canvas({MP1: "", MP2: ""})
+    first = sheet_of(*BOTH, roster=roster)
+    in_doubt = ANN, unreadable("ann.zip", "mp1")
+    second = sheet_of(in_doubt, BOTH[1], roster=roster, assignments=["mp1", "mp2"], after=first)
+    third = sheet_of(*BOTH, roster=canvas({MP1: "25", MP2: ""}), after=second)
+    assert cells_of(third) == ["25", "60"]
+
+
+def test_changed_grade_stays_if_the_next_roster_lacks_the_student():
+    roster = Roster([Enrolled("Dee", "4", grades={MP2: "1"})], "Canvas", {MP2: "90"})
+    sheet = sheet_of(work_of(ANN, 60), roster=roster, after=export((60, ""), (60, "40")))
+    assert cells_of(sheet) == []
+    assert [(grade.before, grade.after) for grade in table_of(sheet).kept] == [("", "60")]
+
+
+def test_points_on_the_platform_replace_our_excused_status():
+    excused = [Correction("Ann", "excused", "ill")]
+    assert table_of(export((60, "Excused"), corrections=excused)).changes == []
+    assert cells_of(export((60, ""), (60, "40"), corrections=excused)) == []
+
+
+@pytest.mark.parametrize(("before", "existing", "earlier", "found", "overruled"), [
+    (SentGrade("60", "60"), None, ["60"], None, []),
+    (SentGrade("60", "60", ["70", "50"]), None, ["50", "60"], None, []),
+    (SentGrade("60", "60", ["50"]), "70", [], None, []),
+    (SentGrade("60", "60", ["50"]), "60", ["60"], None, []),
+    (SentGrade("60", "60"), "40", ["60"], "40", ["60"]),
+    (SentGrade("60", "60", overruled=["60"]), "60", ["60"], None, ["60"]),
+    (SentGrade("70", "70", found=""), "40", [], None, ["70"]),
+    (SentGrade("70"), "40", [], None, ["70"]),
+    (SentGrade("60"), "40", ["60"], "40", [""]),
+])  # fmt: skip
+def test_history_after_a_grade_of_70_has_the_values_that_the_platform_may_still_show(
+    before, existing, earlier, found, overruled
+):
+    after = before.update("70", "70", existing)
+    assert (list(after.earlier), after.found, list(after.overruled)) == (earlier, found, overruled)
+
+
+@pytest.mark.parametrize(("roster", "remark"), [
+    (None, "go into the column MP2. The import overwrites"),
+    (canvas({"Quiz (7)": ""}), "go into a new column MP2"),
+    (canvas({MP2: ""}, ""), "The roster does not give its maximum."),
+])  # fmt: skip
+def test_staff_are_told_where_unscaled_points_go(roster, remark):
+    remarks = table_of(sheet_of((ANN, unreadable("a.zip", "mp2")), roster=roster)).remarks
+    assert remark in remarks[0]
+    assert remarks[1].endswith("must be worth 90 points.")
+
+
+def test_there_is_no_table_for_a_platform_on_which_nobody_has_an_id():
+    with pytest.raises(IntakeError, match="no student has a Moodle id"):
+        write(sheet_of(work_of(ANN, 60)), "moodle")
+
+
+@pytest.mark.parametrize("scale", ["Pass", "1\n2"])
+def test_moodle_cannot_import_points_into_a_scale(scale):
+    assert (
+        "uses the scale"
+        in table_of(sheet_of(work_of(ANN_IN_MOODLE, 60), roster=moodle(scale))).problem
+    )
+    with pytest.raises(IntakeError, match="uses the scale"):
+        check_importable(ANN_IN_MOODLE.people, "moodle", moodle(scale))
+
+
+def test_moodle_gets_nothing_if_one_of_two_assignments_is_excused():
+    works = work_of(ANN_IN_MOODLE, 60), work_of(ANN_IN_MOODLE, 30, "mp1")
+    sheet = sheet_of(*works, corrections=[Correction("Ann", "excused", "ill", "mp1")])
+    assert write(sheet, "moodle")[1:] == []

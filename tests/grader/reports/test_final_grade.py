@@ -245,3 +245,18 @@ def test_correction_without_a_submission_is_reported_last():
 def test_submission_that_the_sheet_does_not_know_is_reported_unchanged():
     other = graded("other", 40)
     assert sheet_of(work_of(ANN, 70)).list_final_sets([other]) == [other]
+
+
+def test_class_without_any_points_still_has_its_assignment():
+    assert sheet_of((ANN, unreadable("ann.zip", "mp2"))).assignments == ["mp2"]
+
+
+def test_report_of_an_excused_student_names_the_assignment():
+    excused = [Correction("Ann", "excused", "ill")]
+    sheet = sheet_of((ANN, ESSAY), assignments=["mp2"], corrections=excused)
+    assert sheet.corrected(ESSAY).kind == "mp2"
+
+
+def test_submitter_without_an_id_is_found_on_the_roster_by_name():
+    sheet = sheet_of(work_of(Student("ann", "", ""), 70), roster=roster_of(ANN, BOB))
+    assert [mark.name for mark in sheet.everybody] == ["ann", "Bob"]

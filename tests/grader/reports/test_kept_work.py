@@ -1,7 +1,7 @@
 """The rules under "What a grade book keeps" in docs/reference/submissions.md."""
 
 import pytest
-from tests.grader.reports.examples import ANN, BOB, TEAM
+from tests.grader.reports.examples import ANN, BOB, TEAM, roster_of
 
 from ringscope.grader import FoundClass, KeptWork, Submission, find_newest_work
 from ringscope.grader.programs.submissions import StudentFolder
@@ -21,7 +21,7 @@ def grade(tmp_path):
     store = KeptWork(tmp_path / "state")
     store.folder.mkdir(parents=True)
 
-    def grade(name, *works, rule="last", kind="mp2", files=None):
+    def grade(name, *works, rule="last", kind="mp2", files=None, roster=None):
         source = tmp_path / name
         if not source.suffix:
             source.mkdir(exist_ok=True)
@@ -37,7 +37,8 @@ def grade(tmp_path):
             )
             for student, content in works
         ]
-        newest = find_newest_work(FoundClass(submissions), [source], store, [kind], rule)
+        found = FoundClass(submissions, roster=roster)
+        newest = find_newest_work(found, [source], store, [kind] if kind else [], rule)
         store.save(newest.attempts, [], newest.obsolete)
         grade.submissions = newest.found.submissions
         return [work.digest for work in newest.found.submissions]
@@ -113,3 +114,34 @@ def test_copy_leaves_out_files_above_64_kb_that_cannot_earn_points(grade, tmp_pa
         "MP2Node.cpp": 65537,
         "notes.txt": 65536,
     }
+
+
+@pytest.mark.parametrize(("before", "after"), [(None, "mp2"), ("mp2", None)])
+def test_work_for_an_unknown_assignment_may_be_for_any(grade, before, after):
+    grade("a.zip", (ANN, "old"), (BOB, "bob"), kind=before)
+    assert grade("a.zip", (ANN, "new"), kind=after) == ["new", "bob"]
+
+
+def test_folder_of_a_stranger_is_forgotten_if_staff_take_it_out(grade):
+    stranger = Student("notes", "", "")
+    grade("class", (stranger, "notes"), roster=roster_of(ANN))
+    assert grade("other", roster=roster_of(ANN)) == ["notes"]
+    assert grade("class", roster=roster_of(ANN)) == []
+
+
+def test_numbered_and_unnumbered_attempts_have_no_order(grade):
+    grade("a.zip", (SECOND, "old"))
+    assert grade("b.zip", (ANN, "new")) == ["new"]
+
+
+def test_download_still_counts_after_work_by_mail(grade):
+    grade("a.zip", (ANN, "download"))
+    by_mail = Student("ann", "", "", members=ANN.people)
+    grade("mailed", (by_mail, "mail"))
+    assert grade("a.zip", (ANN, "download")) == ["download", "mail"]
+
+
+def test_student_may_submit_the_first_work_again_as_a_third_attempt(grade):
+    grade("a.zip", (FIRST, "old"))
+    grade("a.zip", (SECOND, "new"))
+    assert grade("a.zip", (ANN._replace(attempt="3"), "old")) == ["old"]

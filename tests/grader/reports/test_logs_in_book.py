@@ -24,9 +24,10 @@ def found(monkeypatch):
     sets = [LogSet("ann", "mp2", {"read": LOG})]
 
     def grade_log_set(logs, edition):
-        return graded(logs.path, 45 * len(logs.logs), logs.kind, problem=logs.problem)
+        uses = [FileUse(f"ann/None/{name}.log", True, "a log") for name in logs.logs]
+        return graded(logs.path, 45 * len(logs.logs), logs.kind, problem=logs.problem, files=uses)
 
-    monkeypatch.setattr(logs_in_book, "log_sets_among", lambda *arguments: sets)
+    monkeypatch.setattr(logs_in_book, "log_sets_among", lambda files, *_: sets if files else [])
     monkeypatch.setattr(logs_in_book, "grade_log_set", grade_log_set)
     return sets
 
@@ -89,3 +90,21 @@ def test_each_assignment_gets_the_grade_of_its_logs(found):
 def test_several_logs_count_beside_unused_sources(found):
     found[:] = [LogSet("ann", "mp2", {"read": LOG, "update": LOG})]
     assert count(True, uses=(OWN_SOURCE,))[0].points == 90
+
+
+def test_logs_of_the_chosen_assignment_count(found):
+    assert count(True, options=OPTIONS._replace(kind="mp2"))[0].points == 45
+    assert count(True, kind="mp1")[0].points == 45  # Only a skeleton makes the kind certain.
+
+
+def test_graded_log_is_listed_as_used(found):
+    report = FileUse("report.pdf", False, "no source")
+    [grade] = count(True, uses=(FileUse("read.log", False, "no source"), report))
+    assert grade.files == (FileUse("read.log", True, "a log"), report)
+
+
+def test_graded_log_is_saved_like_the_log_of_a_run(found, tmp_path):
+    (tmp_path / "read.log").write_text("the log")
+    found[:] = [LogSet("ann", "mp2", {"read": DiskFile(tmp_path / "read.log")})]
+    count(True, options=OPTIONS._replace(logs=tmp_path / "saved"))
+    assert [path.read_text() for path in (tmp_path / "saved").rglob("*.log")] == ["the log"]

@@ -9,7 +9,7 @@ from ringscope.grader._work_digest import NO_WORK
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.reports.counted_attempt import OtherAttempt
-from ringscope.grader.reports.person_mark import PersonMark
+from ringscope.grader.reports.person_mark import CountedWork, PersonMark
 
 FIRST = ANN._replace(attempt="1")
 SECOND = ANN._replace(attempt="2")
@@ -193,3 +193,8 @@ def test_digest_tells_missing_work_from_work_of_unknown_content():
 def test_person_is_recognised_by_id_name_and_folder():
     assert PersonMark("Ann", "1", "", folders=["class/al", "Ann"]).names == ["1", "Ann", "al"]
     assert PersonMark("Ann", "", "").names == ["Ann"]
+
+
+def test_digest_is_unknown_for_a_mark_of_release_0_13():
+    mark = PersonMark("Ann", "1", "", {"mp2": 40}, counted={"mp2": CountedWork("a")})
+    assert mark.compute_digest("mp2") == ""
