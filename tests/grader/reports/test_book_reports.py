@@ -20,6 +20,7 @@ from tests.grader.reports.examples import (
     roster_of,
 )
 
+from ringscope.course.report import Section
 from ringscope.grader import (
     BOOK_FORMATS,
     BatchOptions,
@@ -36,7 +37,11 @@ from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.reports import grade_book
 from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.grade_book import write_files_table
-from ringscope.grader.reports.platforms import folder_name, write_gradescope_folders
+from ringscope.grader.reports.platforms import (
+    folder_name,
+    write_gradescope,
+    write_gradescope_folders,
+)
 from ringscope.intake import DiskFile
 
 IN_DOUBT = program_of(ANN, 40, doubt="the machine failed")
@@ -305,3 +310,62 @@ def test_solutions_are_compared_only_between_different_students(tmp_path, monkey
     ]
     book = GradeBook.of([], works, BatchOptions.of("mp2", 1, None, None))
     assert [(pair.first, pair.second) for pair in book.similar] == [("old", "bob"), ("new", "bob")]
+
+
+def test_student_is_late_or_has_the_staffs_mp1_if_one_assignment_has():
+    store = program_of(ANN, 60, is_late=True, staff_mp1=True)
+    [row] = book_of(program_of(ANN, 30, "mp1"), store).rows
+    assert (row.is_late, row.has_staff_mp1) == (True, True)
+
+
+def test_full_marks_come_from_the_book_or_else_from_its_programs():
+    unread = program_of(BOB, 0, None, doubt="the archive cannot be opened")
+    book = book_of(program_of(ANN, 60, max=100), unread)
+    assert book.sheet.maxima == {"mp2": 100}
+    assert replace(book, maxima={"mp2": 120}).sheet.maxima == {"mp2": 120}
+
+
+def test_book_keeps_its_choices_if_its_class_brings_none():
+    book = book_of(program_of(ANN, 60), assignments=["mp2"])
+    assert book.of_class(FoundClass([])).choices == book.choices
+
+
+def test_account_ends_with_the_effect_of_an_import():
+    book = book_of(program_of(ANN, 60))
+    assert book.account[:-1] == book.remarks
+    assert book.account[-1].startswith("The points of MP2 go into")
+    assert replace(book, inventory=None).account == []
+
+
+def test_rules_name_the_counted_run_the_edition_and_any_compiler():
+    book = book_of(program_of(ANN, 60, built_with="g++ 12"))
+    assert "median of up to 5 runs" in book.rules
+    assert book.rules.endswith("edition 2015; C++ was built with g++ 12.")
+    single = replace(book_of(program_of(ANN, 60)), runs=1)
+    assert single.rules.endswith("of 1 run. The grading scripts are from edition 2015.")
+
+
+def test_autograder_gets_one_assignment_unless_staff_have_chosen_several():
+    book = book_of(program_of(ANN, 60), program_of(ANN, 30, "mp1"), assignments=["mp2"])
+    [best] = book.list_scored_sets(book.rows[0])
+    assert (best.kind, len(best.notes)) == ("mp2", 1)
+    book = book_of(program_of(ANN, 60))
+    assert book.list_scored_sets(book.rows[0]) == book.sets
+
+
+def test_program_that_has_lost_points_gets_no_verdict_about_its_other_runs():
+    [shown] = book_of(program_of(ANN, 50, checks=(check_of(45, 45), check_of(5, 45)))).sets
+    assert shown.verdict is None
+
+
+def test_student_without_a_program_does_not_count_as_cpp():
+    grades = program_of(ANN, 90, is_node=True), program_of(BOB, 60), program_of(CY, 0, None)
+    assert "Python node" not in " ".join(book_of(*grades, assignments=["mp1", "mp2"]).remarks)
+
+
+def test_strict_checks_beside_the_official_ones_have_no_points_in_gradescope():
+    out = StringIO()
+    write_gradescope([graded("a", 60, strict=Section.of([check_of(9, 10)]))], out)
+    results = json.loads(out.getvalue())
+    assert results["score"] == 60
+    assert [(test["score"], test["max_score"]) for test in results["tests"]] == [(60, 90), (0, 0)]

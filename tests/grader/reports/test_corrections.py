@@ -6,6 +6,7 @@ from tests.grader.reports.examples import (
     ANN,
     BOB,
     CY,
+    TEAM,
     graded,
     grades_of,
     points_of,
@@ -16,7 +17,9 @@ from tests.grader.reports.examples import (
 )
 
 from ringscope.grader import Correction, IntakeError, read_corrections, remember
+from ringscope.grader._work_digest import NO_WORK
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.reports._memory import SeenWork
 from ringscope.intake import Enrolled, Roster, Student
 
 BOTH = work_of(ANN, 30, "mp1"), work_of(ANN, 40)
@@ -281,3 +284,30 @@ def test_student_is_found_by_name_before_another_students_folder():
 def test_correction_for_work_of_unknown_content_is_for_the_next_known_work():
     first = grade_again(None, "", fix(70))
     assert points_of(grade_again(first, "known", fix(70))) == {"mp2": 70}
+
+
+def test_surplus_cells_belong_to_the_reason_only_if_it_is_the_last_column(read):
+    assert read("student,reason,points", "Ann,seen,70,surplus") == [fix(70)]
+
+
+def test_row_may_confirm_its_points_for_one_of_several_earlier_works():
+    seen = SeenWork("third", {"70": ["first", "second"], "60": ["other"]})
+    assert seen.list_accepted(fix(75, work=("first",)), "fourth") == ["first", "third"]
+    assert seen.list_accepted(fix(75, work=("first", "own")), "fourth") == ["first", "own"]
+    assert seen.list_accepted(fix(75, work=("current", "own")), "fourth") == ["fourth", "own"]
+
+
+def test_memory_has_a_corrected_or_withdrawn_student_but_not_a_shared_name():
+    roster = roster_of(ANN, BOB, CY)
+    first = sheet_of(work_of(TEAM, 40, work="team"), roster=roster, corrections=[fix(0, "Cy")])
+    seen = remember(first).seen[" mp2"]
+    assert "Team" not in seen
+    assert seen["Cy"] == SeenWork(NO_WORK, {"0": [NO_WORK]})
+    second = sheet_of(work_of(BOB, 40), roster=roster, after=first)
+    assert remember(second).seen[" mp2"]["Ann"].digest == NO_WORK
+
+
+def test_correction_may_use_the_name_on_the_roster():
+    roster = Roster([Enrolled("Ann Lee", "1")], "Canvas")
+    sheet = sheet_of(work_of(ANN, 40), roster=roster, corrections=[fix(70, "Lee, Ann")])
+    assert points_of(sheet) == {"mp2": 70}

@@ -15,7 +15,7 @@ from ringscope.grader import (
     write_platform_table,
 )
 from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports._sent_grade import SentGrade
+from ringscope.grader.reports._sent_grade import SentGrade, is_same_grade
 from ringscope.grader.reports.platform_tables import check_columns, check_importable
 from ringscope.intake import Enrolled, Roster, Student
 
@@ -321,3 +321,44 @@ def test_moodle_gets_nothing_if_one_of_two_assignments_is_excused():
     works = work_of(ANN_IN_MOODLE, 60), work_of(ANN_IN_MOODLE, 30, "mp1")
     sheet = sheet_of(*works, corrections=[Correction("Ann", "excused", "ill", "mp1")])
     assert write(sheet, "moodle")[1:] == []
+
+
+def test_student_with_one_grade_in_doubt_and_none_exported_is_in_doubt():
+    works = work_of(ANN, 60, "mp1"), (ANN, unreadable("ann.zip", "mp2"))
+    table = table_of(sheet_of(*works, assignments=["mp2"]))
+    assert table.remarks[-1].endswith("their grades are in doubt.")
+
+
+def test_student_who_is_excused_in_one_column_keeps_the_points_of_the_other():
+    sheet = sheet_of(*BOTH, roster=canvas({MP1: "EX", MP2: ""}))
+    assert cells_of(sheet) == ["EX", "60"]
+    assert table_of(sheet).remarks[-1].endswith("stay excused: Ann.")
+
+
+def test_student_without_points_has_not_submitted_the_other_assignment():
+    assert table_of(sheet_of(work_of(ANN, 60), (BOB, unreadable("bob.zip")))).problems == []
+
+
+def test_moodle_table_without_a_worksheet_warns_about_groups():
+    assert "group" in table_of(sheet_of(work_of(ANN_IN_MOODLE, 60))).remarks[-1]
+    assert "group" not in table_of(sheet_of(work_of(ANN, 60))).remarks[-1]
+    without_maximum = table_of(sheet_of(work_of(ANN_IN_MOODLE, 60), roster=moodle("")))
+    assert (without_maximum.problem, len(without_maximum.remarks)) == ("", 2)
+
+
+def test_points_before_a_correction_are_a_change_by_staff_if_we_never_sent_them():
+    corrections = [Correction("Ann", 50, "seen")]
+    assert cells_of(export((40, ""), (40, "40"), corrections=corrections)) == []
+
+
+def test_grade_in_a_column_without_an_id_is_never_taken_for_the_other_assignment():
+    first = sheet_of(*BOTH, roster=canvas({"MP1": "", "MP2": ""}))
+    sheet = sheet_of(BOTH[1], roster=canvas({"MP1": "", "MP2": "30"}), after=first)
+    assert cells_of(sheet) == []
+
+
+@pytest.mark.parametrize(("before", "after", "is_same"), [
+    ("90.00", "90", True), ("90", "89", False), ("A", "A", True), ("A", "B", False),
+])  # fmt: skip
+def test_two_cells_are_the_same_grade_if_their_numbers_or_texts_are(before, after, is_same):
+    assert is_same_grade(before, after) == is_same

@@ -23,7 +23,7 @@ from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.reports.person_mark import PersonMark
-from ringscope.intake import Student
+from ringscope.intake import Enrolled, Roster, Student
 
 BOTH = ["mp1", "mp2"]
 ESSAY = graded("ann/essay", 0, None, full_marks=0)
@@ -260,3 +260,33 @@ def test_report_of_an_excused_student_names_the_assignment():
 def test_submitter_without_an_id_is_found_on_the_roster_by_name():
     sheet = sheet_of(work_of(Student("ann", "", ""), 70), roster=roster_of(ANN, BOB))
     assert [mark.name for mark in sheet.everybody] == ["ann", "Bob"]
+
+
+def test_submitter_who_matches_two_students_on_the_roster_is_neither():
+    roster = Roster([Enrolled("Ann", aliases=["al"]), Enrolled("Alan", aliases=["al"])])
+    sheet = sheet_of(work_of(Student("x", "al", ""), 70), roster=roster)
+    assert [mark.name for mark in sheet.everybody] == ["x", "Ann", "Alan"]
+
+
+def test_folder_of_an_enrolled_student_puts_no_namesake_in_doubt():
+    works = work_of(ANN, 70), work_of(Student("Ann-Marie", "", ""), 90)
+    roster = Roster([Enrolled("Ann", "1"), Enrolled("Ann-Marie")], "Canvas")
+    assert points_of(sheet_of(*works, roster=roster)) == {"mp2": 70}
+
+
+def test_work_without_a_program_is_reported_for_each_corrected_assignment():
+    corrections = [Correction("Ann", 0, "no program", kind) for kind in BOTH]
+    sheet = sheet_of((ANN, ESSAY), assignments=BOTH, corrections=corrections)
+    assert [shown.kind for shown in sheet.list_final_sets([ESSAY])] == BOTH
+
+
+def test_counted_submission_does_not_list_its_own_files_as_unused():
+    work = ANN, graded("a", 40, files=(FileUse("read.log", True, "a log"),))
+    assert list_shown(sheet_of(work), work)[0].files == work[1].files
+
+
+def test_unclear_correction_for_a_missing_submission_is_not_reported_as_a_grade():
+    corrections = [Correction("Ann", 50, "by mail", "mp2"), Correction("Ann", 60, "which?")]
+    works = work_of(BOB, 70), work_of(BOB, 70, "mp1")
+    sheet = sheet_of(*works, roster=roster_of(ANN, BOB), corrections=corrections)
+    assert [shown.path for shown in list_shown(sheet, *works)] == ["bob/mp2", "bob/mp1"]

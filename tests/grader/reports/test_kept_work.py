@@ -1,10 +1,12 @@
 """The rules under "What a grade book keeps" in docs/reference/submissions.md."""
 
 import pytest
-from tests.grader.reports.examples import ANN, BOB, TEAM, roster_of
+from tests.grader.reports.examples import ANN, BOB, TEAM, program_of, roster_of
 
 from ringscope.grader import FoundClass, KeptWork, Submission, find_newest_work
+from ringscope.grader.file_use import FileUse
 from ringscope.grader.programs.submissions import StudentFolder
+from ringscope.grader.reports._kept_work import Attempt
 from ringscope.intake import DiskFile, Student
 
 FIRST = ANN._replace(attempt="1")
@@ -145,3 +147,51 @@ def test_student_may_submit_the_first_work_again_as_a_third_attempt(grade):
     grade("a.zip", (FIRST, "old"))
     grade("a.zip", (SECOND, "new"))
     assert grade("a.zip", (ANN._replace(attempt="3"), "old")) == ["old"]
+
+
+def test_older_download_counts_again_if_staff_choose_the_best_attempt(grade):
+    grade("a.zip", (FIRST, "old"))
+    grade("b.zip", (SECOND, "new"))
+    assert grade("a.zip", (FIRST, "old"), rule="best") == ["old", "new"]
+
+
+def test_same_work_in_a_later_attempt_replaces_its_copy(grade):
+    grade("a.zip", (FIRST, "same"))
+    assert grade("b.zip", (SECOND, "same")) == ["same"]
+
+
+def test_same_upload_counts_as_it_is_now_if_staff_edit_the_download(grade):
+    for content in "old", "new", "old":
+        assert grade("a.zip", (FIRST, content)) == [content]
+
+
+def test_attempts_on_two_platforms_have_no_order(grade):
+    grade("a.zip", (FIRST, "old"))
+    elsewhere = Student("Ann", "9", "Gradescope", members=ANN.people, attempt="2")
+    assert grade("b.zip", (elsewhere, "new")) == ["new", "old"]
+
+
+def test_older_folder_does_not_replace_a_newer_one(grade):
+    grade("class", (IN_FOLDER, "old"))
+    assert grade("late", (IN_FOLDER, "new")) == ["new"]
+    assert grade("class", (IN_FOLDER, "old")) == ["new"]
+
+
+def test_student_of_a_platform_is_not_taken_for_a_renamed_folder(grade):
+    grade("a.zip", (BOB, "bob"))
+    assert grade("a.zip", (Student("ann", "", ""), "bob")) == ["bob", "bob"]
+
+
+@pytest.mark.parametrize(("use", "is_kept"), [
+    (FileUse("data.bin", True, "included"), True),
+    (FileUse("data.bin", False, "misnamed", is_own_work=True), True),
+    (FileUse("data.bin", False, "no source"), False),
+])  # fmt: skip
+def test_copy_has_a_large_file_if_it_may_earn_points(tmp_path, use, is_kept):
+    (tmp_path / "data.bin").write_bytes(b"x" * 65537)
+    files = {"data.bin": DiskFile(tmp_path / "data.bin")}
+    work = Submission("ann/mp2", tmp_path, ANN, files, home=StudentFolder(files))
+    store = KeptWork(tmp_path)
+    store.save([Attempt([work])], [program_of(ANN, 60, files=(use,))], [])
+    [attempt] = store.list_attempts()
+    assert ("data.bin" in store.load(attempt).works[0].files) == is_kept

@@ -10,6 +10,7 @@ from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_sets import NO_LOGS
 from ringscope.grader.programs.own_tests import OwnTests
+from ringscope.grader.programs.submissions import StudentFolder
 from ringscope.grader.reports import logs_in_book
 from ringscope.intake import DiskFile, Student
 
@@ -58,7 +59,7 @@ def test_logs_of_a_single_student_are_no_doubt(found):
     {"options": OPTIONS._replace(kind="mp1")},
     {"options": OPTIONS._replace(skeleton=Path("mp1")), "kind": "mp1"},
     {"files": {"src/Makefile": LOG}},
-    {"files": {"MP2Node.cpp": LOG}},
+    {"files": {"MP2Node.cpp": LOG, "read.log": LOG}},
     {"is_node": True},
     {"uses": (OWN_SOURCE,)},
 ])  # fmt: skip
@@ -108,3 +109,9 @@ def test_graded_log_is_saved_like_the_log_of_a_run(found, tmp_path):
     found[:] = [LogSet("ann", "mp2", {"read": DiskFile(tmp_path / "read.log")})]
     count(True, options=OPTIONS._replace(logs=tmp_path / "saved"))
     assert [path.read_text() for path in (tmp_path / "saved").rglob("*.log")] == ["the log"]
+
+
+def test_one_log_counts_beside_an_archive_that_cannot_be_opened(found):
+    home = StudentFolder(unopened={"more.zip": "it is encrypted"})
+    archive = FileUse("more.zip", False, "it is encrypted", is_own_work=True)
+    assert count(True, uses=(archive,), home=home)[0].points == 45

@@ -198,3 +198,13 @@ def test_person_is_recognised_by_id_name_and_folder():
 def test_digest_is_unknown_for_a_mark_of_release_0_13():
     mark = PersonMark("Ann", "1", "", {"mp2": 40}, counted={"mp2": CountedWork("a")})
     assert mark.compute_digest("mp2") == ""
+
+
+def test_unreadable_attempt_is_not_noted_as_an_attempt_with_other_points():
+    mark = mark_of((ANN, graded("a", 40)), (ANN, unreadable("b.zip", "mp2")))
+    assert mark.counted["mp2"].other is None
+
+
+def test_only_attempt_has_replaced_nothing():
+    work = mark_of((FIRST, graded("a", 40))).counted["mp2"]
+    assert (work.submissions, work.is_last) == (1, False)

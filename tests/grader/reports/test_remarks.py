@@ -1,7 +1,17 @@
 """The notes for staff about grades that are not in doubt."""
 
 import pytest
-from tests.grader.reports.examples import ANN, BOB, CY, TEAM, graded, roster_of, sheet_of, work_of
+from tests.grader.reports.examples import (
+    ANN,
+    BOB,
+    CY,
+    TEAM,
+    graded,
+    roster_of,
+    sheet_of,
+    unreadable,
+    work_of,
+)
 
 from ringscope.grader import Correction
 from ringscope.grader.file_use import FileUse
@@ -70,3 +80,13 @@ def test_identical_logs_are_noted_unless_one_person_submitted_all(other, shared)
 def test_warnings_come_first_and_the_routine_is_one_last_line():
     notes = sheet_of(work_of(ANN, 70)).list_notes(["A note.", "Warning: this."], ["One.", "Two."])
     assert notes == ["Warning: this.", "A note.", "One. Two."]
+
+
+def test_student_with_one_corrected_assignment_of_two_is_counted_as_corrected():
+    works = work_of(ANN, 70), work_of(ANN, 70, "mp1")
+    sheet = sheet_of(*works, corrections=[Correction("Ann", 60, "late", "mp1")])
+    assert sheet.remarks == ["Corrections are applied for 1 student."]
+
+
+def test_grade_in_doubt_gets_no_other_note():
+    assert sheet_of((LATE_ANN, unreadable("ann.zip", "mp2"))).remarks == []

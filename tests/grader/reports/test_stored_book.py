@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from tests.grader.reports.examples import ANN, BOB, CY, sheet_of, work_of
 
 from ringscope.grader import Correction, IntakeError, NearbyBooks, StoredBook, complete_columns
+from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports._stored_columns import list_columns_to_store
 from ringscope.grader.reports.nearby_books import check_same_assignment
 from ringscope.intake import Roster
@@ -171,3 +172,84 @@ def test_new_column_is_created_only_once():
     assert complete_columns(book, [], MP2) == ["mp2=new"]
     roster = Roster([], "Canvas", {"MP2 (3)": "90", "Quiz (4)": "90", "MP2 (5)": "90"})
     assert complete_columns(book, [], replace(MP2, roster=roster)) == ["mp2=MP2 (5)"]
+
+
+def test_book_of_another_class_is_ignored():
+    save("other-grades", MP2, "Ann,,70,seen")
+    assert nearby().list_others(None, sheet_of(work_of(CY, 60))) == []
+
+
+def test_book_elsewhere_is_found_by_a_note_beside_the_download():
+    book = save("../elsewhere/grades", MP2)
+    assert nearby().list_others(None, MP2) == []
+    nearby().save_location(book)
+    assert [other.folder for other in nearby().list_others(None, MP2)] == [book.folder.resolve()]
+
+
+def test_memory_of_a_class_comes_from_its_books_and_from_commands_without_a_book():
+    assert nearby().recall(None, MP2) == GradingMemory()
+    nearby().save_receipt(MP1)
+    from_mp1 = nearby().recall(None, MP2)
+    assert (list(from_mp1.sent), from_mp1.seen) == (["canvas mp1"], {})
+    book = save("class-grades", MP2)
+    for own_book in book, None:
+        memory = nearby().recall(own_book, MP2)
+        assert (sorted(memory.sent), list(memory.seen)) == (["canvas mp1", "canvas mp2"], [" mp2"])
+
+
+def test_receipt_gets_new_corrections_only_from_a_table_but_always_the_exports():
+    nearby().save_receipt(MP2)
+    nearby().save_receipt(with_corrections(MP2, Correction("Ann", 70, "seen")))
+    assert len(list(nearby().list_warnings(None, MP2))) == 1
+    nearby().save_receipt(sheet_of(work_of(ANN, 50), work_of(BOB, 60)), has_table=False)
+    assert nearby().recall(None, MP2).sent["canvas mp2"]["1"].cell == "50"
+
+
+def test_new_row_in_the_books_own_table_belongs_to_its_last_grading():
+    table = Path("fixes.csv")
+    table.write_text(HEADING + "Ann,,70,seen")
+    book = save("class-grades", MP2, corrections=table)
+    assert nearby().collect_corrections(book, table, MP2) == [
+        Correction("Ann", 70, "seen", "mp2", 90)
+    ]
+
+
+def test_book_of_both_assignments_keeps_its_record_of_mp1_while_mp2_is_graded():
+    rows = Correction("Ann", 10, "seen", "mp1", 90), Correction("Ann", 20, "seen", "mp2", 90)
+    save("class-grades", with_corrections(BOTH, *rows))
+    book = save("class-grades", MP2)
+    assert (book.kinds, book.grading.corrections) == ({"mp1", "mp2"}, [rows[0]])
+
+
+def test_warning_about_a_deleted_correction_stays_if_the_command_is_repeated():
+    correction = Correction("Ann", 70, "seen", "mp2", 90)
+    book = save("class-grades", with_corrections(MP2, correction))
+    assert book.find_baseline(MP2).list_deleted(MP2) == [correction]
+    assert save("class-grades", MP2).find_baseline(MP2).list_deleted(MP2) == [correction]
+
+
+def test_book_prefers_a_changed_roster_to_its_copy():
+    roster = Path("roster.csv")
+    roster.write_text("Ann")
+    assert not StoredBook(Path("class-grades")).has_roster(roster)
+    book = save("class-grades", MP2, roster=roster)
+    roster.write_text("Abe")
+    assert not book.has_roster(roster)
+    assert book.get_missing_options([]) == {"roster": roster.resolve()}
+
+
+def test_stored_limit_stays_if_a_later_command_leaves_it_out():
+    save("class-grades", MP2).save_assignment(MP2, {"runs": 3}, given=["runs"])
+    assert save("class-grades", MP2, runs=3).options == {"runs": 3}
+
+
+def test_book_without_a_column_supplies_none():
+    assert complete_columns(save("class-grades", MP2), [], MP2) == []
+    book = save("class-grades", MP2, columns=("Store",))
+    assert list_columns_to_store(book, MP2) == ()
+
+
+def test_book_that_has_no_grading_yet_is_continued():
+    Path("class-grades").mkdir()
+    assert nearby().choose(MP2).folder == Path("class-grades")
+    check_same_assignment(StoredBook(Path("class-grades")), MP2)
