@@ -369,3 +369,14 @@ def test_strict_checks_beside_the_official_ones_have_no_points_in_gradescope():
     results = json.loads(out.getvalue())
     assert results["score"] == 60
     assert [(test["score"], test["max_score"]) for test in results["tests"]] == [(60, 90), (0, 0)]
+
+
+def test_reason_for_0_points_is_the_compilers_first_error():
+    [row] = rows_of(book_of(replace(UNBUILT, error="a.cpp:1: no such type")))
+    assert row["error"] == "a.cpp:1: no such type"
+
+
+def test_correction_for_a_classmate_leaves_a_verdict_unchanged():
+    lucky = program_of(ANN, 90, passed=False, verdict="lucky")
+    book = book_of(lucky, program_of(BOB, 9), corrections=[Correction("Bob", 20, "seen")])
+    assert book.lines[0].verdict == "lucky"

@@ -97,6 +97,7 @@ def test_student_who_is_only_on_the_roster_is_no_submitter():
     (class_of(ANN, BOB), False),
     (class_of(ANN, maxima={"mp2": 120}), False),
     (sheet_of(work_of(ANN, 61, work="old")), False),
+    (sheet_of(work_of(ANN, 59, work="old")), False),
     (sheet_of(work_of(ANN, 60, work="new")), False),
 ])  # fmt: skip
 def test_results_are_the_same_if_submitters_work_and_points_are(sheet, is_same):
@@ -175,3 +176,14 @@ def test_book_of_release_0_12_is_recovered_from_its_reports(tmp_path):
     assert stored.options == {"count": "worst", "edition": "2015"}
     assert stored.memory.sent["canvas mp2"]["1"].cell == "60"
     assert list(stored.memory.seen["programs mp2"]) == ["Ann", "1", "Bob", "2", "Cy", "3"]
+
+
+def test_student_whose_names_belong_to_two_earlier_students_is_not_compared():
+    earlier = EarlierGrading.of(class_of(ANN, BOB))
+    assert earlier.list_changed_grades(sheet_of(work_of(ANN._replace(id="2"), 9))) == []
+
+
+def test_dropped_student_is_a_missed_correction_in_the_same_assignment():
+    dropped = Correction("Ann", "dropped", "left")
+    earlier = EarlierGrading.of(class_of(ANN, corrections=[dropped]))
+    assert earlier.list_omitted(class_of(ANN)) == [dropped]

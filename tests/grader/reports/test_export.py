@@ -362,3 +362,17 @@ def test_grade_in_a_column_without_an_id_is_never_taken_for_the_other_assignment
 ])  # fmt: skip
 def test_two_cells_are_the_same_grade_if_their_numbers_or_texts_are(before, after, is_same):
     assert is_same_grade(before, after) == is_same
+
+
+def test_column_whose_title_has_only_general_words_is_not_taken():
+    sheet = sheet_of(work_of(ANN, 60), roster=canvas({"Programming Assignment (5)": ""}))
+    assert table_of(sheet).columns == {"mp2": "MP2"}
+
+
+def test_staff_are_told_who_submitted_an_assignment_that_is_not_exported():
+    sheet = sheet_of(*BOTH, work_of(BOB, 60))
+    assert "although it was submitted by Ann. " in table_of(sheet).remarks[-1]
+
+
+def test_grade_that_staff_have_changed_once_stays_theirs():
+    assert cells_of(export((60, ""), (60, "40"), (60, "60"))) == []

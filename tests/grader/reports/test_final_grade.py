@@ -18,7 +18,7 @@ from tests.grader.reports.examples import (
 )
 
 from ringscope.course.report import Section
-from ringscope.grader import Correction, MarkSheet
+from ringscope.grader import Correction, MarkSheet, StaffChoices
 from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.inventory import Inventory
@@ -290,3 +290,21 @@ def test_unclear_correction_for_a_missing_submission_is_not_reported_as_a_grade(
     works = work_of(BOB, 70), work_of(BOB, 70, "mp1")
     sheet = sheet_of(*works, roster=roster_of(ANN, BOB), corrections=corrections)
     assert [shown.path for shown in list_shown(sheet, *works)] == ["bob/mp2", "bob/mp1"]
+
+
+def test_submitter_who_was_not_found_on_the_roster_takes_no_students_place():
+    inventory = Inventory(unknown=["Ann (1)"])
+    sheet = sheet_of(work_of(ANN, 70), roster=roster_of(ANN), inventory=inventory)
+    assert [mark.points for mark in sheet.everybody] == [{"mp2": 70}, {}]
+
+
+def test_work_for_no_assignment_keeps_the_full_marks_that_it_was_graded_with():
+    essay = ANN, graded("ann/essay", 0, None, full_marks=10)
+    assert grades_of(sheet_of(essay, assignments=BOTH))[None].max == 10
+
+
+@pytest.mark.parametrize(("column", "titles"), [
+    (" MP2 = Store ", {"mp2": "Store"}), ("a=b", {None: "a=b"}), ("mp2=", {None: "mp2="}),
+])  # fmt: skip
+def test_column_may_name_its_assignment(column, titles):
+    assert StaffChoices(columns=[column]).titles == titles

@@ -195,3 +195,14 @@ def test_copy_has_a_large_file_if_it_may_earn_points(tmp_path, use, is_kept):
     store.save([Attempt([work])], [program_of(ANN, 60, files=(use,))], [])
     [attempt] = store.list_attempts()
     assert ("data.bin" in store.load(attempt).works[0].files) == is_kept
+
+
+def test_both_attempts_are_graded_if_staff_pass_both(grade):
+    grade("a.zip", (FIRST, "old"))
+    grade("b.zip", (SECOND, "new"))
+    assert grade("c.zip", (FIRST, "old"), (SECOND, "new")) == ["old", "new"]
+
+
+def test_folder_that_the_book_has_seen_does_not_replace_work_that_is_left_out(grade):
+    grade("class", (IN_FOLDER, "first"), (IN_FOLDER, "second"))
+    assert grade("copy", (IN_FOLDER, "first")) == ["first", "second"]
