@@ -6,9 +6,9 @@ import pytest
 from msgspec.structs import replace
 from tests.grader.reports.examples import ANN, BOB, CY, sheet_of, work_of
 
-from ringscope.grader import Correction, IntakeError, NearbyBooks, StoredBook, complete_columns
+from ringscope.grader import Correction, IntakeError, NearbyBooks, StoredBook
 from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports._stored_columns import list_columns_to_store
+from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
 from ringscope.grader.reports.nearby_books import check_same_assignment
 from ringscope.intake import Roster
 
