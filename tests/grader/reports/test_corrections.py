@@ -247,6 +247,11 @@ def test_number_after_the_points_is_the_reason_if_the_row_has_no_other(read, cap
     assert "line 2: 67,5 is read as two columns: 67 points, and the reason 5." in caplog.text
 
 
+def test_quoted_decimal_comma_at_the_end_of_a_short_row_gets_no_warning(read, caplog):
+    assert read("student,reason,points,comment", 'Ann,seen,"67,5"') == [fix(67.5)]
+    assert caplog.records == []
+
+
 def test_decimal_comma_is_recognised_by_a_surplus_cell(read):
     assert read("student,reason,points", "Ann,seen,67,5") == [fix(67.5)]
     assert read("student,reason,points,ticket", "Ann,seen,67,5") == [fix(67)]

@@ -155,6 +155,8 @@ class _Layout:
         """Join points such as `67,5` into one cell, unless the row is also valid as it is."""
         start = self._columns["points"][0]
         parts = cells[start : start + 2]
+        if len(parts) < 2:
+            return
         joined = ",".join(parts)
         may_be_split = len(cells) > self._width or start + 1 in self._columns["reason"]
         if not may_be_split or not re.fullmatch(_DECIMAL_COMMA, joined):
