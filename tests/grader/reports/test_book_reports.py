@@ -196,6 +196,14 @@ def test_autograder_waits_for_an_assignment_in_doubt_unless_the_other_has_full_m
     assert [shown.kind for shown in book.list_scored_sets(book.rows[0])] == [kind]
 
 
+def test_autograder_waits_if_unknown_work_and_an_assignment_are_both_in_doubt():
+    others = program_of(BOB, 90), program_of(CY, 90)
+    unknown = replace(IN_DOUBT, name="ann/late.rar", kind=None)
+    book = book_of(unknown, program_of(ANN, 60, "mp1"), *others)
+    [shown] = book.list_scored_sets(book.rows[0])
+    assert shown.problem
+
+
 def test_autograders_get_the_sum_of_the_chosen_assignments():
     book = book_of(program_of(ANN, 45), program_of(ANN, 90, "mp1"), assignments=["mp1", "mp2"])
     results = json.loads(write(book, "gradescope"))

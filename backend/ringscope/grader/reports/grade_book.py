@@ -320,7 +320,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 def _rank_for_score(graded: GradedLogSet) -> tuple[object, ...]:
     """An assignment in doubt may be the better one, unless the other has full marks."""
     is_in_doubt = not graded.sections
-    return graded.full_marks, is_in_doubt, graded.section.total, graded.kind
+    return graded.full_marks, is_in_doubt, graded.section.total, graded.kind or ""
 
 
 def _describe_missing_work(rows: Sequence[StudentRow]) -> Iterator[str]:
