@@ -42,6 +42,12 @@ PARTS = {
     # The store's planted bugs and the model of gossip are left out.
     "store": ("protocol/store/[!b]*", "protocol/test_[!g]* compatibility/test_golden_runs"),
     "course": ("course/*", "course/test_* runs/test_counted_grade"),
+    "tolerance": (
+        "tolerance/* tolerance/excuses/*",
+        "tolerance/test_* hunting/test_excuses hunting/test_fault_model",
+    ),
+    "grades": ("grader/reports/* grader/logs/*", "grader/test_*"),
+    "dashboard": ("notebook/dashboard", "notebook/test_*"),
     "session": (
         "server/runs/session server/runs/pacer server/runs/manager server/runs/broadcast "
         "server/runs/frames",
