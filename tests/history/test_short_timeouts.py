@@ -1,10 +1,13 @@
 """If a delay leaves an operation no time for its rounds, the timeout that it needs is named."""
 
+from types import SimpleNamespace
+
 import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
 from ringscope.cli import main
+from ringscope.events import OperationEnded
 from ringscope.history.properties import judge_run
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
@@ -39,7 +42,11 @@ def more_time(text: str) -> list[WithMoreTime]:
 
 
 def timeouts(text: str, **values: object) -> int:
-    return [*rs.run(text, **values).operations["outcome"]].count("timeout")
+    ends = []
+    RunInputs.of(rs.load(text, **values)).play(
+        [SimpleNamespace(handlers={OperationEnded: ends.append})]
+    )
+    return [end.outcome for end in ends].count("timeout")
 
 
 @pytest.mark.parametrize("delay", [2, 3, 5, 8])

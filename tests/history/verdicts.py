@@ -1,13 +1,15 @@
 """Verdicts on small nodes."""
 
 import ringscope as rs
+from ringscope.notebook.run import load_quietly
 
 
 def verdicts(timeline, node=None, peers=3, ticks=200, head=""):
     """Return the verdicts by name; `timeline`: lines without `AT`, with semicolons between them."""
     lines = "".join(f"AT {line.strip()}\n" for line in timeline.split(";") if line.strip())
     text = f"MAX_NNB: {peers}\nTICKS: {ticks}\n{head}{lines}"
-    scenario = (rs.run(text, node=node) if node else rs.run(text)).scenario
+    # `rs.load` would also test the node's determinism, which takes longer than the run itself.
+    scenario, _ = load_quietly(text, "", {"node": node})
     return {verdict.name: verdict for verdict in rs.judge_run(scenario, 1)}
 
 

@@ -6,6 +6,8 @@
 import pytest
 from tests.tolerance.conftest import report_on
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("scenario", ["singlefailure", "multifailure", "msgdropsinglefailure"])
 def test_suggested_split_removes_live_peers_and_gets_an_answer(scenario):
