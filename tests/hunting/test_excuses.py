@@ -266,7 +266,6 @@ def evidence(lines):
     return Evidence(scenario, events)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("name", "inside", "covered", "outside", "uncovered"), BORDERS)
 def test_exemption_covers_its_case_but_not_a_similar_case(
     name, inside, covered, outside, uncovered

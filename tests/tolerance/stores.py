@@ -55,3 +55,34 @@ class OneCopy(rs.Node):
             self.refuse(client)
         else:
             self.reply(client, value)
+
+
+class WithoutCrashes(Mirror):
+    assumes = rs.Assumptions(crashes=0)
+
+
+class WithoutRead(rs.Node):
+    def create(self, client, key, value):
+        self.reply(client)
+
+
+class WithoutClients(rs.Node):
+    def tick(self):
+        pass
+
+
+class Broadcaster(rs.Node):
+    workload = "broadcast"
+
+    def broadcast(self, client, message):
+        self.reply(client)
+
+    def read(self, client):
+        self.reply(client, [])
+
+
+class WithBoundedDelay(rs.Node):
+    assumes = rs.Assumptions(delay=6)
+
+    def tick(self):
+        self.members = set(self.peers)
