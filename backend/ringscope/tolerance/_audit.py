@@ -109,18 +109,11 @@ def _replay(copy: Cluster, record: RunRecord, tick: int) -> Steps[bool]:
 
 
 def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario) -> Steps[Audit]:
-    histories: dict[str, list[OperationEvent]] = defaultdict(list)
-    for event in (*record.operations[: count_before(record.operations, tick)], *final.events):
-        if isinstance(event, OperationEvent):
-            histories[event.key].append(event)
-    outline = (*record.outline[: count_before(record.outline, tick)], *final.events)
-    faults = [event for event in outline if type(event) in DISTURBANCES]
-    keys: list[CheckedKey] = []
-    for index, (key, reads) in enumerate(final.reads.items()):
-        if checked := check_key(longer, histories[key], reads, faults):
-            keys.append(checked)
-        if index % _KEYS_PER_STEP == 0:
-            yield index / len(final.reads)
+    histories = _group_by_key(_extend(record.operations, tick, final))
+    faults = [
+        event for event in _extend(record.outline, tick, final) if type(event) in DISTURBANCES
+    ]
+    keys = yield from _check_keys(longer, final, histories, faults)
     damaged = [checked for checked in keys if checked.state not in ("intact", "unchecked")]
     differing = {key: held for key, held in final.copies.items() if len(set(held.values())) > 1}
     audit = Audit(
@@ -135,16 +128,51 @@ def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario)
     if not (damaged or wrong_answers):
         return audit
     if not record.is_complete(tick):
-        remark = "The run is too large to find out whether the faults explain this."
-        damage = Finding(DAMAGED_KEYS, "unchecked", remark, key=min(audit.damaged, default=None))
-        return audit._replace(damage=damage if damaged else None)
+        return _with_unexamined_damage(audit)
     from ringscope.tolerance._damage_blame import DamageBlame  # Most audits are clean.
 
     blame = DamageBlame(record, tick, longer)
-    yield from blame.load([*record.events[: count_before(record.events, tick)], *final.events])
+    yield from blame.load(_extend(record.events, tick, final))
     if damaged:
-        audit = audit._replace(damage=(yield from blame.find_worst(damaged)))
-    return audit._replace(wrong_answers=(yield from blame.examine_answers(wrong_answers)))
+        damage = yield from blame.find_worst(damaged)
+        audit = audit._replace(damage=damage)
+    violations = yield from blame.examine_answers(wrong_answers)
+    return audit._replace(wrong_answers=violations)
+
+
+def _extend(events: Sequence[AnyEvent], tick: int, final: FinalReads) -> list[AnyEvent]:
+    """Return the real run's `events` before `tick`, followed by all events of its copy."""
+    return [*events[: count_before(events, tick)], *final.events]
+
+
+def _group_by_key(events: Sequence[AnyEvent]) -> dict[str, list[OperationEvent]]:
+    histories: dict[str, list[OperationEvent]] = defaultdict(list)
+    for event in events:
+        if isinstance(event, OperationEvent):
+            histories[event.key].append(event)
+    return histories
+
+
+def _check_keys(
+    scenario: Scenario,
+    final: FinalReads,
+    histories: Mapping[str, Sequence[OperationEvent]],
+    faults: Sequence[AnyEvent],
+) -> Steps[list[CheckedKey]]:
+    keys: list[CheckedKey] = []
+    for index, (key, reads) in enumerate(final.reads.items()):
+        if checked := check_key(scenario, histories[key], reads, faults):
+            keys.append(checked)
+        if index % _KEYS_PER_STEP == 0:
+            yield index / len(final.reads)
+    return keys
+
+
+def _with_unexamined_damage(audit: Audit) -> Audit:
+    if not audit.damaged:
+        return audit
+    remark = "The run is too large to find out whether the faults explain this."
+    return audit._replace(damage=Finding(DAMAGED_KEYS, "unchecked", remark, key=min(audit.damaged)))
 
 
 def _list_wrong_answers(

@@ -15,11 +15,12 @@ from ringscope.tolerance._answers import (
     report_untested,
 )
 from ringscope.tolerance._attribution import Harm, attribute
+from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._episodes import Episode, list_incidents
 from ringscope.tolerance._harm import Period
 from ringscope.tolerance._judged_run import JudgedRun
 from ringscope.tolerance._survival import Survival
-from ringscope.tolerance.record import count_before
+from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.report import FaultAnswer, ToleranceReport
 from ringscope.tolerance.wording import as_clause, name_faults
 
@@ -46,11 +47,7 @@ class EpisodeAnswer:
             tick = episode.tick
         self.incidents = list_incidents(run.record.faults_before(tick), episode.faults)
         self._is_cut_short = tick >= run.scenario.ticks and not episode.is_closed
-        audit = None
-        if self.incidents and self._is_cut_short:
-            audit = run.audit(tick)
-        elif self.incidents and episode.is_settled:
-            audit = run.audit(episode.tick)
+        audit = self._find_audit(run, tick)
         self.period = Period(run, episode.began, tick, audit)
         harms = attribute(self.period, episode.faults) if self.incidents else []
         self.harms = [harm for harm in harms if not harm.is_planned]
@@ -76,6 +73,15 @@ class EpisodeAnswer:
             closed=self.episode.tick - 1 if self.episode.is_closed else None,
             name=name_faults(self.incidents) if self.incidents else "",
         )
+
+    def _find_audit(self, run: JudgedRun, tick: int) -> Audit | None:
+        if not self.incidents:
+            return None
+        if self._is_cut_short:
+            return run.audit(tick)
+        if self.episode.is_settled:
+            return run.audit(self.episode.tick)
+        return None
 
     def _report(self) -> ToleranceReport:
         if not self.incidents:
@@ -125,27 +131,39 @@ def _with_remark(report: ToleranceReport, label: str, harm: Harm) -> ToleranceRe
 
 def _find_restoration(period: Period, incidents: Sequence[Incident]) -> Restoration | None:
     """Compare the audit of `period` with one just before its last series of restarts."""
+    restarts = _list_last_restarts(incidents)
+    audit = period.audit
+    if not restarts or audit is None or audit.keys.unchecked:
+        return None
+    tick = restarts[0].began
+    before = period.run.audit(tick).damaged
+    keys = {key for key, state in before.items() if state in ("lost", "unanswered")}
+    keys -= audit.damaged.keys()
+    # A key that a client has created again is intact, but the restart has not brought it back.
+    keys -= _list_created_keys(period.run.record, tick, audit.tick)
+    if not keys:
+        return None
+    headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"
+    return Restoration(keys, headline)
+
+
+def _list_last_restarts(incidents: Sequence[Incident]) -> list[Incident]:
+    """Return the last series of restarts that no crash interrupts."""
     restarts: list[Incident] = []
     has_crashed_since = False
     for incident in incidents:
         if incident.kind == "crashed":
             has_crashed_since = True
         elif incident.kind == "returned":
-            restarts = [incident] if has_crashed_since else [*restarts, incident]
+            if has_crashed_since:
+                restarts.clear()
+            restarts.append(incident)
             has_crashed_since = False
-    audit = period.audit
-    if not restarts or audit is None or audit.keys.unchecked:
-        return None
-    operations = period.run.record.operations
-    tick = restarts[0].began
-    later = operations[count_before(operations, tick) : count_before(operations, audit.tick)]
-    # A key that a client has created again is intact, but the restart has not brought it back.
-    writes = (op for op in later if type(op) is OperationStarted and op.writes)
-    created = {write.key for write in writes if write.kind not in ("update", "delete")}
-    before = period.run.audit(tick).damaged
-    keys = {key for key, state in before.items() if state in ("lost", "unanswered")}
-    keys -= created | audit.damaged.keys()
-    if not keys:
-        return None
-    headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"
-    return Restoration(keys, headline)
+    return restarts
+
+
+def _list_created_keys(record: RunRecord, since: int, until: int) -> set[str]:
+    first = count_before(record.operations, since)
+    operations = record.operations[first : count_before(record.operations, until)]
+    writes = (op for op in operations if type(op) is OperationStarted and op.writes)
+    return {write.key for write in writes if write.kind not in ("update", "delete")}

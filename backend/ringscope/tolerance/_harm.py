@@ -117,14 +117,17 @@ class Period:
                 yield Finding.of(violation)
 
     def _list_damage(self) -> Iterator[Finding]:
-        if (audit := self.audit) is None:
+        audit = self.audit
+        if audit is None:
             return
         if audit.error:
             text = f"The code failed while a copy of the run read all keys. {audit.error.text}"
             yield Finding(AUDIT_ERROR, "broken", text, guarantee="code", tick=audit.tick - 1)
-        if (damage := audit.damage) is None:
+        damage = audit.damage
+        if damage is None:
             return
-        if (outside := self._find_outside_limit()) and not damage.is_invented:
+        outside = self._find_outside_limit()
+        if outside and not damage.is_invented:
             damage = damage._replace(result="beyond_limits", text="", limit=outside)
         counts = describe_damage(audit.keys, damage.key, audit.damaged.get(damage.key or "", ""))
         text = f"{counts}. {damage.text}".rstrip()

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary, assumptions
 from ringscope.phrasing import pluralize, verb
+from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._episodes import STATE_PROPERTIES
 from ringscope.tolerance._final_reads import find_read
 from ringscope.tolerance._harm import Period
@@ -65,7 +66,8 @@ class Survival:
                 return holding
         if summary.name in STATE_PROPERTIES:
             is_of_copies = summary.name in ("replicas", "convergence")
-            return None if is_clean and is_of_copies and summary.is_unchecked else summary
+            is_replaced_by_audit = is_clean and is_of_copies and summary.is_unchecked
+            return None if is_replaced_by_audit else summary
         if summary.name not in _OF_ANSWERS or summary.standing == "holds":
             return summary
         if summary.kind in ("too-hard", "workload-error", "wait", "waiting-client"):
@@ -110,7 +112,7 @@ class Survival:
         unchecked = self._audit.keys.unchecked
         if not unchecked:
             return
-        holding = {summary.name for summary in self._properties if summary.standing == "holds"}
+        holding = self._list_holding()
         if find_read(self._record.scenario, "key"):
             yield Doubt(f"the value of {pluralize(unchecked, 'key')} could not be checked.")
         # A lock or a commit protocol has no data to read. Its own rules say whether it works.
@@ -132,6 +134,9 @@ class Survival:
                 return f"{text} But recovery was slow: {late.property} was due by tick {due}."
         return text
 
+    def _list_holding(self) -> set[str]:
+        return {summary.name for summary in self._properties if summary.standing == "holds"}
+
     def _has_removed_live_peer(self) -> bool:
         removals = (found for found in self._period.violations if found.property == "accuracy")
         return any(self._period.includes(removal.tick) for removal in removals)
@@ -145,7 +150,10 @@ class Survival:
             return
         when = f" at tick {audit.tick - 1}" if audit.tick < self._period.tick else ""
         yield f"{audit.keys.intact:,} of {pluralize(audit.keys.total, 'key')} intact{when}"
-        holding = {summary.name for summary in self._properties if summary.standing == "holds"}
+        yield from self._describe_copies(audit)
+
+    def _describe_copies(self, audit: Audit) -> Iterator[str]:
+        holding = self._list_holding()
         incomplete = self._copies.incomplete
         if audit.differing:
             yield f"the copies of {pluralize(audit.differing, 'key')} differ"

@@ -28,12 +28,12 @@ from ringscope.tolerance._answers import (
     report_untested,
 )
 from ringscope.tolerance._attribution import Harm, attribute, rank_harm
-from ringscope.tolerance._audit import list_misread_keys
+from ringscope.tolerance._audit import Audit, list_misread_keys
 from ringscope.tolerance._episode_answer import EpisodeAnswer
 from ringscope.tolerance._episodes import EpisodeTracker, list_incidents
 from ringscope.tolerance._experiments import Experiments
 from ringscope.tolerance._final_reads import lengthen
-from ringscope.tolerance._finding import DAMAGED_KEYS, UNHELD_KEYS
+from ringscope.tolerance._finding import DAMAGED_KEYS, UNHELD_KEYS, Finding
 from ringscope.tolerance._harm import Period
 from ringscope.tolerance._judged_run import JudgedRun
 from ringscope.tolerance._survival import Survival
@@ -69,8 +69,7 @@ class ToleranceJudge:
         planned = {transaction for answer in answers for transaction in answer.planned}
         period = Period(self._run, None, tick, audit, properties, planned)
         report = _WholeRun(period, answers).report() if answers else _report_own_faults(period)
-        audits = [*(answer.period.audit for answer in answers), audit]
-        latest = next((found for found in reversed(audits) if found and found.keys.total), None)
+        latest = _find_last_with_keys([*(answer.period.audit for answer in answers), audit])
         return replace(
             report,
             exempt=tuple(sorted(period.exempt_names)),
@@ -110,6 +109,13 @@ class ToleranceJudge:
             yield self._closed[episode.began]
 
 
+def _find_last_with_keys(audits: Sequence[Audit | None]) -> Audit | None:
+    for audit in reversed(audits):
+        if audit and audit.keys.total:
+            return audit
+    return None
+
+
 def _report_own_faults(period: Period) -> ToleranceReport:
     """Return the answer for a run that has only the faults of its scenario."""
     incidents = list_incidents(period.run.record.faults_before(period.tick))
@@ -120,6 +126,13 @@ def _report_own_faults(period: Period) -> ToleranceReport:
     faults = f"the {name_faults(incidents)}"
     survival = Survival(period, incidents)
     return report_survival(period, survival, faults, is_active=has_active_fault(incidents))
+
+
+def _outranks(finding: Finding, harm: Harm) -> bool:
+    """Return whether a `finding` of the whole run matters more than the `harm` in an episode."""
+    if finding.result == harm.finding.result:
+        return harm.blame not in ("added", "uncertain")
+    return rank_of(finding.result) < rank_of(harm.finding.result)
 
 
 class _WholeRun:
@@ -135,9 +148,12 @@ class _WholeRun:
 
     def report(self) -> ToleranceReport:
         report = self._find_harm() or self._report_without_harm()
-        if self._restorations and (cure := self._restorations[-1].headline) not in report.text:
-            return replace(report, evidence=f"{report.evidence} {cure}.")
-        return report
+        if not self._restorations:
+            return report
+        restoration = self._restorations[-1].headline
+        if restoration in report.text:
+            return report
+        return replace(report, evidence=f"{report.evidence} {restoration}.")
 
     def _find_harm(self) -> ToleranceReport | None:
         findings = self._period.findings
@@ -145,10 +161,8 @@ class _WholeRun:
         if worst is None:
             return self._report_other_harm() if findings else None
         harm, answer = worst
-        if findings:
-            lead = rank_of(findings[0].result) - rank_of(harm.finding.result)
-            if lead < 0 or (lead == 0 and harm.blame not in ("added", "uncertain")):
-                return self._report_other_harm()
+        if findings and _outranks(findings[0], harm):
+            return self._report_other_harm()
         report = report_harm(answer.period, harm, answer.incidents, is_added=True)
         audit = self._period.audit
         if audit and audit.keys.total and audit.keys != answer.report.keys:

@@ -69,7 +69,8 @@ def find_required_replicas(record: RunRecord, tick: int) -> PropertySummary | No
     if not copies.incomplete:
         return PropertySummary("replicas", "holds", "", None, kept=True)
     since = max(copies.tick, find_calm_start(record.faults_before(tick)))
-    if tick <= (due := since + recovery_ticks(scenario)):
+    due = since + recovery_ticks(scenario)
+    if tick <= due:
         return PropertySummary("replicas", "open", "", None, kept=True, kind="misplaced")
     return PropertySummary("replicas", "violated", "", due, kept=False, kind="misplaced")
 

@@ -42,9 +42,10 @@ from ringscope.tolerance.violation import Violation
 
 #: The properties of users' nodes whose violations count even if they have an exemption.
 ALWAYS_COUNTED = tuple(prop.name for prop in NODE_PROPERTIES)
-#: The properties whose verdict is about one key, and the maximum number of exempted keys that are
-#: skipped in search of a violation that counts.
-_PER_KEY_PROPERTIES, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
+#: The properties whose verdict is about one key.
+_PER_KEY_PROPERTIES = ("consistency", "durability", "replicas")
+#: The maximum number of exempted keys that are skipped in search of a violation that counts.
+_MAX_EXCUSED_KEYS = 10
 #: The properties that member lists must meet by a deadline.
 LIST_PROPERTIES = Completeness.name, Agreement.name
 
@@ -62,13 +63,17 @@ def sort_violations(
         chosen: The properties whose violations count even if they are exempt.
     """
     never_exempt = {*chosen, *ALWAYS_COUNTED}
-    counted, excused = list[Violation](), list[Violation]()
+    counted: list[Violation] = []
+    excused: list[Violation] = []
     for first in _violations(verdicts):
         if first.property in never_exempt:
             counted.append(with_excuse(first, run, excuses))
         else:
             for violation in with_hidden_violations(first, run, excuses):
-                (excused if violation.excuse else counted).append(violation)
+                if violation.excuse:
+                    excused.append(violation)
+                else:
+                    counted.append(violation)
     if dirty_read := find_dirty_read(run):
         counted.append(dirty_read)
     if any(verdict.kind == "outside" and verdict.name != assumptions.NAME for verdict in verdicts):
@@ -100,15 +105,18 @@ def find_late_lists(
 
 def find_dirty_read(run: Evidence) -> Violation | None:
     """Return the first read of a failed write, unless the run had broken an assumption by then."""
-    first = _DirtyReads(run.events).first if Consistency in properties_of(run.scenario) else None
-    return first if first and not _is_outside(run, first.tick) else None
+    if Consistency not in properties_of(run.scenario):
+        return None
+    first = _DirtyReads(run.events).first
+    if first is None or _is_outside(run, first.tick):
+        return None
+    return first
 
 
 def _is_outside(run: Evidence, tick: int) -> bool:
     """Return whether the run has violated one of the peers' assumptions by `tick`."""
-    return bool(
-        run.show(BreachTracker(run.scenario.assumptions, run.scenario.peers), tick).breaches
-    )
+    tracker = BreachTracker(run.scenario.assumptions, run.scenario.peers)
+    return bool(run.show(tracker, tick).breaches)
 
 
 def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
@@ -128,39 +136,54 @@ def with_hidden_violations(
     A violation that is due to extreme faults is yielded with that reason in its `excuse`. It may
     hide a real bug, so where possible we drop its events and check the run again.
     """
-    name, events = broken.property, run.events
-    if name == Consistency.name and (invented := next(iter(run._invented_reads.values()), None)):
+    name = broken.property
+    if name == Consistency.name and run._invented_reads:
         first = with_excuse(broken, run, excuses)
-        yield invented if first.excuse else first
+        first_invented = next(iter(run._invented_reads.values()))
+        yield first_invented if first.excuse else first
         return
+    events = run.events
     for _ in range(_MAX_EXCUSED_KEYS):
-        yield (broken := with_excuse(broken, run, excuses))
+        broken = with_excuse(broken, run, excuses)
+        yield broken
         if not broken.excuse:
             return
+        hidden = None
         if name == "accuracy":
-            shown = [
-                unexcused_removals(event, run, excuses) if type(event) is MembersRemoved else event
-                for event in events
-            ]
-            later = (event for event in shown if event.tick >= broken.tick)
-            has_more = any(type(event) is MembersRemoved and event.members for event in later)
-        elif name in _PER_KEY_PROPERTIES and broken.key and EXCUSES[broken.excuse_name].is_of_key:
-            shown = events = [
-                event for event in events if getattr(event, "key", None) != broken.key
-            ]
-            has_more = any(type(event) is OperationStarted for event in shown)
-        else:
+            hidden = _find_unexcused_removal(broken.tick, run, excuses)
+        elif _is_exempt_for_its_key_only(broken):
+            events = [event for event in events if getattr(event, "key", None) != broken.key]
+            if any(type(event) is OperationStarted for event in events):
+                hidden = _check_again(name, run.scenario, events, events)
+        if hidden is None:
             return
-        again = _check_again(run.scenario, events, shown) if has_more else ()
-        if not (hidden := [violation for violation in again if violation.property == name]):
-            return
-        [broken] = hidden
+        broken = hidden
+
+
+def _is_exempt_for_its_key_only(exempt: Violation) -> bool:
+    if exempt.property not in _PER_KEY_PROPERTIES or not exempt.key:
+        return False
+    return EXCUSES[exempt.excuse_name].is_of_key
+
+
+def _find_unexcused_removal(
+    since: int, run: Evidence, excuses: Collection[str]
+) -> Violation | None:
+    """Check accuracy without the exempt removals, if any other removal is left from `since` on."""
+    shown = [
+        unexcused_removals(event, run, excuses) if type(event) is MembersRemoved else event
+        for event in run.events
+    ]
+    later = (event for event in shown if event.tick >= since)
+    if not any(type(event) is MembersRemoved and event.members for event in later):
+        return None
+    return _check_again("accuracy", run.scenario, run.events, shown)
 
 
 def _check_again(
-    scenario: Scenario, events: Sequence[AnyEvent], shown: Sequence[AnyEvent]
-) -> list[Violation]:
-    """Return the violations that the properties find in `shown`, an edited copy of `events`.
+    name: str, scenario: Scenario, events: Sequence[AnyEvent], shown: Sequence[AnyEvent]
+) -> Violation | None:
+    """Return the violation of the property `name` in `shown`, an edited copy of `events`, or None.
 
     Member lists and copies are still tracked from the original `events`, so that they stay correct.
     Both sequences must have the same length.
@@ -170,7 +193,10 @@ def _check_again(
     for event, seen in zip(events, shown, strict=True):
         trackers.dispatch([event])
         properties.dispatch([seen])
-    return _violations(summarize_properties(monitor.changes))
+    for violation in _violations(summarize_properties(monitor.changes)):
+        if violation.property == name:
+            return violation
+    return None
 
 
 class _DirtyReads:
@@ -197,9 +223,18 @@ class _DirtyReads:
             if kind.stores and write in self._writes:
                 self._writes[write] -= 1
         elif event.outcome == "success" and not kind.writes and self._writes.get(write) == 0:
-            text = f"Key {event.key}: Peer {event.coordinator} read '{event.value}' at tick "
-            text += f"{event.tick}, although the write of this value had been reported as failed."
-            self.first = self.first or Violation(
-                "consistency", event.tick, text, kind="wrong-answer", key=event.key,
-                peers=(event.coordinator,), transaction=event.transaction,
-            )  # fmt: skip
+            if self.first is None:
+                self.first = _as_dirty_read(event)
+
+
+def _as_dirty_read(read: OperationEnded) -> Violation:
+    return Violation(
+        "consistency",
+        read.tick,
+        f"Key {read.key}: Peer {read.coordinator} read '{read.value}' at tick {read.tick}, "
+        "although the write of this value had been reported as failed.",
+        kind="wrong-answer",
+        key=read.key,
+        peers=(read.coordinator,),
+        transaction=read.transaction,
+    )

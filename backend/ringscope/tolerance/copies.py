@@ -100,11 +100,13 @@ class CopyWatcher:
         self._lost.pop(key, None)
         if key not in self._written or key not in self._values:
             return
-        if not (held := self._copies.held.get(key)):
+        held = self._copies.held.get(key)
+        if not held:
             self._lost[key] = None
             return
         values = self._values[key]
         newest = values[max(held, key=held.__getitem__)]
         holders = {peer for peer in held if values[peer] == newest or not self._compares_values}
-        if peers := {*self._copies.replica_set(key)} - holders:
-            self._missing[key] = tuple(sorted(peers))
+        lacking = set(self._copies.replica_set(key)) - holders
+        if lacking:
+            self._missing[key] = tuple(sorted(lacking))

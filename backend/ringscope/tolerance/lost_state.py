@@ -42,8 +42,10 @@ def find_excess_loss(scenario: Scenario, events: Iterable[AnyEvent]) -> int | No
     crashed, lost = set[int](), set[int]()
     for event in [event for event in events if type(event) in _CHANGES_OF_PEERS]:
         match event:
+            case PeerFailed(peer=peer) if is_diskless:
+                lost.add(peer)
             case PeerFailed(peer=peer):
-                (lost if is_diskless else crashed).add(peer)
+                crashed.add(peer)
             case PeerStarted(peer=peer):
                 if peer in crashed and not event.keeps_store:
                     lost.add(peer)

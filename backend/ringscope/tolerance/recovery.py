@@ -53,7 +53,8 @@ def list_doubts(
         yield Doubt("no peer is running.")
     yield from list_active_faults(faults.obstacles, properties)
     yield from list_unsettled([prop for prop in properties if prop.transaction not in scripted])
-    if tick <= (due := _last_tick_of_effects(faults, has_lists="completeness" in by_name)):
+    due = _last_tick_of_effects(faults, has_lists="completeness" in by_name)
+    if tick <= due:
         yield Doubt(f"the effects may take until tick {due} to show.", is_recovering=True)
     is_recent = tick <= find_calm_start(faults) + scenario.operation_timeout
     if tick - 1 in record.busy_ticks and (is_recent or tick >= scenario.ticks):

@@ -7,6 +7,7 @@ each result until an event occurs that can change it.
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from itertools import islice
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -31,14 +32,20 @@ from ringscope.tolerance.violation import Violation
 from ringscope.tolerance.wording import as_clause
 
 
+class _Examined(NamedTuple):
+    """The `violations` of a property, which stay valid as long as `inputs` are the same."""
+
+    inputs: object
+    violations: list[Violation]
+
+
 class RunBlame:
     """Finds the violations of a recorded run, each with its exemption if it has one."""
 
     def __init__(self, record: RunRecord) -> None:
         self._record, self._scenario = record, record.scenario
         self._follows_assignment = follows_assignment(record)
-        # By property, what the last result depended on, and that result.
-        self._latest: dict[str, tuple[object, list[Violation]]] = {}
+        self._latest: dict[str, _Examined] = {}  # by property
         self._first_violations: dict[str, Violation | None] = {}
         self._first_invented: Violation | None = None
         self._searched_operations = 0
@@ -92,28 +99,39 @@ class RunBlame:
             return [replace(missed, text=f"At tick {missed.tick}, {as_clause(missed.text)}")]
         if summary.kept or summary.violated_at is None:
             return []
-        violation, record = Violation.of(summary, summary.violated_at), self._record
-        if (first := self._find_first(summary)) and first.excuse_name == "no-member":
-            # The deadline passed while there was no group. A new group needs its own time to form.
-            earlier = max(first.tick + 1, tick - recovery_limits(self._scenario).members)
-            if self._evidence(earlier).group.is_gone:
-                return [first]
+        first = self._find_first(summary)
+        if first and self._is_new_group_forming(first, tick):
+            return [first]
+        violation = Violation.of(summary, summary.violated_at)
         is_final = tick >= self._scenario.ticks
-        changes: object = None  # The exemption of a past answer depends only on earlier events.
-        if summary.name == "accuracy":
-            changes = bisect_left(record.removals, tick)
-        elif summary.name == "consistency":
-            changes = self._has_invented_read(tick)
-        elif summary.name in RECOVERING_PROPERTIES:
-            changes = count_before(record.outline, tick), record.copies_before(tick)
-        inputs = violation, is_final, changes
-        if summary.name not in self._latest or self._latest[summary.name][0] != inputs:
+        inputs = violation, is_final, self._summarize_history(summary.name, tick)
+        latest = self._latest.get(summary.name)
+        if latest is None or latest.inputs != inputs:
             found = self._examine(violation, tick)
             # Looking behind an exempt key takes many replays, so it waits for the end. Until then
             # the exempt key itself keeps the result from being "survived".
             most = None if is_final or summary.name == "accuracy" else 1
-            self._latest[summary.name] = inputs, [*islice(found, most)]
-        return self._latest[summary.name][1]
+            latest = _Examined(inputs, list(islice(found, most)))
+            self._latest[summary.name] = latest
+        return latest.violations
+
+    def _is_new_group_forming(self, first: Violation, tick: int) -> bool:
+        """Return whether a deadline passed without a group, and a new group still has time."""
+        if first.excuse_name != "no-member":
+            return False
+        earlier = max(first.tick + 1, tick - recovery_limits(self._scenario).members)
+        return self._evidence(earlier).group.is_gone
+
+    def _summarize_history(self, name: str, tick: int) -> object:
+        """Return a value that changes with each event that can change an exemption for `name`."""
+        record = self._record
+        if name == "accuracy":
+            return bisect_left(record.removals, tick)
+        if name == "consistency":
+            return self._has_invented_read(tick)
+        if name in RECOVERING_PROPERTIES:
+            return count_before(record.outline, tick), record.copies_before(tick)
+        return None  # The exemption of a past answer depends only on earlier events.
 
     def _has_invented_read(self, tick: int) -> bool:
         operations = self._record.operations

@@ -4,7 +4,7 @@ This module exempts nothing: the property "progress" decides whether the peers a
 client without an answer was harmed in any case, so the run has not simply survived.
 """
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -12,6 +12,7 @@ from ringscope.actions.action import Action
 from ringscope.events import OperationEnded, OperationStarted
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.history.properties.calm import recovery_ticks
+from ringscope.history.properties.obstacles import Obstacle
 from ringscope.history.properties.property import Disturbances, recovery_limits
 from ringscope.phrasing import peer_set, verb
 
@@ -99,21 +100,30 @@ class _Causes(NamedTuple):
         if any(obstacle.incident.peer == coordinator for obstacle in obstacles):
             clause = f"its coordinator, peer {coordinator}, was paused, slow or cut off"
             return Limit("coordinator-down", clause)
-        down = {peer for peer in started.replicas if self._was_down(peer)}
-        hindered = {
-            peer
-            for peer in {*started.replicas} - down
-            if any(obstacle.is_between(coordinator, peer) for obstacle in obstacles)
-        }
-        missing, total = down | hindered, len(started.replicas)
+        return self._find_missing_quorum(obstacles)
+
+    def _find_missing_quorum(self, obstacles: Sequence[Obstacle]) -> Limit | None:
+        started = self.started
+        total = len(started.replicas)
         if 0 < total < started.quorum and (obstacles or self._was_down(_INTRODUCER)):
             clause = (
                 f"it needs {started.quorum} replicas, but its coordinator could find only {total}"
             )
             return Limit("no-quorum", clause)
+        down = {peer for peer in started.replicas if self._was_down(peer)}
+        hindered = {
+            peer
+            for peer in set(started.replicas) - down
+            if any(obstacle.is_between(started.coordinator, peer) for obstacle in obstacles)
+        }
+        missing = down | hindered
         if not missing or total - len(missing) >= started.quorum:
             return None
-        states = ["down"] * bool(down) + ["not reliably reachable"] * bool(hindered)
+        states = []
+        if down:
+            states.append("down")
+        if hindered:
+            states.append("not reliably reachable")
         return Limit(
             "no-quorum",
             f"it needs {started.quorum} of {total} replicas, but {peer_set(missing)} "

@@ -56,16 +56,7 @@ def describe_active_fault(incident: Incident) -> str:
 
 def name_faults(incidents: Sequence[Incident]) -> str:
     """Return a noun phrase for all `incidents`, such as "crash of peers 2 and 3" or "5 faults"."""
-    lasting = {incident.action for incident in incidents if incident.fault}
-    peers_by_noun: dict[str, set[int]] = {}
-    for incident in incidents:
-        if fault := incident.fault:
-            noun = _LASTING_FAULTS.get(fault.verb().split()[0], f"fault {fault.verb()}")
-        elif incident.action in lasting:
-            continue  # For example, churn stands for all of its crashes and restarts.
-        else:
-            noun = _CHANGES_OF_PEERS[incident.kind]
-        peers_by_noun.setdefault(noun, set()).update(filter(None, [incident.peer]))
+    peers_by_noun = _group_peers_by_noun(incidents)
     nouns_by_peers: dict[tuple[int, ...], list[str]] = {}
     for noun, peers in peers_by_noun.items():
         nouns_by_peers.setdefault(tuple(sorted(peers)), []).append(noun)
@@ -76,6 +67,23 @@ def name_faults(incidents: Sequence[Incident]) -> str:
     if len(peers_by_noun) > 1 and len(text) > _MAX_FAULT_CHARACTERS:
         return pluralize(len({incident.action for incident in incidents}), "fault")
     return text
+
+
+def _group_peers_by_noun(incidents: Sequence[Incident]) -> dict[str, set[int]]:
+    """Return the affected peers for each noun, such as "crash". A network fault has none."""
+    lasting = {incident.action for incident in incidents if incident.fault}
+    peers_by_noun: dict[str, set[int]] = {}
+    for incident in incidents:
+        if fault := incident.fault:
+            noun = _LASTING_FAULTS.get(fault.verb().split()[0], f"fault {fault.verb()}")
+        elif incident.action in lasting:
+            continue  # For example, churn stands for all of its crashes and restarts.
+        else:
+            noun = _CHANGES_OF_PEERS[incident.kind]
+        peers = peers_by_noun.setdefault(noun, set())
+        if incident.peer:
+            peers.add(incident.peer)
+    return peers_by_noun
 
 
 def describe_damage(keys: KeyCounts, example: str | None = None, state: str = "") -> str:

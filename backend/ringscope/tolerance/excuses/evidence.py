@@ -161,7 +161,9 @@ class Group:
         """
         if not self.is_split or peer not in self.members:
             return False
-        return any(peer == other for _, other in self._removed) or any(
+        if any(peer == removed for _, removed in self._removed):
+            return True
+        return any(
             peer not in self._lists[observer] and self.were_separated(observer, peer)
             for observer in self.members - {peer}
         )
@@ -192,15 +194,9 @@ class Group:
         members, outsiders, scenario = self.members, self._outsiders, self._scenario
         match event:
             case PeerStarted():
-                (members if event.starts_group and not members else outsiders).add(event.peer)
-                self._ring = None
-            case PeerLeaving(peer=peer) | PeerLeft(peer=peer) | PeerFailed(peer=peer):
-                members.discard(peer)
-                outsiders.discard(peer)
-                self._removed = {pair for pair in self._removed if peer not in pair}
-                if not isinstance(event, PeerLeaving):
-                    self._lists.pop(peer, None)
-                self._ring = None
+                self._on_start(event)
+            case PeerLeaving() | PeerLeft() | PeerFailed():
+                self._on_stop(event)
             case MembersJoined():
                 for observer, peer in zip(event.observers, event.members, strict=True):
                     self._lists[observer].add(peer)
@@ -219,6 +215,24 @@ class Group:
                 self.has_lowered_quorum |= event.quorum < min(quorums)
             case _:
                 pass
-        self.is_split = bool(self._removed) or (
-            self.is_split and any(members - self._lists[peer] - {peer} for peer in members)
-        )
+        if self._removed:
+            self.is_split = True
+        elif self.is_split:
+            # The split is over only when every member lists all others again.
+            self.is_split = any(members - self._lists[peer] - {peer} for peer in members)
+
+    def _on_start(self, event: PeerStarted) -> None:
+        if event.starts_group and not self.members:
+            self.members.add(event.peer)
+        else:
+            self._outsiders.add(event.peer)
+        self._ring = None
+
+    def _on_stop(self, event: PeerLeaving | PeerLeft | PeerFailed) -> None:
+        peer = event.peer
+        self.members.discard(peer)
+        self._outsiders.discard(peer)
+        self._removed = {pair for pair in self._removed if peer not in pair}
+        if not isinstance(event, PeerLeaving):
+            self._lists.pop(peer, None)
+        self._ring = None

@@ -131,7 +131,9 @@ class KeyRisk:
         self.observe(event)
         now, written = event.tick, self._follow_clients(event)
         if self.has_cause():
-            self.since, self._restored_since = now if self.since is None else self.since, None
+            if self.since is None:
+                self.since = now
+            self._restored_since = None
         elif self.since is not None and self._restored_since is None and self.is_restored():
             self._restored_since = now
         if self.since is None:
@@ -216,11 +218,13 @@ class Split(KeyRisk):
             began = event.version[TIME]
         else:
             return  # The copy was written back with its old version.
-        if self.since is None and self._periods and began <= self._periods[-1][1]:
-            self.since, self._restored_since = self._periods.pop()
-        if self.since is not None and (
-            self._restored_since is None or began <= self._restored_since
-        ):
+        if self.since is None and self._periods:
+            _, last_end = self._periods[-1]
+            if began <= last_end:  # The repair began in the last period, which therefore goes on.
+                self.since, self._restored_since = self._periods.pop()
+        if self.since is None:
+            return
+        if self._restored_since is None or began <= self._restored_since:
             self._needs_write |= began >= self.since
 
     def since_for(self, asked: int) -> int | None:

@@ -31,9 +31,7 @@ class QuorumsMissed(KeyRisk):
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
         super().__init__(scenario, key)
-        self._in_progress: dict[
-            int, OperationStarted
-        ] = {}  # The pending operations, by transaction.
+        self._in_progress: dict[int, OperationStarted] = {}  # by transaction
 
     def observe(self, event: AnyEvent) -> None:
         """Track the operations on the key that are in progress."""
@@ -52,9 +50,8 @@ class QuorumsMissed(KeyRisk):
         )
         versions = {held.get(peer, OLDEST_VERSION) for peer in peers}
         # Versions created by the pending write do not count, since they cannot mislead that write.
-        return (
-            bool(pending) and sum(transaction not in pending for _, transaction, _ in versions) > 1
-        )
+        writers = [transaction for _, transaction, _ in versions if transaction not in pending]
+        return bool(pending) and len(writers) > 1
 
 
 class Turnover(KeyRisk):
@@ -94,10 +91,11 @@ class Turnover(KeyRisk):
         if self.is_used or isinstance(event, OperationStarted):
             self._serving |= _replicas_and_holders(self)
         self.moved = {peer: tick for peer, tick in moved.items() if not self._has_settled(peer)}
-        if isinstance(event, PeerLeaving) or (
-            isinstance(event, PeerStarted) and lives[event.peer].origin != "first"
-        ):
-            self.moved.setdefault(event.peer, event.tick)
+        match event:
+            case PeerLeaving():
+                self.moved.setdefault(event.peer, event.tick)
+            case PeerStarted() if lives[event.peer].origin != "first":
+                self.moved.setdefault(event.peer, event.tick)
 
     def has_cause(self) -> bool:
         """Return whether a replica has left or returned, and some member list is still outdated."""

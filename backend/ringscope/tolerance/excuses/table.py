@@ -88,17 +88,25 @@ def _obstacle_of(incident: Incident, run: Evidence) -> Obstacle | None:
     )
 
 
-def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
-    """Return whether the fault of `incident` may affect the peers or the key of `broken`."""
-    if isinstance(fault := incident.fault, Churn | Skew):
-        return True
-    if (obstacle := _obstacle_of(incident, run)) is None:
-        return False
-    # When two lists differ, the cause is a third peer that the verdict does not name.
-    subjects = {*broken.peers} if broken.kind != "different-lists" else set()
+def _list_peers_concerned(run: Evidence, broken: Violation) -> set[int]:
+    """Return the peers that `broken` is about. The set is empty if it may be about any peer."""
     if broken.key is not None:
         held = run.show(key_risks.GivenUp(run.scenario, broken.key)).copies.held
-        subjects = {*held, *run.group.replicas(broken.key)}
+        return {*held, *run.group.replicas(broken.key)}
+    if broken.kind == "different-lists":
+        return set()  # The cause is a third peer that the verdict does not name.
+    return set(broken.peers)
+
+
+def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
+    """Return whether the fault of `incident` may affect the peers or the key of `broken`."""
+    fault = incident.fault
+    if isinstance(fault, Churn | Skew):
+        return True
+    obstacle = _obstacle_of(incident, run)
+    if obstacle is None:
+        return False
+    subjects = _list_peers_concerned(run, broken)
     if not subjects:
         return True
     if isinstance(fault, SpeedFault):
@@ -157,9 +165,11 @@ def _left_or_returned(run: Evidence, broken: Violation) -> int | None:
 
 
 def _removed_for_good(run: Evidence, broken: Violation) -> int | None:
-    named = {*broken.peers} if broken.kind in ("unlisted", "still-listed") else None
-    removed = _limits(run, broken).removed.items()
-    return min((tick for pair, tick in removed if named is None or named & {*pair}), default=None)
+    removed = _limits(run, broken).removed
+    if broken.kind not in ("unlisted", "still-listed"):
+        return min(removed.values(), default=None)
+    named = set(broken.peers)
+    return min((tick for pair, tick in removed.items() if named & set(pair)), default=None)
 
 
 def _replicas_disagree(run: Evidence, broken: Violation) -> int | None:
@@ -284,7 +294,9 @@ def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Vio
     if broken.kind == "wrong-answer" and broken.transaction in run._invented_reads:
         return broken
     for excuse in (EXCUSES[name] for name in names):
-        since = excuse.since(run, broken) if broken.property in excuse.properties else None
+        if broken.property not in excuse.properties:
+            continue
+        since = excuse.since(run, broken)
         if since is not None:
             key = f"key {broken.key}" if broken.key else "the data"
             sentence = excuse.sentence.format(key=key, since=since)
@@ -300,16 +312,14 @@ def unexcused_removals(
     `names` are the names of the exemptions to apply.
     """
     excuses = [EXCUSES[name] for name in names if "accuracy" in EXCUSES[name].properties]
-    removals = (
-        Violation("accuracy", event.tick, "", peers=(int(observer), int(member)))
-        for observer, member in zip(event.observers, event.members, strict=True)
-    )
-    remaining = [
-        removal.peers for removal in removals if all(e.since(run, removal) is None for e in excuses)
-    ]
-    return MembersRemoved(
-        event.tick, [pair[0] for pair in remaining], [pair[1] for pair in remaining]
-    )
+    observers = []
+    members = []
+    for observer, member in zip(event.observers, event.members, strict=True):
+        removal = Violation("accuracy", event.tick, "", peers=(int(observer), int(member)))
+        if all(excuse.since(run, removal) is None for excuse in excuses):
+            observers.append(int(observer))
+            members.append(int(member))
+    return MembersRemoved(event.tick, observers, members)
 
 
 #: The exemption for a run that violates the node's assumptions. It is not in `EXCUSES`, because the
