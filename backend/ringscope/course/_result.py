@@ -60,7 +60,9 @@ class ResultLine(msgspec.Struct, frozen=True):
 def describe_result(reports: Sequence[Report]) -> list[ResultLine]:
     """Return the answers for `reports` (one per seed), the most important first."""
     worst = worst_of(reports)
-    faults = [_describe_faults_of(reports)] if find_worst_tolerance(reports) else []
+    faults = []
+    if find_worst_tolerance(reports):
+        faults.append(_describe_faults_of(reports))
     if needs_two_answers(reports) or any(check.changed_premise for check in all_checks(worst)):
         return [*faults, _with_subjects(_describe_checks(reports), reports)]
     check = deciding_check(worst)

@@ -77,7 +77,8 @@ class AddedActions:
             return
         added = self._added.setdefault(action, AddedAction(action, kind, tick, tick))
         if isinstance(action, LastingFault):
-            added.began_at, added.ended_at = None if action.may_miss else tick, None
+            added.began_at = None if action.may_miss else tick
+            added.ended_at = None
         elif kind == "crash":
             added.peers |= {crash.peer for crash in self._crashes if crash.tick == tick}
         if kind not in ("crash", "network", "operation"):

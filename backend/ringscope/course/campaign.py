@@ -46,26 +46,37 @@ def grade_seed(
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now)
-    reports = [*each(play, tested)]
-    grades = [(report.mp1, report.mp2) for report in reports]
-    ids = [check.id for grade in grades for section in grade for check in section.checks]
-    if len({*ids}) < len(ids):
-        pairs = zip(grades, tested, strict=True)
-        grades = [
-            (_with_scenario_name(mp1, scenario), _with_scenario_name(mp2, scenario))
-            for (mp1, mp2), scenario in pairs
-        ]
+    reports = list(each(play, tested))
+    points = combine(seed, _list_grades(tested, reports))
     reports += (play(scenario) for scenario in scenarios if not has_test(scenario))
+    return _with_results_of(reports, points)
+
+
+def _list_grades(
+    scenarios: Sequence[Scenario], reports: Sequence[Report]
+) -> list[tuple[Section, Section]]:
+    """Return the (MP1, MP2) sections of `reports`. If a test repeats, titles name the scenario."""
+    ids = [check.id for report in reports for check in (*report.mp1.checks, *report.mp2.checks)]
+    if len(set(ids)) == len(ids):
+        return [(report.mp1, report.mp2) for report in reports]
+    return [
+        (_with_scenario_name(report.mp1, scenario), _with_scenario_name(report.mp2, scenario))
+        for report, scenario in zip(reports, scenarios, strict=True)
+    ]
+
+
+def _with_results_of(reports: Sequence[Report], points: Report) -> Report:
+    """Return `points` with everything else that the `reports` on single scenarios contain."""
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
-    checks = [*dict.fromkeys(check for report in reports for check in report.properties)]
-    unchecked = [name for report in reports for name in report.unchecked]
+    checks = dict.fromkeys(check for report in reports for check in report.properties)
+    subjects = dict.fromkeys(subject for report in reports for subject in report.subjects)
     return replace(
-        combine(seed, grades),
-        properties=checks,
-        unchecked=unchecked,
+        points,
+        properties=list(checks),
+        unchecked=[name for report in reports for name in report.unchecked],
         unchanged=unexercised_invariants(reports),
         tolerance={name: found for report in reports for name, found in report.tolerance.items()},
-        subjects=list(dict.fromkeys(subject for report in reports for subject in report.subjects)),
+        subjects=list(subjects),
         changed_scenarios=[name for report in reports for name in report.changed_scenarios],
     )
 

@@ -5,6 +5,7 @@ the check failed, and close enough to the check's test in time and on the ring.
 """
 
 from collections.abc import Sequence
+from itertools import chain
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.course.added_actions import AddedAction
@@ -29,21 +30,16 @@ def membership_premise(
     `actions` took effect before the check failed. `changes` are the property changes so far.
     `is_final` says whether the run has ended.
     """
-    violations = [change for change in changes if change.standing == "violated"]
-    # The course sets no deadline, so a list that became right too late is no defect.
-    right_at = max(
-        (c.tick for c in changes if (c.name, c.standing) == ("completeness", "holds")), default=0
-    )
-    wrong_list = next(
-        (c for c in violations if c.name == "completeness" and c.tick > right_at), None
-    )
-    false_removal = next((change for change in violations if change.name == "accuracy"), None)
+    wrong_list = _find_wrong_list(changes)
+    false_removal = _find_violation(changes, "accuracy")
     is_unnoticed = wrong_list is not None and wrong_list.kind == "still-listed"
     if plan.subject == "completeness" and is_unnoticed and is_final:
         return ""  # The peers had time to remove a crashed peer, and did not.
     if plan.subject == "join" and is_unnoticed:
         wrong_list = None
-    defects = [wrong_list, false_removal if plan.subject == "accuracy" else None]
+    defects = [wrong_list]
+    if plan.subject == "accuracy":
+        defects.append(false_removal)
 
     def has_touched(added: AddedAction) -> bool:
         if any(defect and defect.tick <= (added.began_at or 0) for defect in defects):
@@ -52,10 +48,28 @@ def membership_premise(
             return True
         if added.kind not in ("pause", "network"):
             return wrong_list is None
-        mistake = wrong_list if plan.subject == "join" else false_removal or wrong_list
+        mistake = wrong_list
+        if false_removal and plan.subject != "join":
+            mistake = false_removal
         return mistake is None or _is_felt_at(scenario, added, mistake.tick)
 
     return _first_premise(scenario, plan, [*filter(has_touched, actions)])
+
+
+def _find_wrong_list(changes: Sequence[PropertyChange]) -> PropertyChange | None:
+    """Return the first violation of completeness since the member lists were last right."""
+    # The course sets no deadline, so a list that became right too late is no defect.
+    of_lists = [change for change in changes if change.name == "completeness"]
+    right_at = max((change.tick for change in of_lists if change.standing == "holds"), default=0)
+    later = [change for change in of_lists if change.tick > right_at]
+    return _find_violation(later, "completeness")
+
+
+def _find_violation(changes: Sequence[PropertyChange], name: str) -> PropertyChange | None:
+    for change in changes:
+        if change.name == name and change.standing == "violated":
+            return change
+    return None
 
 
 def store_premise(
@@ -71,39 +85,70 @@ def store_premise(
     `actions` took effect by the tick `failed_at`. `intact_at` is the start of the last earlier
     test that found the key intact, or None if there is no such test.
     """
-    tested = batches.by_check[plan.id].operations
-    keys = {operation.key for operation in tested if operation.tick <= failed_at}
-    counted_keys = {operation.key for operation in batches.by_kind[plan.subject]}
-    related = [
-        operation
-        for operations in batches.by_kind.values()
-        for operation in operations
-        if operation.key in keys and operation.tick <= failed_at
-    ]
-    involved = {peer for op in related for peer in (op.coordinator, *op.replicas)}
-    knows_peers = bool(related) and all(operation.replicas for operation in related)
-    stopped = {
-        peer for added in actions if added.kind in ("crash", "leave") for peer in added.peers
-    }
-    # A lost copy or write stays lost, so every step counts since the key was last seen intact.
-    created_at = min([plan.starts_at, *(operation.tick for operation in related)])
-    since = max(created_at, min(plan.prepared_at, intact_at or 0))
-    formed_at = scenario.peers // scenario.starts_per_tick + scenario.t_fail
+    test = _StoreTest(scenario, plan, failed_at, batches, intact_at)
+    stopped: set[int] = set()
+    for added in actions:
+        if added.kind in ("crash", "leave"):
+            stopped |= added.peers
 
     def has_touched(added: AddedAction) -> bool:
-        if isinstance(action := added.action, ClientOperation):
-            is_counted = action.kind == plan.subject and action.key in counted_keys
-            return is_counted or (action.writes and action.key in keys)
+        if isinstance(added.action, ClientOperation):
+            return test.is_touched_by_operation(added.action)
         if len(stopped) > 1 and added.peers & stopped:
             return True  # Together with the test's own crashes, too few peers may be left.
+        return test.is_touched_by_fault(added)
+
+    return _first_premise(scenario, plan, list(filter(has_touched, actions)))
+
+
+class _StoreTest:
+    """The keys, peers and ticks on which a failed store check depends. See `store_premise`."""
+
+    def __init__(
+        self,
+        scenario: Scenario,
+        plan: CheckPlan,
+        failed_at: int,
+        batches: OperationBatches,
+        intact_at: int | None,
+    ) -> None:
+        self._scenario = scenario
+        self._kind = plan.subject
+        tested = batches.by_check[plan.id].operations
+        self._keys = {operation.key for operation in tested if operation.tick <= failed_at}
+        self._counted_keys = {operation.key for operation in batches.by_kind[plan.subject]}
+        self._operations = [
+            operation
+            for operation in chain.from_iterable(batches.by_kind.values())
+            if operation.key in self._keys and operation.tick <= failed_at
+        ]
+        self._peers = {peer for op in self._operations for peer in (op.coordinator, *op.replicas)}
+        # A lost copy or write stays lost, so every step counts since the key was last seen intact.
+        created_at = min([plan.starts_at, *(operation.tick for operation in self._operations)])
+        self._since = max(created_at, min(plan.prepared_at, intact_at or 0))
+
+    def is_touched_by_operation(self, operation: ClientOperation) -> bool:
+        if operation.kind == self._kind and operation.key in self._counted_keys:
+            return True  # The check counts its log lines.
+        return operation.writes and operation.key in self._keys
+
+    def is_touched_by_fault(self, added: AddedAction) -> bool:
+        scenario = self._scenario
+        formed_at = scenario.peers // scenario.starts_per_tick + scenario.t_fail
         if added.kind in ("crash", "leave") and added.action.tick <= formed_at:
             return True  # The group may never have formed.
+        if not _is_felt_at(scenario, added, self._since):
+            return False
         if added.kind == "pause" and added.action.tick <= INSERT_TICK + scenario.schedule_delay:
-            return _is_felt_at(scenario, added, since)  # A store may wait for all first members.
-        is_near = not (knows_peers and added.peers) or not involved.isdisjoint(added.peers)
-        return is_near and _is_felt_at(scenario, added, since)
+            return True  # A store may wait for all first members.
+        return self._may_involve(added.peers)
 
-    return _first_premise(scenario, plan, [*filter(has_touched, actions)])
+    def _may_involve(self, peers: frozenset[int]) -> bool:
+        """Return whether the test may use one of `peers`. An empty set stands for any peer."""
+        if not peers or not self._operations:
+            return True
+        are_replicas_known = all(operation.replicas for operation in self._operations)
+        return not are_replicas_known or not self._peers.isdisjoint(peers)
 
 
 def _is_felt_at(scenario: Scenario, added: AddedAction, tick: int) -> bool:
@@ -115,4 +160,7 @@ def _first_premise(scenario: Scenario, plan: CheckPlan, actions: Sequence[AddedA
     """Return the premise that `actions` changed. A certain change comes first, then the latest."""
     premises = premises_of(plan, scenario)
     ranked = sorted(actions, key=lambda added: (is_certain(plan, added.kind), added.began_at))
-    return next((premises[added.kind] for added in reversed(ranked) if added.kind in premises), "")
+    for added in reversed(ranked):
+        if added.kind in premises:
+            return premises[added.kind]
+    return ""

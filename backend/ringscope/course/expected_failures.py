@@ -27,22 +27,24 @@ def with_expected_failures(
         crash_tick: The tick of that crash, or None if unknown. It keeps an operation that a user
             added in another tick from being mistaken for the test's.
     """
+    checks = []
+    for check in section.checks:
+        if check.id in _OF_INVALID_KEY or check.id in _WITHOUT_QUORUM:
+            expected = _list_expected(check, operations, crash_tick)
+            checks.append(
+                replace(check, expected_failures=tuple(op.transaction for op in expected))
+            )
+        else:
+            checks.append(check)
+    return Section.of(checks)
 
-    def expected(check: Check) -> Sequence[OperationStarted]:
-        if check.passed is False:
-            return ()
-        if kind := _OF_INVALID_KEY.get(check.id):
-            return [op for op in operations if op.kind == kind and op.key == INVALID_KEY]
-        if kind := _WITHOUT_QUORUM.get(check.id):
-            third = [op for op in operations if op.kind == kind][2:3]
-            return [op for op in third if crash_tick in (None, op.tick)]
-        return ()
 
-    return Section.of(
-        [
-            replace(check, expected_failures=tuple(op.transaction for op in expected(check)))
-            if check.id in _OF_INVALID_KEY or check.id in _WITHOUT_QUORUM
-            else check
-            for check in section.checks
-        ]
-    )
+def _list_expected(
+    check: Check, operations: Sequence[OperationStarted], crash_tick: int | None
+) -> list[OperationStarted]:
+    if check.passed is False:
+        return []
+    if kind := _OF_INVALID_KEY.get(check.id):
+        return [op for op in operations if op.kind == kind and op.key == INVALID_KEY]
+    third = [op for op in operations if op.kind == _WITHOUT_QUORUM[check.id]][2:3]
+    return [op for op in third if crash_tick in (None, op.tick)]

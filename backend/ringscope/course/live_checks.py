@@ -6,11 +6,10 @@ and `passed` stay as the course's rules give them.
 """
 
 from collections.abc import Sequence
-from math import inf
 
 from msgspec.structs import replace
 
-from ringscope.course.added_actions import AddedActions
+from ringscope.course.added_actions import AddedAction, AddedActions
 from ringscope.course.changed_premises import membership_premise, store_premise
 from ringscope.course.expected_failures import with_expected_failures
 from ringscope.course.official import GRADED_PEERS
@@ -63,9 +62,8 @@ class LiveChecks:
             if result.decided_at == 0 and check.passed is False:  # The code is not valid.
                 checks.append(replace(timed, result_at=0))
             else:
-                checks.append(
-                    self._with_premise(plan, self._with_result(plan, timed, tick), changes, tick)
-                )
+                with_result = self._with_result(plan, timed, tick)
+                checks.append(self._with_premise(plan, with_result, changes, tick))
         if mp1.checks:
             return Section.of(checks), mp2
         started = [op for op in self._batches.by_kind[self._plans[0].subject] if op.tick < tick]
@@ -98,28 +96,39 @@ class LiveChecks:
     def _with_premise(
         self, plan: CheckPlan, check: Check, changes: Sequence[PropertyChange], tick: int
     ) -> Check:
-        failed_at = None if check.passed or check.provisional else check.result_at
-        if failed_at is None or not (actions := self._added.until(failed_at)):
+        failed_at = check.result_at
+        if check.passed or check.provisional or failed_at is None:
             return check
-        errors = (c.tick for c in changes if c.kind == "exception" and c.standing == "violated")
-        if next(errors, inf) <= min(added.began_at or 0 for added in actions):
-            return check  # The peers' code had crashed by itself, so no action is known to matter.
+        actions = self._added.until(failed_at)
+        # If the peers' code had crashed by itself, no action is known to matter.
+        if not actions or _has_crashed_before(actions, changes):
+            return check
         if plan.is_membership:
             so_far = [change for change in changes if change.tick <= tick]
             is_final = tick >= self._scenario.ticks
             premise = membership_premise(self._scenario, plan, actions, so_far, is_final=is_final)
             return replace(check, changed_premise=premise)
         if (plan.id, failed_at) not in self._store_premises:
-            passed_starts = [
-                earlier.starts_at
-                for earlier in self._plans
-                if earlier.needs_success
-                and earlier.starts_at < plan.starts_at
-                and self._history.result(earlier, failed_at + 1)
-            ]
-            intact_at = max(passed_starts, default=None)
-            premise = store_premise(
+            intact_at = self._find_last_success(plan, failed_at)
+            self._store_premises[plan.id, failed_at] = store_premise(
                 self._scenario, plan, failed_at, actions, self._batches, intact_at
             )
-            self._store_premises[plan.id, failed_at] = premise
         return replace(check, changed_premise=self._store_premises[plan.id, failed_at])
+
+    def _find_last_success(self, plan: CheckPlan, failed_at: int) -> int | None:
+        """Return the start of the last test before `plan` that found the key intact, or None."""
+        starts = [
+            earlier.starts_at
+            for earlier in self._plans
+            if earlier.needs_success
+            and earlier.starts_at < plan.starts_at
+            and self._history.result(earlier, failed_at + 1)
+        ]
+        return max(starts, default=None)
+
+
+def _has_crashed_before(actions: Sequence[AddedAction], changes: Sequence[PropertyChange]) -> bool:
+    for change in changes:
+        if change.kind == "exception" and change.standing == "violated":
+            return change.tick <= min(added.began_at or 0 for added in actions)
+    return False

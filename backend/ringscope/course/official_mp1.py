@@ -168,26 +168,33 @@ def _accuracy(
     passed = named and not false_removals and (seen > 0 or peers == 1)
     reason: str | tuple[str, str]
     if not named:
-        seen_failed = _failed_count(failed)
         reason = (
             "one failed peer in the log",
-            f"{seen_failed}, so the rule cannot distinguish right from wrong removals",
+            f"{_failed_count(failed)}, so the rule cannot distinguish right from wrong removals",
         )
     elif false_removals:
-        first = _by_tick(false_removals)[0].text.strip()
-        reason = (
-            f"only {failed} to be removed",
-            f"{pluralize(len(false_removals), 'other removal')}{ticks_of(false_removals)}; the "
-            f"first is {first!r}",
-        )
+        reason = f"only {failed} to be removed", _describe_false_removals(false_removals)
     elif seen:
         reason = f"Only the failed peer {failed} was removed, in {pluralize(seen, 'line')}."
     else:
         reason = "No peer was removed."
         if not passed:
             reason += f" The rule needs at least one line that removes the failed peer {failed}."
-    evidence = _by_tick(false_removals) or [*failures, *_by_tick(removals)]
+    evidence = _list_accuracy_evidence(false_removals, failures, removals)
     return official_result(f"{test}.accuracy", passed, reason, evidence, decided=None)
+
+
+def _describe_false_removals(lines: Sequence[LogLine]) -> str:
+    first = _by_tick(lines)[0].text.strip()
+    return f"{pluralize(len(lines), 'other removal')}{ticks_of(lines)}; the first is {first!r}"
+
+
+def _list_accuracy_evidence(
+    false_removals: Sequence[LogLine], failures: Sequence[LogLine], removals: Sequence[LogLine]
+) -> list[LogLine]:
+    if false_removals:
+        return _by_tick(false_removals)
+    return [*failures, *_by_tick(removals)]
 
 
 def _multi_completeness(
@@ -208,12 +215,15 @@ def _multi_completeness(
         for victim, seen in counts.items()
         if seen < survivors
     ]
+    found = f"enough lines for {good} of them"
+    if lacking:
+        found += f"; removed in too few lines: {', '.join(lacking[:5])}"
+    if not failed:
+        found += "; the log has no failed peer"
     reason = (
         f"each of {pluralize(expected, 'failed peer')} to be removed in at least "
         f"{pluralize(survivors, 'line')}",
-        f"enough lines for {good} of them"
-        + (f"; removed in too few lines: {', '.join(lacking[:5])}" if lacking else "")
-        + ("" if failed else "; the log has no failed peer"),
+        found,
     )
     points = _share(good, expected)
     decided = max((line.tick for line in removals), default=None) if points >= 10 else None
@@ -238,20 +248,23 @@ def _multi_accuracy(
     good = 0
     wrong = []
     for victim in split_words(failed):
-        good += others[victim] == wanted
-        if others[victim] != wanted:
+        if others[victim] == wanted:
+            good += 1
+        else:
             wrong.append(f"{pluralize(others[victim], 'removal')} of peers other than {victim}")
         if is_capped and good == expected:
             break
     false_removals = _unrelated_lines(split_words(failed), removals, peers)
-    reason = (
-        f"exactly {pluralize(wanted, 'removal')} of other peers for each failed peer",
-        f"the expected number for {good} of {expected} failed peers"
-        + (f"; {', '.join(wrong[:5])}" if wrong else "")
-        + (f"; false removal {false_removals[0].text.strip()!r}" if false_removals else ""),
-    )
-    points = _share(good, expected) if expected else 10 * (not removals)
-    evidence = _by_tick(false_removals) or [*failures, *_by_tick(removals)]
+    found = f"the expected number for {good} of {expected} failed peers"
+    if wrong:
+        found += f"; {', '.join(wrong[:5])}"
+    if false_removals:
+        found += f"; false removal {false_removals[0].text.strip()!r}"
+    reason = f"exactly {pluralize(wanted, 'removal')} of other peers for each failed peer", found
+    points = _share(good, expected)
+    if not expected and removals:
+        points = 0  # No peer fails, so every removal is false.
+    evidence = _list_accuracy_evidence(false_removals, failures, removals)
     return official_result("multi.accuracy", points, reason, evidence, decided=None)
 
 

@@ -5,6 +5,7 @@ operations, and the script counts result lines in the time windows between them.
 """
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from ringscope.course.rubric import OfficialResult, official_result, ticks_of
 from ringscope.course.shell import (
@@ -117,26 +118,36 @@ def _success_per_key(
             f"{pluralize(len(successes), f'{verb} success line')}."
         )
     else:
+        found = f"{len(successes)}{ticks_of(successes)}"
+        if wrong:
+            found += f"; key {wrong.key} has {wrong.lines}"
         reason = (
             f"{total} {verb} success lines, {RESULT_LINES} for each of "
             f"{pluralize(expected, f'{verb} operation')}",
-            f"{len(successes)}{ticks_of(successes)}"
-            + (f"; key {wrong[0]} has {wrong[1]}" if wrong else ""),
+            found,
         )
     evidence: Sequence[LogLine] = successes[-RESULT_LINES:]
     if wrong is not None:
-        about = grep(wrong[0])
+        about = grep(wrong.key)
         evidence = [line for line in (*operations, *successes) if about(line.text)]
     return official_result(check, passed, reason, evidence, decided=_end_tick(operations, timeout))
 
 
-def _miscounted_key(keys: Sequence[str], successes: Sequence[LogLine]) -> tuple[str, int] | None:
-    """Return (key, count) for the first key that is not in exactly four `successes`, or None.
+class _KeyCount(NamedTuple):
+    key: str
+    lines: int
+
+
+def _miscounted_key(keys: Sequence[str], successes: Sequence[LogLine]) -> _KeyCount | None:
+    """Return the first key that is not in exactly four `successes`, or None.
 
     A successful operation logs four lines: one on each of three replicas, and the coordinator's.
     """
     counts = count_matches(keys, [line.text for line in successes])
-    return next(((key, counts[key]) for key in keys if counts[key] != RESULT_LINES), None)
+    for key in keys:
+        if counts[key] != RESULT_LINES:
+            return _KeyCount(key, counts[key])
+    return None
 
 
 class _SixOperations:

@@ -58,8 +58,10 @@ def find_kind(action: type[Action]) -> ActionKind | None:
     """Return the kind of an action, or None for an action that only ends a fault."""
     if not issubclass(action, Fault):
         return "operation"
-    listed = next((kind for base, kind in _KINDS.items() if issubclass(action, base)), None)
-    return listed or ("crash" if action.does == "crashes" else None)
+    for base, kind in _KINDS.items():
+        if issubclass(action, base):
+            return kind
+    return "crash" if action.does == "crashes" else None
 
 
 def premises_of(plan: CheckPlan, scenario: Scenario) -> dict[ActionKind, str]:
@@ -88,11 +90,11 @@ def premises_of(plan: CheckPlan, scenario: Scenario) -> dict[ActionKind, str]:
 
 def is_certain(plan: CheckPlan, kind: ActionKind) -> bool:
     """Return whether every action of this kind changes the lines that the check counts."""
-    return (plan.subject, kind) in (
-        ("join", "join"),
-        ("accuracy", "leave"),
-        ("accuracy", "crash"),
-    ) or (kind == "crash" and plan.id in ("single.completeness", "drop.completeness"))
+    if plan.subject == "join":
+        return kind == "join"
+    if plan.subject == "accuracy":
+        return kind in ("leave", "crash")
+    return kind == "crash" and plan.id in ("single.completeness", "drop.completeness")
 
 
 def list_premises(scenario: Scenario) -> list[Premise]:
@@ -124,10 +126,14 @@ def list_operation_premises(scenario: Scenario, seed: int) -> list[Premise]:
     keys = sorted(key for other, key in counted or () if other == kind)
     # The lines of the tested kind are counted until the end of the run. Other writes only matter
     # if they change a key before its test.
-    premises = [Premise(text, [kind.upper()], checks, False, True, keys)]
+    premises = [
+        Premise(text, [kind.upper()], checks, is_certain=False, outlasts_test=True, keys=keys)
+    ]
     if keys:
         writes = [name.upper() for name, cls in OPERATIONS.items() if cls.writes and name != kind]
-        premises.append(Premise(text, writes, checks, False, False, keys))
+        premises.append(
+            Premise(text, writes, checks, is_certain=False, outlasts_test=False, keys=keys)
+        )
     return premises
 
 

@@ -17,12 +17,23 @@ from ringscope.exports.debug_log import DebugLog, LogLine, address
 from ringscope.history.properties import PropertyChange
 from ringscope.scenario import Scenario
 
+#: The tests that send all their operations in one tick.
+_BULK_TESTS = ("create", "delete")
+
 
 class _Evaluation(NamedTuple):
     """A check's result for the log so far, and for that log with the operations still to come."""
 
     official: OfficialResult
     projected: OfficialResult
+
+    @property
+    def is_stable(self) -> bool:
+        """Whether the operations that are still to come leave the result as it is."""
+        return (
+            self.official.decided_at == self.projected.decided_at
+            and self.official.check.passed == self.projected.check.passed
+        )
 
 
 class ResultHistory:
@@ -108,31 +119,35 @@ class ResultHistory:
             return self._evaluate(tick)[plan.id].official.check.passed
         if tick <= plan.starts_at:
             return None
-        batch = self._batches[plan.id]
-        is_closed = tick > plan.closes_at
-        has_ended = batch.ended_at is not None and batch.ended_at < tick
-        is_bulk = plan.subject in ("create", "delete")
         deadline = plan.starts_at + self._scenario.operation_timeout
-        if is_bulk and tick <= deadline and not (has_ended or is_closed):
+        if plan.subject in _BULK_TESTS and tick <= deadline and not self._is_over(plan, tick):
             return None  # This saves evaluations of a log that may have a million lines.
-        official, projected = self._evaluate(tick)[plan.id]
-        decided_at = official.decided_at
-        if decided_at is not None and tick > decided_at:
+        evaluation = self._evaluate(tick)[plan.id]
+        official = evaluation.official
+        if official.decided_at is not None and tick > official.decided_at:
             # After an added operation, the test's next operation can still reverse the result.
-            is_stable = (decided_at, official.check.passed) == (
-                projected.decided_at,
-                projected.check.passed,
-            )
-            return official.check.passed if is_stable else None
+            return official.check.passed if evaluation.is_stable else None
         if plan.is_membership:
             return self._membership_result(plan, official.check, tick)
-        if is_bulk and decided_at is not None and decided_at > deadline + 1:
-            # An added operation has reopened the check. The earlier result stays until it is over.
-            return self._result_before_reopening(plan, decided_at - (deadline + 1 - plan.starts_at))
-        if projected.check.passed:
-            return True if has_ended or is_closed else None
-        is_conclusive = batch.conclusive_at is not None and batch.conclusive_at < tick
-        return False if is_conclusive or is_closed else None
+        return self._store_result(plan, evaluation, tick)
+
+    def _is_over(self, plan: CheckPlan, tick: int) -> bool:
+        """Return whether the test's operations have ended, or its lines no longer count."""
+        ended_at = self._batches[plan.id].ended_at
+        return tick > plan.closes_at or (ended_at is not None and ended_at < tick)
+
+    def _store_result(self, plan: CheckPlan, evaluation: _Evaluation, tick: int) -> bool | None:
+        decided_at = evaluation.official.decided_at
+        if plan.subject in _BULK_TESTS and decided_at is not None:
+            last_start = decided_at - self._scenario.operation_timeout - 1
+            if last_start > plan.starts_at:
+                # An added operation has reopened the check. The earlier result stays until its end.
+                return self._result_before_reopening(plan, last_start)
+        if evaluation.projected.check.passed:
+            return True if self._is_over(plan, tick) else None
+        conclusive_at = self._batches[plan.id].conclusive_at
+        is_conclusive = conclusive_at is not None and conclusive_at < tick
+        return False if is_conclusive or tick > plan.closes_at else None
 
     def _result_before_reopening(self, plan: CheckPlan, tick: int) -> bool | None:
         # Skip a whole series of added operations, without evaluating the log for each.
@@ -147,23 +162,27 @@ class ResultHistory:
         if plan.subject == "join":
             has_newcomer = self._newcomer_tick is not None and self._newcomer_tick < tick
             return check.passed if check.passed or has_newcomer else None
-        changes = [change for change in self._changes if change.tick <= tick]
-        are_lists_repaired = any(
-            (change.name, change.standing) == ("completeness", "holds")
-            for change in changes
-            if change.tick > plan.starts_at + 1
-        )
+        are_lists_repaired = self._has_become("completeness", "holds", plan.starts_at + 1, tick)
         _, completeness, *_ = self._evaluate(tick).values()
         if check.passed:
             return True if are_lists_repaired or completeness.official.check.passed else None
         # A slow detector still gets its points, so only what cannot be undone is a failure.
-        has_extra_crash = bisect_left(self._crash_ticks, tick) > 1
-        if are_lists_repaired or (has_extra_crash and not plan.id.startswith("multi.")):
+        if are_lists_repaired:
             return False
-        has_false_removal = plan.subject == "accuracy" and any(
-            (change.name, change.standing) == ("accuracy", "violated") for change in changes
+        has_extra_crash = bisect_left(self._crash_ticks, tick) > 1
+        if has_extra_crash and not plan.id.startswith("multi."):
+            return False
+        if plan.subject == "accuracy" and self._has_become("accuracy", "violated", -1, tick):
+            return False
+        return None
+
+    def _has_become(self, name: str, standing: str, after: int, until: int) -> bool:
+        """Return whether a property got `standing` after the tick `after`, and by `until`."""
+        return any(
+            change.name == name and change.standing == standing
+            for change in self._changes
+            if after < change.tick <= until
         )
-        return False if has_false_removal else None
 
     def _evaluate(self, tick: int, known: Sequence[OfficialResult] = ()) -> dict[str, _Evaluation]:
         count, started = bisect_left(self._line_ticks, tick), bisect_left(self._window_starts, tick)
@@ -176,7 +195,7 @@ class ResultHistory:
             ]
             projected = evaluate_rules(self._scenario, lines + coming) if coming else official
             self._evaluations[count, started] = {
-                pair[0].check.id: _Evaluation(*pair)
-                for pair in zip(official, projected, strict=True)
+                so_far.check.id: _Evaluation(so_far, later)
+                for so_far, later in zip(official, projected, strict=True)
             }
         return self._evaluations[count, started]

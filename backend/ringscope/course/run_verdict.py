@@ -196,11 +196,23 @@ def run_report(
         lacking = [] if is_test else lacking_evidence(scenario, properties)
         return _with_properties(replace(report, properties=checks), run.name, properties, lacking)
     if errors.events:
-        check_id, title, tick = f"{run.name}.code", f"Code in {run.name}", errors.events[0].tick
-        reason = f"{errors.text} {POINTS_SO_FAR}" if errors.stop else errors.text
-        why = explain_stop(errors.stop) if errors.stop and errors.stop is errors.events[0] else None
-        checks.append(Check(check_id, title, 0, 0, False, reason, tick=tick, explanation=why))
+        checks.append(_check_errors(run.name, errors))
     return replace(report, properties=checks)
+
+
+def _check_errors(name: str, errors: NodeErrors) -> Check:
+    """Return the failed check for the run called `name`, in which the user's code had `errors`."""
+    first = errors.events[0]
+    reason = errors.text
+    explanation = None
+    if errors.stop:
+        reason += f" {POINTS_SO_FAR}"
+        if errors.stop is first:
+            explanation = explain_stop(errors.stop)
+    title = f"Code in {name}"
+    return Check(
+        f"{name}.code", title, 0, 0, False, reason, tick=first.tick, explanation=explanation
+    )
 
 
 def _with_properties(
@@ -245,7 +257,9 @@ class RunJudge:
         self._run, self._test, self.errors = run, course_test(run.scenario), NodeErrors()
         scenario, is_small = run.scenario, run.scenario.peers <= GRADED_PEERS
         self.log = DebugLog(store=scenario.crud_test is not None, members=is_small)
-        self.observers: list[EventObserver] = [self.errors, *([self.log] if self._test else [])]
+        self.observers: list[EventObserver] = [self.errors]
+        if self._test:
+            self.observers.append(self.log)
         self._tolerance = ToleranceJudge(scenario, is_course_test=self._test is not None)
         self.observers += self._tolerance.observers
         self._counted: CountedLog | None = None

@@ -51,14 +51,27 @@ def _plan(check_id: str, scenario: Scenario) -> CheckPlan:
     first, second, third, repaired, last = (tick + delay for tick in TEST_TICKS)
     if test in ("create", "delete"):
         start = INSERT_TICK + delay if test == "create" else first
-        return CheckPlan(check_id, test, start, last_tick, start, step == "2", step == "1")
+        return CheckPlan(
+            check_id,
+            test,
+            start,
+            last_tick,
+            start,
+            uses_missing_key=step == "2",
+            needs_success=step == "1",
+        )
     start, end = {
         "1": (first, second),
         "2": (second, third),
         "3.1": (third, repaired),
         "3.2": (repaired, last),
     }.get(step, (last, scenario.ticks))
-    closes_at, needs_success = min(end - 1, last_tick), step not in ("3.1", "5")
     return CheckPlan(
-        check_id, test, start, closes_at, min(start, third), step == "5", needs_success
+        check_id,
+        test,
+        starts_at=start,
+        closes_at=min(end - 1, last_tick),
+        prepared_at=min(start, third),
+        uses_missing_key=step == "5",
+        needs_success=step not in ("3.1", "5"),
     )
