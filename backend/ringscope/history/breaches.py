@@ -67,19 +67,9 @@ class BreachTracker:
             case FaultBegan(fault=LastingFault(may_miss=True)):
                 pass  # Until the fault takes effect, the run is the same as without it.
             case FaultBegan(fault=Fault() as fault) | FaultStruck(fault=Fault() as fault):
-                others = still_delaying(self._faults.items(), now) if assumed.delay else ()
-                does = "begins" if now == fault.tick else "takes effect"
-                for name in breached_by(fault, assumed, others):
-                    self._breach(name, now, f"{fault.text} {does}")
-                self._faults[fault] = None
+                self._begin_fault(now, fault)
             case FaultEnded(fault=Fault() as fault) if fault in self._faults:
-                self._faults[fault] = now
-                if not assumed.reordering and is_steady_delay(fault):
-                    self._breach(
-                        "reordering",
-                        now,
-                        f"{fault.text} ends, so newer messages can arrive before older ones",
-                    )
+                self._end_fault(now, fault)
             case ActionApplied(action=action) if not assumed.power_cuts and cuts_power(action):
                 self._breach(
                     "power_cuts",
@@ -96,19 +86,38 @@ class BreachTracker:
                         "partial_steps", now, f"peer {event.peer} crashes in the middle of a step"
                     )
             case PeerLeaving():
-                if event.peer in assumed.reliable:
-                    self._breach("reliable", now, f"peer {event.peer} leaves")
-                self._group.discard(event.peer)
-                self._check_size(now)
+                self._leave(now, event.peer)
             case PeerStarted():
-                if event.peer in self._crashed | self._raised and not assumed.restarts:
-                    self._breach("restarts", now, f"peer {event.peer} starts again")
-                self._crashed.discard(event.peer)
-                self._raised.discard(event.peer)
-                self._group.add(event.peer)
-                self._check_size(now)
+                self._start(now, event.peer)
             case _:
                 pass
+
+    def _begin_fault(self, now: int, fault: Fault) -> None:
+        others = still_delaying(self._faults.items(), now) if self.assumed.delay else ()
+        does = "begins" if now == fault.tick else "takes effect"
+        for name in breached_by(fault, self.assumed, others):
+            self._breach(name, now, f"{fault.text} {does}")
+        self._faults[fault] = None
+
+    def _end_fault(self, now: int, fault: Fault) -> None:
+        self._faults[fault] = now
+        if not self.assumed.reordering and is_steady_delay(fault):
+            cause = f"{fault.text} ends, so newer messages can arrive before older ones"
+            self._breach("reordering", now, cause)
+
+    def _leave(self, now: int, peer: int) -> None:
+        if peer in self.assumed.reliable:
+            self._breach("reliable", now, f"peer {peer} leaves")
+        self._group.discard(peer)
+        self._check_size(now)
+
+    def _start(self, now: int, peer: int) -> None:
+        if peer in self._crashed | self._raised and not self.assumed.restarts:
+            self._breach("restarts", now, f"peer {peer} starts again")
+        self._crashed.discard(peer)
+        self._raised.discard(peer)
+        self._group.add(peer)
+        self._check_size(now)
 
     def _crash(self, now: int, peer: int) -> None:
         crashed = self._crashed
@@ -116,9 +125,9 @@ class BreachTracker:
         if peer in self.assumed.reliable:
             self._breach("reliable", now, f"peer {peer} crashes")
         self.most_crashed = max(self.most_crashed, len(crashed))
-        if self.assumed.crashes is not None and len(crashed) > self.assumed.most_crashed(
-            len(self._group)
-        ):
+        if self.assumed.crashes is None:
+            return
+        if len(crashed) > self.assumed.most_crashed(len(self._group)):
             self._breach(
                 "crashes", now, f"{peer_set(crashed)} {verb(len(crashed), 'is', 'are')} down"
             )

@@ -91,7 +91,7 @@ class Comparison(msgspec.Struct, frozen=True):
     def __repr__(self) -> str:
         """Format the comparison like a diff: `-` lines are only in run a, `+` lines only in b."""
         rules = ", ".join(f"{rule.name} ({rule.a} and {rule.b})" for rule in self.settings)
-        note = rules and f" These settings differ between the runs: {rules}."
+        note = f" These settings differ between the runs: {rules}." if rules else ""
         if self.differ_at is None:
             return f"Runs {self.a} and {self.b} are the same up to tick {self.until}.{note}"
         lines = [
@@ -112,12 +112,11 @@ class Comparison(msgspec.Struct, frozen=True):
     def _repr_html_(self) -> str:
         lines = repr(self).split("\n")
         shown = phrasing.pre_html("\n".join(lines[:_UNFOLDED_LINES]))
-        if not (rest := lines[_UNFOLDED_LINES:]):
+        rest = lines[_UNFOLDED_LINES:]
+        if not rest:
             return shown
-        more, folded = (
-            phrasing.pluralize(len(rest), "more line"),
-            phrasing.pre_html("\n".join(rest)),
-        )
+        more = phrasing.pluralize(len(rest), "more line")
+        folded = phrasing.pre_html("\n".join(rest))
         return f"{shown}<details><summary>{more}</summary>{folded}</details>"
 
 
@@ -185,10 +184,20 @@ def compare(
 
 def changed_settings(a: tuple[Scenario, int], b: tuple[Scenario, int]) -> list[SettingDifference]:
     """Return the settings that differ between two (scenario, seed) pairs, including the seed."""
-    names = {**a[0].settings, **b[0].settings}
-    rules = [(name, a[0].value_of(name), b[0].value_of(name)) for name in names]
-    values = [rule for rule in rules if rule[0] != "SEED"] + [("SEED", a[1], b[1])]
-    return [SettingDifference(name, f"{a}", f"{b}") for name, a, b in values if a != b]
+    scenario_a, seed_a = a
+    scenario_b, seed_b = b
+    names = {**scenario_a.settings, **scenario_b.settings}
+    values = [
+        (name, scenario_a.value_of(name), scenario_b.value_of(name))
+        for name in names
+        if name != "SEED"
+    ]
+    values.append(("SEED", seed_a, seed_b))
+    return [
+        SettingDifference(name, f"{value_a}", f"{value_b}")
+        for name, value_a, value_b in values
+        if value_a != value_b
+    ]
 
 
 def divergence_ticks(a: Sequence[Action], b: Sequence[Action]) -> list[int]:
@@ -273,7 +282,9 @@ def _as_of(operation: OperationView, until: int) -> OperationView:
 
 def _end(operation: OperationView | None) -> object:
     """Return the outcome and the final value. An operation that is still running has neither."""
-    return operation and (operation.outcome, operation.outcome and operation.value)
+    if operation is None:
+        return None
+    return operation.outcome, operation.value if operation.outcome else None
 
 
 def _outcome_text(operation: OperationView | None) -> str:

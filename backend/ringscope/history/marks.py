@@ -221,12 +221,14 @@ class MarkBuilder:
         self._peer_changed(event.tick, "leaving", event.peer)
 
     def _action_applied(self, event: ActionApplied) -> None:
-        if isinstance(action := event.action, Forget):
+        action = event.action
+        if isinstance(action, Forget):
             mark = new_mark(event.tick, "forgotten", action.peer, injected=event.injected)
             self.marks.append(mark)
-        for index, incident in self._peer_incidents.items() if event.injected else ():
-            if incident.action is action:
-                self.marks[index] = replace(self.marks[index], injected=True)
+        if event.injected:
+            for index, incident in self._peer_incidents.items():
+                if incident.action is action:
+                    self.marks[index] = replace(self.marks[index], injected=True)
         self._peer_incidents.clear()
 
     # --- detection -------------------------------------------------------------------------------

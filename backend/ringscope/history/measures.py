@@ -167,7 +167,8 @@ class detection(Measure):
                 for peer in dict.fromkeys(map(int, event.members)):
                     if peer in self._crashed:
                         took = event.tick - self._crashed[peer]
-                        self._first_removed += [] if peer in self._last_removal else [took]
+                        if peer not in self._last_removal:
+                            self._first_removed.append(took)
                         self._last_removal[peer] = took
                 self._finish_detected()
             case _:
@@ -293,7 +294,8 @@ class traffic(Measure):
         is_steady = event.tick >= self.scenario.capabilities.settle_ticks
         if isinstance(event, BytesSent):
             self._bytes += event.count
-            self._steady_bytes += event.count * is_steady
+            if is_steady:
+                self._steady_bytes += event.count
         elif isinstance(event, TickEnded) and is_steady:
             self._steady_turns += int(np.count_nonzero(self._membership.up))
         if not isinstance(event, MessagesSent):
@@ -460,7 +462,9 @@ class hops(Measure):
         for number, operation in enumerate(event.transactions):
             if operation in self._reached:
                 source, target = event.sources[number], event.targets[number]
-                length = self._reached[operation][source] + (source != target)
+                length = self._reached[operation][source]
+                if source != target:
+                    length += 1
                 self._sent[event.tick, number] = operation, target, length
                 if event.arrivals[number] > 0:
                     self._due[event.arrivals[number]].add((event.tick, number))
@@ -504,7 +508,8 @@ class staleness(Measure):
                 if found and self.scenario.workload:
                     found = as_text(json.loads(found))
                 self._reads += 1
-                self._stale += self._writes.is_older(event.key, found, self._expected.pop(read))
+                if self._writes.is_older(event.key, found, self._expected.pop(read)):
+                    self._stale += 1
             case _:
                 pass
 

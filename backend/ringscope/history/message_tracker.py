@@ -190,7 +190,10 @@ class MessageTracker:
         received: list[TracedMessage] = []
         undelivered: list[TracedMessage] = []
         for message in self._arrivals(tick):
-            (received if tick.peers_up[message.target - 1] else undelivered).append(message)
+            if tick.peers_up[message.target - 1]:
+                received.append(message)
+            else:
+                undelivered.append(message)
         sent: list[TracedMessage] = []
         for event in tick.traffic:
             if type(event) is MessagesSent:
@@ -199,7 +202,10 @@ class MessageTracker:
         for message in sent:
             # `CourseNet` can deliver a message in the tick in which it is sent.
             if message.arrival == now:
-                (received if tick.peers_up[message.target - 1] else undelivered).append(message)
+                if tick.peers_up[message.target - 1]:
+                    received.append(message)
+                else:
+                    undelivered.append(message)
             elif message.fate not in (LOST, CUT):
                 position = message.layer, message.tick, message.number
                 self.in_flight[position] = message
@@ -427,9 +433,8 @@ class MessageSelection:
         if query.key is not None:
             found &= bool(event.keys)
             for number in np.flatnonzero(found).tolist():
-                found[number] = query.key in traced_message(event, number).keys_concerned(
-                    self._operations
-                )
+                keys = traced_message(event, number).keys_concerned(self._operations)
+                found[number] = query.key in keys
         return found
 
 

@@ -7,7 +7,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import NamedTuple
 
 from ringscope.events import (
@@ -97,16 +97,23 @@ class NodeStateTracker:
         Such an attribute switches among a few values, preferably strings. If the node describes its
         own progress with `Node.say`, only typical names such as `role` or `phase` are accepted.
         """
-        values = {
-            name: {entry.value for seen in peers.values() for entry in seen}
-            for name, peers in self._values.items()
-            if any(entry.time > entry.started for seen in peers.values() for entry in seen)
-        }
+        values = self._list_changing_values()
         if self.said:  # The node's own sentences describe everything except its role.
             values = {name: values[name] for name in ROLE_ATTRIBUTES if name in values}
         few = [name for name, seen in values.items() if 1 < len(seen) <= _MAX_STATE_VALUES]
         words = [name for name in few if any(isinstance(value, str) for value in values[name])]
-        return (words or [*filter(self._mostly_lasts, few)])[:_MAX_STATES]
+        if words:
+            return words[:_MAX_STATES]
+        return list(filter(self._mostly_lasts, few))[:_MAX_STATES]
+
+    def _list_changing_values(self) -> dict[str, set[AttributeValue]]:
+        """Return all values of each attribute that some peer has set after its start."""
+        values = {}
+        for name, peers in self._values.items():
+            entries = list(chain.from_iterable(peers.values()))
+            if any(entry.time > entry.started for entry in entries):
+                values[name] = {entry.value for entry in entries}
+        return values
 
     def _mostly_lasts(self, name: str) -> bool:
         """Return whether at least half of the attribute's values last `_LASTING_TICKS` or longer.
@@ -131,13 +138,13 @@ class NodeStateTracker:
         An example is the term that increases when a peer becomes leader. Attributes whose value is
         the peer's own number come last.
         """
-        new = {
-            name: value
-            for name in self._values
-            if name != change.name
-            for value in [self.value(name, change.peer, change.time)]
-            if value not in (None, self.value(name, change.peer, change.since - 1))
-        }
+        new: dict[str, AttributeValue] = {}
+        for name in self._values:
+            if name == change.name:
+                continue
+            value = self.value(name, change.peer, change.time)
+            if value not in (None, self.value(name, change.peer, change.since - 1)):
+                new[name] = value
         return dict(sorted(new.items(), key=lambda item: item[1] == change.peer))
 
     def changes(self) -> list[StateChange]:

@@ -139,7 +139,9 @@ class Wait(NamedTuple):
         return tuple(f"FORGET {peer}" for peer in self.down if is_enough)
 
     def _refer_to(self, peers: Sequence[int]) -> str:
-        return pronoun(peers) if [*peers] == [*self.awaited] and not self.wiped else peer_set(peers)
+        if list(peers) == list(self.awaited) and not self.wiped:
+            return pronoun(peers)
+        return peer_set(peers)
 
 
 def _abridge(lines: Sequence[str]) -> str:
@@ -183,24 +185,17 @@ class WaitTracker:
         """
         scenario = self._scenario
         active = [obstacle for obstacle in obstacles if obstacle.incident.ended is None]
-        # A fault with an end tick needs no fix.
-        endless = [
-            obstacle
-            for obstacle in active
-            if obstacle.incident.fault and obstacle.incident.fault.end_tick is None
-        ]
-        incidents = (obstacle.incident for obstacle in endless)
-        paused = {incident.peer for incident in incidents if isinstance(incident.fault, Pause)}
-        cuts = [cut for cut in endless if isinstance(cut.incident.fault, Cut | Split)]
+        paused, cuts = _list_endless(active)
         needed = self.quorum(max(scenario.read_quorum, scenario.write_quorum))
         side = _largest_side(self.roster - self.crashed - paused, cuts, needed)
         if len(side) < needed:
             return self.wait_for(sorted(self.roster - side), "quorum", active)
         reports = (report for report in self._reported.values() if report.peer not in paused)
+        # We ignore peers that were just restarted or forgotten, because that wait ends soon.
+        may_be_missing = self.roster if active else self.crashed
         # A peer that waits after an outage hands no keys over, so its report is the root cause.
         for report in sorted(reports, key=lambda report: report.reason != "outage"):
-            # We ignore peers that were just restarted or forgotten, because that wait ends soon.
-            awaited = [p for p in report.awaited if p in (self.roster if active else self.crashed)]
+            awaited = [peer for peer in report.awaited if peer in may_be_missing]
             if awaited:
                 return self.wait_for(awaited, report.reason, active)._replace(wiped=report.wiped)
         return None
@@ -227,6 +222,21 @@ class WaitTracker:
         )
         can_forget = self._scenario.rules >= ROSTER and bool(self.running)
         return Wait(awaited, reason, sorted(down), can_forget, paused=sorted(paused), is_cut=is_cut)
+
+
+def _list_endless(active: Sequence["Obstacle"]) -> tuple[set[int], list["Obstacle"]]:
+    """Return the paused peers and the cuts, except for faults that will end without a fix."""
+    paused = set()
+    cuts = []
+    for obstacle in active:
+        fault = obstacle.incident.fault
+        if fault is None or fault.end_tick is not None:
+            continue
+        if isinstance(fault, Pause):
+            paused.add(fault.peer)
+        elif isinstance(fault, Cut | Split):
+            cuts.append(obstacle)
+    return paused, cuts
 
 
 def _largest_side(peers: set[int], cuts: Sequence["Obstacle"], enough: int) -> set[int]:

@@ -257,11 +257,14 @@ class PropertyMonitor:
         elif isinstance(event, ActionRejected):
             self._rejected.append(event)
         elif isinstance(event, RunStarted):
-            self._seed = event.seed or 0
-            if self._context is None and event.scenario:
-                # The text of a stored run may not name its rules.
-                rules = rules_of(event.engine)
-                self._begin(parse_scenario(event.scenario, event.name, rules=rules))
+            self._on_run_started(event)
+
+    def _on_run_started(self, event: RunStarted) -> None:
+        self._seed = event.seed or 0
+        if self._context is None and event.scenario:
+            # The text of a stored run may not name its rules.
+            rules = rules_of(event.engine)
+            self._begin(parse_scenario(event.scenario, event.name, rules=rules))
 
     def rule_of(self, name: str) -> str:
         """Return a sentence that states what the property called `name` requires."""
@@ -274,7 +277,9 @@ class PropertyMonitor:
         A user's invariant that is true only because its variables never changed counts as "holds".
         """
         last = self._last.get(name)
-        return None if last is None else "holds" if last.unchanged else last.standing
+        if last is None:
+            return None
+        return "holds" if last.unchanged else last.standing
 
     @builtins.property
     def seems_idle(self) -> bool:
@@ -342,7 +347,8 @@ class PropertyMonitor:
     def _postpone(self) -> None:
         for prop in [prop for prop in self._due if prop.can_wait()]:
             if prop not in self._postponed:
-                if (last := self._last[prop.name]).standing == "violated" or last.kind == "outside":
+                last = self._last[prop.name]
+                if last.standing == "violated" or last.kind == "outside":
                     continue
                 self._postponed.add(prop)
                 self._open.pop(prop, None)
@@ -382,10 +388,11 @@ class PropertyMonitor:
         """
         if not (last.checked and verdict.checked and last.standing == verdict.standing == "holds"):
             return False
-        return (last.advice, last.unchanged) == (verdict.advice, verdict.unchanged) and (
-            not self._counts_along
-            or 0 < (verdict.checked - last.checked) * _COUNT_STEPS < last.checked
-        )
+        if last.advice != verdict.advice or last.unchanged != verdict.unchanged:
+            return False
+        if not self._counts_along:
+            return True
+        return 0 < (verdict.checked - last.checked) * _COUNT_STEPS < last.checked
 
     def _record(self, tick: int, name: str, verdict: Verdict, cures: tuple[Cure, ...]) -> None:
         self._last[name] = verdict

@@ -262,7 +262,8 @@ class WorkloadConsistency(Property):
             self._answers.on_event(event)
             return
         known = self._answers.objects.get(event.key)
-        self._checked -= len(known.checked_by) if known else 0
+        if known:
+            self._checked -= len(known.checked_by)
         self._answers.on_event(event)
         history = self._answers.objects[event.key]
         self._checked += len(history.checked_by)

@@ -66,24 +66,23 @@ class Detection(Property):
         return len(self._detected) + len(self._pending)
 
     def judge(self, now: int) -> Verdict:
-        late = [
-            (self._deadline(pending), pending)
-            for pending in self._pending.values()
-            if self._observers_listing(pending)
-        ]
-        due, crash = min(late, key=lambda pair: pair[0], default=(now, None))
-        if crash and due <= now and not self._violation:
-            self._violation = self._verdict_on(crash, is_missed=True)
+        listed = [crash for crash in self._pending.values() if self._observers_listing(crash)]
+        urgent = min(listed, key=self._deadline, default=None)
+        if urgent and self._deadline(urgent) <= now and not self._violation:
+            self._violation = self._verdict_on(urgent, is_missed=True)
         if self._violation:
             return self._violation
-        for expired in [
-            pending for pending in self._pending.values() if pending.tick + self._all <= now
-        ]:
-            self._close(self._pending.pop(expired.peer))
+        for crash in list(self._pending.values()):
+            if crash.tick + self._all <= now:
+                self._close(self._pending.pop(crash.peer))
         # Until the second bound, a late message may bring a crashed peer back into a list.
-        ends = [pending.tick + self._all for pending in self._pending.values()]
-        self.looks_again, self.open_until = bool(ends), min([due] if crash else ends or [now]) - 1
-        return self._verdict_on(crash, is_missed=False) if crash else self._judge_sound()
+        self.looks_again = bool(self._pending)
+        if urgent:
+            self.open_until = self._deadline(urgent) - 1
+            return self._verdict_on(urgent, is_missed=False)
+        ends = [crash.tick + self._all for crash in self._pending.values()]
+        self.open_until = min(ends, default=now) - 1
+        return self._judge_sound()
 
     def _seconds(self, ticks: int) -> str:
         return seconds_of(ticks, self.context.scenario.capabilities.tick_ms or 0)
@@ -107,25 +106,26 @@ class Detection(Property):
     def _verdict_on(self, crash: _Crash, is_missed: bool) -> Verdict:
         observer = self._observers_listing(crash)[0]
         bound = self._seconds(self._deadline(crash) - crash.tick)
-        state = (
-            f"peer {observer} still lists peer {crash.peer}"
-            if crash.removals
-            else "no member has removed it yet"
-        )
-        text = f"Peer {crash.peer} crashed at tick {crash.tick}, and {state}. "
-        text += (
-            "The time limit for "
-            f"{'removing it from all lists' if crash.removals else 'the first removal'} is "
-            f"{bound}."
+        if crash.removals:
+            state = f"peer {observer} still lists peer {crash.peer}"
+            step = "removing it from all lists"
+        else:
+            state = "no member has removed it yet"
+            step = "the first removal"
+        text = (
+            f"Peer {crash.peer} crashed at tick {crash.tick}, and {state}. "
+            f"The time limit for {step} is {bound}."
         )
         peers = observer, crash.peer
         return Verdict("violated" if is_missed else "open", text, None, "still-listed", peers)
 
     def _judge_sound(self) -> Verdict:
         every = (*self._detected, *self._pending.values())
-        if not (times := [pending.removals for pending in every if pending.removals]):
+        times = [crash.removals for crash in every if crash.removals]
+        if not times:
             return unchecked("No peer that was in a member list has crashed and stayed down.")
-        first, last = (self._seconds(max(removals[at] for removals in times)) for at in (0, -1))
+        first = self._seconds(max(removals[0] for removals in times))
+        last = self._seconds(max(removals[-1] for removals in times))
         text = (
             f"In each checked crash, the peer was removed from at least one list within {first}, "
             f"and from all lists within {last}."

@@ -16,6 +16,7 @@ from ringscope.faults.peers import Churn, Skew
 from ringscope.faults.steps import StepCrash
 from ringscope.history.properties.property import Disturbances, Verdict, unchecked
 from ringscope.phrasing import join_words, pluralize
+from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import course_timeline
 
 #: The name of the verdict. It is not a property: it is only added at the end of an affected run.
@@ -23,6 +24,12 @@ NAME = "faults"
 RULE = "Each fault and operation of the run takes effect."
 #: The maximum number of reasons in the verdict, and of scenario lines quoted for each reason.
 _MAX_LISTED = 6
+_TOO_FEW_TICKS = (
+    "This run ends before the tick at which the course's test starts this fault. Increase TICKS."
+)
+_NOTHING_TO_HEAL = (
+    "This line found no active fault to end. To bring back a crashed peer, use RESTART."
+)
 
 
 def judge_faults(
@@ -38,7 +45,9 @@ def judge_faults(
     if not by_reason:
         return None
     parts = [f"{_name(actions)}. {why}" for why, actions in by_reason.items()]
-    if more := sum(map(len, [*by_reason.values()][_MAX_LISTED:])):
+    unlisted = list(by_reason.values())[_MAX_LISTED:]
+    if unlisted:
+        more = sum(len(actions) for actions in unlisted)
         parts[_MAX_LISTED:] = [f"{pluralize(more, 'more fault')} never took effect."]
     return unchecked(" ".join(parts))
 
@@ -53,47 +62,55 @@ def _misses(
 ) -> Iterator[tuple[Action, str]]:
     """Yield each fault or operation that had no effect, with a sentence that gives the reason."""
     for fault in run.unstruck:
-        if isinstance(fault, MessageFault):
-            yield fault, "No message matched the fault. Check its tick, message kind and direction."
-        elif isinstance(fault, StepCrash):
-            yield (
-                fault,
-                (
-                    "The peer never reached the step at which it should crash. Check the fault's "
-                    "tick, message kind and receivers."
-                ),
-            )
-        elif isinstance(fault, Skew):
-            yield fault, "No code read the peer's clock while the fault was active."
-        else:
-            yield fault, "The fault affected no message. Check its ticks, peers and probability."
-    yield from (
-        (event.action, event.reason) for event in rejected if isinstance(event.action, Fault)
-    )
+        yield fault, _explain_unstruck(fault)
+    for refusal in rejected:
+        if isinstance(refusal.action, Fault):
+            yield refusal.action, refusal.reason
+    yield from _idle_faults(run)
+    scenario = run.scenario
+    of_course = course_timeline(scenario, seed) if scenario.has_course_schedule else []
+    for action in of_course:
+        if isinstance(action, Fault) and action.tick >= scenario.ticks:
+            yield action, _TOO_FEW_TICKS
+    written = [*scenario.timeline, *(line for line in of_course if line.tick < scenario.ticks)]
+    yield from _idle_lines(run, written)
+    if rejected:
+        yield from _rejected_operations(run.scenario, rejected)
+
+
+def _explain_unstruck(fault: Action) -> str:
+    if isinstance(fault, MessageFault):
+        return "No message matched the fault. Check its tick, message kind and direction."
+    if isinstance(fault, StepCrash):
+        return (
+            "The peer never reached the step at which it should crash. Check the fault's tick, "
+            "message kind and receivers."
+        )
+    if isinstance(fault, Skew):
+        return "No code read the peer's clock while the fault was active."
+    return "The fault affected no message. Check its ticks, peers and probability."
+
+
+def _idle_faults(run: Disturbances) -> Iterator[tuple[Action, str]]:
+    """Yield each pause or slowdown that lasted no tick, and each churn that crashed no peer."""
     causes = {incident.action for incident in run.incidents.all if incident.kind == "crashed"}
     for incident in run.incidents.faults:
         if isinstance(incident.fault, SpeedFault) and incident.ended == incident.began:
             yield incident.fault, "The fault was ended in the same tick in which it began."
         elif isinstance(incident.fault, Churn) and incident.fault not in causes:
             yield incident.fault, "There were fewer than two live members."
-    scenario = run.scenario
-    of_course = course_timeline(scenario, seed) if scenario.has_course_schedule else []
-    for action in of_course:
-        if isinstance(action, Fault) and action.tick >= scenario.ticks:
-            yield (
-                action,
-                (
-                    "This run ends before the tick at which the course's test starts this fault. "
-                    "Increase TICKS."
-                ),
-            )
-    written = [*scenario.timeline, *(line for line in of_course if line.tick < scenario.ticks)]
-    yield from _idle_lines(run, written)
-    lines = {*scenario.timeline} if rejected else ()
+
+
+def _rejected_operations(
+    scenario: Scenario, rejected: Sequence[ActionRejected]
+) -> Iterator[tuple[Action, str]]:
+    lines = set(scenario.timeline)
     for refusal in rejected:
+        line = refusal.action
+        if not isinstance(line, ClientOperation) or line not in lines:
+            continue
         # Operations without a handler are skipped, because the scenario has a note about them.
-        line, handles = refusal.action, scenario.capabilities.handles
-        if isinstance(line, ClientOperation) and line in lines and handles(line.kind):
+        if scenario.capabilities.handles(line.kind):
             yield line, refusal.reason
 
 
@@ -107,15 +124,11 @@ def _idle_lines(run: Disturbances, written: Sequence[Action]) -> Iterator[tuple[
     }
     # A HEAL may cancel a restart that CHURN has planned, which also counts as an effect.
     has_churn = any(isinstance(incident.fault, Churn) for incident in faults)
-    for action in (line for line in written if line.tick not in cut_short):
+    for action in written:
+        if action.tick in cut_short:
+            continue
         if isinstance(action, Heal | HealOnly) and not has_churn:
-            yield (
-                action,
-                (
-                    "This line found no active fault to end. To bring back a crashed peer, use "
-                    "RESTART."
-                ),
-            )
+            yield action, _NOTHING_TO_HEAL
         elif 0 in (getattr(action, "probability", 1), getattr(action, "chance", 1)):
             setting = "" if action in run.scenario.timeline else ". Set MSG_DROP_PROB"
             yield action, f"Its probability is 0{setting}."

@@ -107,7 +107,10 @@ class LinearizabilityMonitor:
         Raises:
             TooHardError: If the checker reaches its limit.
         """
-        if self._value is not REFUSED or (found := self._find_mistake()) is None:
+        if self._value is not REFUSED:
+            return None
+        found = self._find_mistake()
+        if found is None:
             return None
         number, mistake = found
         if self._is_plain:
@@ -186,13 +189,16 @@ def _replay(calls: Sequence[Call]) -> tuple[tuple[int, ...], Call | None]:
 
 def calls_as_of(calls: Iterable[Call], tick: int) -> list[Call]:
     """Return the calls that had started by `tick`, without any result that arrived later."""
-    return [
-        call
-        if call.ended is None or call.ended <= tick
-        else replace(call, ended=None, outcome=None, value=None if call.reads else call.value)
-        for call in calls
-        if call.started <= tick
-    ]
+    known = []
+    for call in calls:
+        if call.started > tick:
+            continue
+        if call.ended is None or call.ended <= tick:
+            known.append(call)
+        else:
+            value = None if call.reads else call.value
+            known.append(replace(call, ended=None, outcome=None, value=value))
+    return known
 
 
 # --- contradictions -------------------------------------------------------------------------------
@@ -248,9 +254,8 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
         undone = replace(last, outcome=None)
         others = (other for other in calls if other.answered and _before(other).made_by(undone))
         for call in (last, *others):
-            if found := _find_lone_contradiction(calls, call) or _find_pair_contradiction(
-                calls, call
-            ):
+            found = _find_lone_contradiction(calls, call) or _find_pair_contradiction(calls, call)
+            if found:
                 return found
     few = sorted(_shrink_calls(calls), key=lambda call: call.ended or 0)
     return Contradiction(
@@ -263,12 +268,11 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
 def _find_lone_contradiction(calls: Sequence[Call], call: Call) -> Contradiction | None:
     """Return a contradiction if `call` saw a key or value that no other call can have written."""
     required = _before(call)
-    if not required.exists or any(
-        required.made_by(other) and _may_precede(other, call)
-        for other in calls
-        if other is not call
-    ):
+    if not required.exists:
         return None
+    for other in calls:
+        if other is not call and required.made_by(other) and _may_precede(other, call):
+            return None
     result = phrasing.capitalize(_describe(call))
     if required.value is None:
         return Contradiction((call,), f"{result}, although no client had created the key.")
@@ -314,13 +318,15 @@ def _cannot_follow(calls: Sequence[Call], first: Call, then: Call) -> bool:
     if not _may_precede(first, then):
         return True
     required = _before(then)
-    return not required.met_by(_after(first)) and not any(
-        required.made_by(call)
-        and _may_precede(call, then)
-        and (not call.answered or _may_precede(first, call))
-        for call in calls
-        if call is not first and call is not then
-    )
+    if required.met_by(_after(first)):
+        return False
+    for call in calls:
+        if call is first or call is then or not required.made_by(call):
+            continue
+        # A write without an answer may take effect at any later time.
+        if _may_precede(call, then) and (not call.answered or _may_precede(first, call)):
+            return False
+    return True
 
 
 def _shrink_calls(calls: Sequence[Call]) -> list[Call]:

@@ -72,8 +72,10 @@ class Completeness(_ListProperty):
         if not wrong:
             return self._find_outsider(rings)
         membership = self.context.membership
-        live, listed = membership.live_members(), membership.listed[wrong[0]].copy()
-        listed[wrong[0]] = True
+        observer = int(wrong[0])
+        live = membership.live_members()
+        listed = membership.listed[observer].copy()
+        listed[observer] = True
         member = int(np.argmax(listed != live))
         if live[member]:
             text = f"does not list peer {member + 1}, a live member"
@@ -83,7 +85,8 @@ class Completeness(_ListProperty):
             state = "is leaving" if membership.leaving[member] else "has not joined yet"
             text = f"lists peer {member + 1}, which {state}"
         others = f" ({len(wrong)} lists are wrong)" if len(wrong) > 1 else ""
-        text, peers = f"Peer {wrong[0] + 1} {text}{others}.", (int(wrong[0]) + 1, member + 1)
+        text = f"Peer {observer + 1} {text}{others}."
+        peers = observer + 1, member + 1
         return Verdict("open", text, None, "unlisted" if live[member] else "still-listed", peers)
 
     def _find_outsider(self, rings: RingViews) -> Verdict | None:
@@ -210,5 +213,7 @@ class Accuracy(Property):
             ):
                 return ". The two peers were cut off from each other"
         faults = [incident.action.text for incident in active if incident.action]
+        if not faults:
+            return ""
         were = "was" if len(faults) == 1 else "were"
-        return f". At that time, {' and '.join(faults)} {were} active" if faults else ""
+        return f". At that time, {' and '.join(faults)} {were} active"

@@ -163,7 +163,8 @@ class MissingWriteTracker:
 
     def _locate(self, now: int, key: str) -> None:
         state, up = self._keys[key], self._up
-        if (write := state.last_write) is None:
+        write = state.last_write
+        if write is None:
             return
         if self._is_on_running_peer(state, write.started):
             self.on_disks.pop(key, None)
@@ -230,9 +231,9 @@ class MissingWriteTracker:
             return last_arrival(incidents, faults.presence.changed)
         # A Paxos acceptor keeps a value on its disk until a client reads it, however late that is.
         has_old_disk = any(life.remembers_since <= since for life in self._up.values())
-        if (self._has_disks and has_old_disk) or any(
-            incident.ended is None for incident in incidents
-        ):
+        if self._has_disks and has_old_disk:
+            return inf
+        if any(incident.ended is None for incident in incidents):
             return inf
         calm = max(faults.last_disturbance, in_memory_until)
         return last_arrival(incidents, calm) + recovery_ticks(faults.scenario)
@@ -250,7 +251,8 @@ class MissingWriteTracker:
         started, values = self._unended.pop(event.transaction)
         state, now, has_succeeded = self._keys[event.key], event.tick, event.outcome == "success"
         for value in values:
-            if others := state.unended.pop(value) - 1:
+            others = state.unended.pop(value) - 1
+            if others:
                 state.unended[value] = others
             state.ends[value] = now if has_succeeded else state.ends.get(value, -1)
         self._changed[event.key] = None
@@ -273,12 +275,14 @@ class MissingWriteTracker:
         if value is None:
             state.deleted = event.tick
         if event.cause == "write" or self.may_hide:
-            if (write := self._unended.get(event.version[TRANSACTION])) is None:
-                if self.may_hide:  # A computed value dates from its first copy.
-                    state.ends.setdefault(value, event.tick)
-            elif value not in write[1]:
-                write[1].append(value)
-                state.unended[value] = state.unended.get(value, 0) + 1
+            write = self._unended.get(event.version[TRANSACTION])
+            if write is not None:
+                _, stored_values = write
+                if value not in stored_values:
+                    stored_values.append(value)
+                    state.unended[value] = state.unended.get(value, 0) + 1
+            elif self.may_hide:  # A computed value dates from its first copy.
+                state.ends.setdefault(value, event.tick)
         if key in self.on_disks or key in self.in_doubt or key in self.lost:
             self._changed[key] = None
             self._on_return(event, state)
@@ -288,12 +292,15 @@ class MissingWriteTracker:
     def _on_return(self, event: CopyStored, state: _Key) -> None:
         """Stop treating a write as missing if the copy that `event` stores brings it back."""
         # A user's code may restore a write from its log at any time, even after it counted as lost.
-        for by_key in (self.on_disks, self.in_doubt, *([self.lost] if self.may_hide else ())):
+        recoverable = [self.on_disks, self.in_doubt]
+        if self.may_hide:
+            recoverable.append(self.lost)
+        for by_key in recoverable:
             missing = by_key.get(event.key)
-            is_in_time = missing and (
-                missing.disks or event.version[TRANSACTION] <= missing.last_transaction
-            )
-            if missing and is_in_time and state.covers(event.value, missing.write.started):
+            if missing is None:
+                continue
+            is_in_time = missing.disks or event.version[TRANSACTION] <= missing.last_transaction
+            if is_in_time and state.covers(event.value, missing.write.started):
                 del by_key[event.key]
 
     def _on_dropped(self, event: CopyDropped) -> None:

@@ -16,7 +16,7 @@ such as a create and an update.
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
-from itertools import chain, filterfalse, islice
+from itertools import chain, filterfalse
 from typing import Literal, NamedTuple, TypeAlias
 
 from ringscope.events import (
@@ -166,14 +166,19 @@ class Progress(CalmProperty):
         # Check again in the last tick, to report the clients that are still waiting.
         self.open_until, self.looks_again = max(now, last - 1), now < last
         unserved = self._judge_grantable(now)
-        if violation := self._final or self._unserved or next(iter(self._starved.values()), None):
+        violation = self._final or self._unserved or next(iter(self._starved.values()), None)
+        if violation:
             if self.recovery.has_hard_deadline:
                 self._final = violation
             return violation
         if unserved:
             return unserved
+        pending = list(self._pending.values()) if now == last else []
+        return self._judge_unanswered(pending) or self._judge_answers(pending)
+
+    def _judge_unanswered(self, pending: Sequence[OperationStarted]) -> Verdict | None:
+        """Return an undecided verdict on the first operation that lacks an answer, or None."""
         timed_out = chain.from_iterable(self._unanswered.values())
-        pending = [*self._pending.values()] if now == last else []
         if op := next(filterfalse(self._has_to_wait, timed_out), None):
             if self._logged.get(op.transaction) == "unclear":
                 text = f"The log does not show whether the {_name(op)} got the right result."
@@ -192,6 +197,10 @@ class Progress(CalmProperty):
                 ending = self._describe_end(silence.overdue[0])
                 text = f"The {ending}, and no {kind} was ever answered."
                 return _verdict_about(silence.overdue[0], "open", "timeout", text)
+        return None
+
+    def _judge_answers(self, pending: Sequence[OperationStarted]) -> Verdict:
+        """Return whether the answers so far show progress. No operation may be overdue."""
         if self._last_answer < self.calm_since():
             since = f" since tick {self.calm_since()}" if self._last_answer >= 0 else " yet"
             text = f"No client has received an answer{since}. {self._describe_when_due()}"
@@ -202,7 +211,7 @@ class Progress(CalmProperty):
             return unchecked(f"Clients have received answers, but {EMPTY_ANSWERS}.")
         text = "Clients have received answers since the last start or stop of any fault or peer"
         text = f"{text}. They have received {self._answers:,} in total."
-        for op in islice(chain(*self._unanswered.values(), pending), 1):
+        if op := next(chain(*self._unanswered.values(), pending), None):
             text += (
                 f" The {_name(op)} has a valid reason to wait, so it does not need an answer yet."
             )
@@ -295,8 +304,9 @@ class Progress(CalmProperty):
         waiters, number = self._waiters[op.key], op.transaction
         if waiters.is_alone(number):
             return waiters.could_be_granted(number, op.tick, now)
-        if waiters.could_be_granted(number, since := (op.tick + now + 1) // 2, now):
-            self._grantable[number] = since
+        halfway = (op.tick + now + 1) // 2
+        if waiters.could_be_granted(number, halfway, now):
+            self._grantable[number] = halfway
         return False
 
     def _judge_grantable(self, now: int) -> Verdict | None:
@@ -322,9 +332,9 @@ class Progress(CalmProperty):
                     f"The {ending}. But by the workload's rules, it could have succeeded at tick "
                     f"{since} or later."
                 )
-                verdict = verdict or _verdict_about(op, "open", "timeout", text).with_deadline(
-                    now, deadline
-                )
+                if verdict is None:
+                    undecided = _verdict_about(op, "open", "timeout", text)
+                    verdict = undecided.with_deadline(now, deadline)
         return verdict
 
     def _answered_late(self, event: OperationAnsweredLate) -> None:
@@ -337,7 +347,8 @@ class Progress(CalmProperty):
             self._blame_if_unserved(event.tick, op, since)
         waiters.answer(event)
         self._grantable.pop(op.transaction, None)
-        if op in (timed_out := self._unanswered.get(op.key, [])):
+        timed_out = self._unanswered.get(op.key, [])
+        if op in timed_out:
             timed_out.remove(op)
 
     def _blame_if_unserved(self, now: int, op: OperationStarted, since: int) -> None:
@@ -360,18 +371,20 @@ class Progress(CalmProperty):
         result is () if there are too few, or if competing writes may explain them.
         """
         overdue, alone = silence
-        # A peer that answers no request at all may expect its clients to go to a leader.
-        if group[0] == "kind":
-            calm, answered = self.calm_since(), self._answered
+        scope, _ = group
+        if scope == "key":
+            has_lasted = overdue[-1].tick - overdue[0].tick >= self.patience
+            return overdue if alone or has_lasted else ()
+        if scope == "kind":
+            # A peer that answers no request at all may expect its clients to go to a leader.
+            calm = self.calm_since()
+            answered = self._answered
             alone = [op for op in alone if answered.get(("peer", str(op.coordinator)), -1) >= calm]
             return alone if len(alone) >= _STARVING_TIMEOUTS and not self._may_block else ()
-        if group[0] != "key":
-            return (
-                alone
-                if len(alone) >= _STARVING_TIMEOUTS and len({op.kind for op in alone}) > 1
-                else ()
-            )
-        return overdue if alone or overdue[-1].tick - overdue[0].tick >= self.patience else ()
+        if len(alone) < _STARVING_TIMEOUTS:
+            return ()
+        kinds = {op.kind for op in alone}
+        return alone if len(kinds) > 1 else ()
 
     def _violation(self, now: int, group: _Group, evidence: Sequence[OperationStarted]) -> Verdict:
         op, calm = evidence[-1], self.calm_since()
@@ -414,4 +427,6 @@ def _groups(op: OperationStarted) -> Iterator[_Group]:
 def _name(op: OperationStarted) -> str:
     if op.request:
         return f"request “{op.request}” (operation {op.transaction})"
-    return f"{op.kind}{f' of key {op.key}' if op.key else ''} (operation {op.transaction})"
+    if op.key:
+        return f"{op.kind} of key {op.key} (operation {op.transaction})"
+    return f"{op.kind} (operation {op.transaction})"

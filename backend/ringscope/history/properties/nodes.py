@@ -129,10 +129,9 @@ def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
 
     `where` is a phrase to insert into the warning, such as " in any schedule".
     """
-    were, they_read, they_say = (
-        verb(len(claims), *forms)
-        for forms in (("was", "were"), ("it reads", "they read"), ("it says", "they say"))
-    )
+    were = verb(len(claims), "was", "were")
+    they_read = verb(len(claims), "it reads", "they read")
+    they_say = verb(len(claims), "it says", "they say")
     return (
         f"{quoted(claims)} {were} never exercised{where}: {they_read} only values that never "
         f"changed in any peer. This is fine only if {they_say} that something never happens."
@@ -207,8 +206,8 @@ class Eventually(QuietProperty):
         if self._forms[change.number] == "eventually_always" and self._is_relapse(change):
             text, kind = self._describe_relapse(change), "relapse"
         else:
-            text = f"“{claim.removesuffix('.')}” has been false since tick "
-            text += f"{change.tick} ({change.error})." if change.error else f"{change.tick}."
+            error = f" ({change.error})" if change.error else ""
+            text = f"“{claim.removesuffix('.')}” has been false since tick {change.tick}{error}."
         problem = Verdict("open", text, kind=kind, claim=claim)
         verdict = self.verdict_on(now, problem, self._time_runs_from(change))
         if verdict.standing == "violated":

@@ -146,35 +146,47 @@ class Outages:
         self._known.add(peer)
 
     def _on_stop(self, event: PeerFailed | PeerLeft) -> None:
-        now, life, running = event.tick, self._peers.lives.get(event.peer), self._peers.running
+        now = event.tick
+        life = self._peers.lives.get(event.peer)
+        running = self._peers.running
         if life and not life.is_leaving:  # The peer has taken part in hand-overs until now.
             running = running | {event.peer}
-
-        def is_settled(incarnation: Incarnation) -> bool:
-            return incarnation.origin == "first" or self._had_time(
-                incarnation.started, now, running
-            )
-
-        if not self.has_happened and self._has_witnesses(running):
-            lives = self._peers.lives
-            self._unadmitted -= {p for p in self._unadmitted & running if is_settled(lives[p])}
-        admitted = (
-            incarnation for p, incarnation in self._peers.up.items() if p not in self._unadmitted
-        )
-        oldest = [*islice(admitted, self._quorum)]
-        # Fewer peers than a quorum cannot know what a peer that they never met has done.
-        if life and not is_settled(life):
-            self.has_happened |= len(oldest) < self._quorum or not is_settled(oldest[-1])
+        self._admit_settled_peers(now, running)
+        oldest = self._list_oldest_admitted()
+        is_settled = life is None or self._is_settled(life, now, running)
+        if not is_settled:
+            # Fewer peers than a quorum cannot know what a peer that they never met has done.
+            has_quorum = len(oldest) >= self._quorum and self._is_settled(oldest[-1], now, running)
+            self.has_happened |= not has_quorum
         # A peer that stops during its hand-over cannot prove that it has a forgotten peer's keys.
         if life and self._has_terms and self._was_ever_thinned:
-            self._is_thinned |= event.peer in self._unadmitted or not is_settled(life)
+            self._is_thinned |= event.peer in self._unadmitted or not is_settled
         self._stopped += 1
         self._is_thinned |= isinstance(event, PeerLeft)
-        # There is no outage if some remaining peer certainly knows the group.
         if self._founded is not None and not self._had_time(self._founded, now, running):
-            self.has_happened |= self._stopped >= min(FOUNDERS, self._context.scenario.peers)
-            self._follow_founding(now)
-            if self._founding and self._founding.few_founders:
-                self.has_happened |= self._founding.few_founders.isdisjoint(self._peers.running)
+            self._on_stop_in_young_group(now)
         else:
-            self.has_happened |= not (oldest and is_settled(oldest[0]))
+            # There is no outage if some remaining peer certainly knows the group.
+            self.has_happened |= not (oldest and self._is_settled(oldest[0], now, running))
+
+    def _is_settled(self, incarnation: Incarnation, now: int, running: set[int]) -> bool:
+        """Return whether a peer started with the group, or has had time to get its keys."""
+        return incarnation.origin == "first" or self._had_time(incarnation.started, now, running)
+
+    def _admit_settled_peers(self, now: int, running: set[int]) -> None:
+        if self.has_happened or not self._has_witnesses(running):
+            return
+        for peer in self._unadmitted & running:
+            if self._is_settled(self._peers.lives[peer], now, running):
+                self._unadmitted.remove(peer)
+
+    def _list_oldest_admitted(self) -> list[Incarnation]:
+        """Return up to a quorum of the admitted peers that are up, the oldest first."""
+        admitted = (life for peer, life in self._peers.up.items() if peer not in self._unadmitted)
+        return list(islice(admitted, self._quorum))
+
+    def _on_stop_in_young_group(self, now: int) -> None:
+        self.has_happened |= self._stopped >= min(FOUNDERS, self._context.scenario.peers)
+        self._follow_founding(now)
+        if self._founding and self._founding.few_founders:
+            self.has_happened |= self._founding.few_founders.isdisjoint(self._peers.running)

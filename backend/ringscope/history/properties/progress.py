@@ -160,13 +160,11 @@ class Progress(Property):
     def _judge_sound(self) -> Verdict:
         operations = phrasing.verb(self._timeouts, "operation", "operations")
         excused = f"{self._timeouts:,} {operations} timed out for a valid reason"
+        timeouts = f", and {excused}" if self._timeouts else ""
         if not self._answers:
-            return unchecked(
-                "No operation has received an "
-                f"answer{f', and {excused}' if self._timeouts else ''}."
-            )
+            return unchecked(f"No operation has received an answer{timeouts}.")
         answered = f"{self._answers:,} {phrasing.verb(self._answers, 'was', 'were')} answered"
-        counts = f"{answered}, and {excused}" if self._timeouts else answered
+        counts = answered + timeouts
         return holds(self._answers, f"No operation has timed out without a valid reason. {counts}.")
 
     def _with_needed_timeout(self, verdict: Verdict) -> Verdict:
@@ -228,11 +226,12 @@ class Progress(Property):
         first = now - 2 * context.scenario.operation_timeout - LEASE_TICKS
         if writers and writers[0].tick < first:
             # A fault may have held the query of an older writer until now.
-            first = min([first, *(
+            held_since = [
                 obstacle.began - context.scenario.operation_timeout
                 for obstacle in context.obstacles
                 if obstacle.cleared > first
-            )])  # fmt: skip
+            ]
+            first = min([first, *held_since])
         while writers and writers[0].tick < first:
             writers.popleft()
         return writers
@@ -295,9 +294,8 @@ class Progress(Property):
         if undisturbed + context.limits.handover <= tick:
             return True
         # The members take turns as relays, one for each tick.
-        return since + context.limits.handover + len(running) <= tick and self._has_relay(
-            since, running
-        )
+        relayed_at = since + context.limits.handover + len(running)
+        return relayed_at <= tick and self._has_relay(since, running)
 
     def _has_relay(self, since: int, running: Collection[int]) -> bool:
         """Return whether some peer's links to all others have been fault-free from tick `since`.
@@ -306,9 +304,10 @@ class Progress(Property):
         """
         obstacles = [obstacle for obstacle in self.context.obstacles if obstacle.cleared > since]
         peers = sorted(running)
-        return 2 < len(peers) <= _MAX_RELAY_GROUP_SIZE and any(
-            not any(
-                obstacle.is_between(relay, p) for p in peers if p != relay for obstacle in obstacles
-            )
-            for relay in peers
-        )
+        if not 2 < len(peers) <= _MAX_RELAY_GROUP_SIZE:
+            return False
+        for relay in peers:
+            others = (peer for peer in peers if peer != relay)
+            if not any(entry.is_between(relay, peer) for peer in others for entry in obstacles):
+                return True
+        return False

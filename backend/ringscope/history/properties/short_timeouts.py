@@ -94,12 +94,16 @@ class ShortTimeouts:
             self._is_rival(writer, operation) for writer in writers if writer is not operation
         )
         rounds = OPERATIONS[operation.kind].rounds
-        end = self._end(
-            operation, _MOST_ROUNDS if self._may_have_stale_versions and not has_rival else rounds
-        )
-        if end == inf or (needed := int(end) - operation.tick) <= scenario.operation_timeout:
+        if self._may_have_stale_versions and not has_rival:
+            rounds = _MOST_ROUNDS
+        end = self._end(operation, rounds)
+        if end == inf:
             return None
-        if now < (due := min(int(end), scenario.ticks - 1)):
+        needed = int(end) - operation.tick
+        if needed <= scenario.operation_timeout:
+            return None
+        due = min(int(end), scenario.ticks - 1)
+        if now < due:
             return due
         if self._is_served(operation.tick):
             self.needed, self._count = max(self.needed or 0, needed), self._count + 1
@@ -123,10 +127,10 @@ class ShortTimeouts:
         slow = [
             obstacle for obstacle in obstacles if isinstance(obstacle.incident.fault, SpeedFault)
         ]
-        links = {
-            peer: [x for x in obstacles if x not in slow and x.is_between(coordinator, peer)]
-            for peer in operation.replicas
-        }
+        of_network = [obstacle for obstacle in obstacles if obstacle not in slow]
+        links: dict[int, list[Obstacle]] = {}
+        for peer in operation.replicas:
+            links[peer] = [entry for entry in of_network if entry.is_between(coordinator, peer)]
 
         def turn(peer: int, tick: float) -> float:
             slowdowns = [obstacle for obstacle in slow if obstacle.incident.peer == peer]
@@ -136,12 +140,14 @@ class ShortTimeouts:
             answered = turn(replica, _release_tick(links[replica], first, sent) + 1)
             return turn(coordinator, _release_tick(links[replica], first, answered) + 1)
 
+        fewest_replies = 1 if awaits_all else operation.quorum
         tick = turn(coordinator, first)
         for _ in range(rounds):
-            replies = sorted(end for peer in links if (end := reply(peer, tick)) < inf)
-            if len(replies) < (1 if awaits_all else operation.quorum):
+            arrivals = [reply(peer, tick) for peer in links]
+            replies = sorted(arrival for arrival in arrivals if arrival < inf)
+            if len(replies) < fewest_replies:
                 return inf
-            tick = replies[-1 if awaits_all else operation.quorum - 1]
+            tick = replies[-1] if awaits_all else replies[operation.quorum - 1]
         return tick
 
     def _obstacles(self) -> Iterator[Obstacle]:
@@ -183,10 +189,13 @@ def _release_tick(obstacles: Sequence[Obstacle], first: int, last: float) -> flo
                 return inf
             met.append(obstacle)
             # A message sent in the last tick of a long delay may arrive after later messages.
-            if (end := obstacle.incident.ended) is not None and first < end <= last:
+            end = obstacle.incident.ended
+            if end is not None and first < end <= last:
                 moments.append(end - 1)
+    if not met:
+        return last
     latest = last
-    for tick in moments if met else ():
+    for tick in moments:
         delays = [
             obstacle.delay for obstacle in met if obstacle.incident.is_active(int(tick), int(tick))
         ]
