@@ -46,7 +46,7 @@ PARTS = {
         "tolerance/* tolerance/excuses/*",
         "tolerance/test_* hunting/test_excuses hunting/test_fault_model",
     ),
-    "grades": ("grader/reports/* grader/logs/*", "grader/test_*"),
+    "grades": ("grader/reports/* grader/logs/*", "grader/test_* grader/reports/test_*"),
     "dashboard": ("notebook/dashboard", "notebook/test_*"),
     "session": (
         "server/runs/session server/runs/pacer server/runs/manager server/runs/broadcast "
