@@ -427,3 +427,24 @@ def test_the_first_of_several_returned_peers_starts_the_exemption_of_the_lists()
     back = "AT 30 FAIL 2", "AT 30 FAIL 3", "AT 40 RESTART 2", "AT 45 RESTART 3"
     parts = *back, removed(70, 2), removed(70, 3)
     assert since("left-or-returned", lists(kind="different-lists"), *parts) == 40
+
+
+@pytest.mark.parametrize(("until", "expected"), [(78, 30), (77, None)])
+def test_a_wrong_clock_explains_a_removal_until_the_recovery_time_is_over(until, expected):
+    assert since("silence", removal(150, 1, 5), f"AT 30 SKEW 5 BY 9 UNTIL {until}") == expected
+
+
+def test_a_split_that_returns_needs_a_write_after_its_second_end():
+    first = *HEALED, operation(50, "read")
+    second = removed(70, 2, by=[1]), written(75, "red", kind="update"), listed(90, 2, by=[1])
+    assert since("split", wrong(150), *first, *second) == 40
+
+
+def test_a_returned_peer_covers_a_key_of_which_it_has_a_spare_copy():
+    parts = TEA, stored(20, "green", [5]), "AT 30 FAIL 5", "AT 40 RESTART 5"
+    assert since("left-or-returned", wrong(199, "replicas"), *parts) == 40
+
+
+def test_a_read_that_timed_out_has_not_seen_a_failed_write():
+    events = operation(20, "create", "green", "failure"), timeout(60, "read", "green")
+    assert find_dirty_read(evidence_of(*events)) is None

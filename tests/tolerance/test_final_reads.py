@@ -1,5 +1,7 @@
 """When the audit reads the keys, through which peers, and how it decides on the damage."""
 
+from unittest.mock import Mock
+
 import pytest
 from tests.tolerance.made_up import (
     ASSIGNMENT,
@@ -280,3 +282,33 @@ def test_a_key_with_too_few_copies_is_read_through_all_peers():
     for copies, may_depend in ("aaa", False), ("aa", True), ("aab", True):
         final.copies["tea"] = dict(enumerate(copies))
         assert final._may_depend_on_peer("tea", peers=3) == may_depend
+
+
+@pytest.mark.parametrize(
+    ("node", "keys", "may_depend"), [(OnRing, 30, True), (OnRing, 31, False), (OffRing, 31, True)]
+)
+def test_a_node_is_read_through_one_peer_only_if_it_shows_many_keys_on_the_ring(
+    node, keys, may_depend
+):
+    run = MadeUpRun(written(10), node=node).record
+    cluster = Mock(scenario=run.scenario, tick=40)
+    final = FinalReads(cluster, run, [f"key{number}" for number in range(keys)])
+    final.copies["key0"] = {2: "a", 3: "a", 4: "a"}
+    assert final._may_depend_on_peer("key0", peers=5) == may_depend
+
+
+def test_a_tombstone_is_no_copy():
+    assert not read_finally(CREATE + "AT 30 DELETE tea", node=None).copies
+
+
+def test_copies_that_were_seen_are_not_hidden():
+    crashes = *TWO_DOWN, added("AT 40 FAIL 4")
+    run = MadeUpRun(written(10), *crashes, **ASSIGNMENT)
+    examiner = DamageBlame(run.record, 100, run.record.scenario)
+    finish(examiner.load(run.events))
+    assert not examiner._may_have_lost_hidden_copies(examiner._evidence("tea"))
+
+
+def test_a_bug_in_the_fourth_damaged_key_is_found():
+    exempt = [CheckedKey(key, "lost", is_allowed=True, read=REFUSED[1]) for key in "abc"]
+    assert blame([*exempt, LOST], written(10), REFUSED) == ("broken", "durability", "tea")

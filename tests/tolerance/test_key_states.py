@@ -11,7 +11,7 @@ from ringscope.events import OperationEnded
 from ringscope.history.properties.property import DISTURBANCES
 from ringscope.tolerance._audit import Audit, _describe_corrupt_copy
 from ringscope.tolerance._invented import list_invented_reads
-from ringscope.tolerance._key_states import check_key
+from ringscope.tolerance._key_states import _is_plainly_right, check_key
 from ringscope.tolerance.report import KeyCounts
 
 CREATED = operation(10, "create", "green")
@@ -51,6 +51,7 @@ def check(history, final):
         (CREATED, gives("junk"), "wrong"),
         (DELETED, gives("junk"), "wrong"),
         (DELETED, gives("green"), "returned"),
+        (timeout(10, "create", "green") + operation(20, "delete"), gives("green"), "returned"),
         (DELETED + operation(30, "read", outcome="failure"), gives("green"), "returned"),
         (DELETED + operation(30, "update", "red", "failure"), gives("green"), "returned"),
         (CREATED, timeout(100), "unanswered"),
@@ -163,3 +164,11 @@ def test_a_broadcast_cannot_invent_a_message(answer, count):
     events = request(10, "broadcast", ("5",)) + request(150, "read", answer=answer)
     scenario = scenario_of(Broadcaster)
     assert len(list(list_invented_reads(scenario, events))) == count
+
+
+@pytest.mark.parametrize(
+    "history", [DELETED + gives("green"), CREATED + refused(), UPDATED + gives("green")]
+)
+def test_the_shortcut_for_plain_histories_accepts_no_wrong_answer(history):
+    assert not _is_plainly_right(history)
+    assert _is_plainly_right(DELETED + refused())

@@ -1,5 +1,7 @@
 """What the judge keeps of a run, which faults are the user's, and how copies of it are computed."""
 
+from unittest.mock import Mock
+
 import pytest
 from tests.tolerance.made_up import (
     MadeUpRun,
@@ -193,3 +195,9 @@ def test_a_python_store_on_the_ring_is_held_to_the_assignment_in_a_course_test(
 def test_no_operation_is_the_tests_outside_a_course_test():
     start, _ = operation(50, "read")
     assert not MadeUpRun().record.is_of_test(start)
+
+
+def test_cpp_is_always_held_to_the_assignment():
+    run = Mock(is_course_test=False)
+    run.scenario.capabilities.kind = "C++"
+    assert follows_assignment(run)
