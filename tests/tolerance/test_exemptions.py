@@ -448,3 +448,13 @@ def test_a_returned_peer_covers_a_key_of_which_it_has_a_spare_copy():
 def test_a_read_that_timed_out_has_not_seen_a_failed_write():
     events = operation(20, "create", "green", "failure"), timeout(60, "read", "green")
     assert find_dirty_read(evidence_of(*events)) is None
+
+
+@pytest.mark.parametrize(
+    ("parts", "expected"),
+    [(["AT 30 FAIL 2", removed(40, 2)], set()), ([removed(40, 2, by=[1])], {2})],
+)
+def test_only_a_removed_live_member_is_taken_for_dead(parts, expected):
+    group = evidence_of(*parts).group
+    assert group.is_split == bool(expected)
+    assert set(filter(group.is_taken_for_dead, range(1, 6))) == expected

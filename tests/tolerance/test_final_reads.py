@@ -312,3 +312,17 @@ def test_copies_that_were_seen_are_not_hidden():
 def test_a_bug_in_the_fourth_damaged_key_is_found():
     exempt = [CheckedKey(key, "lost", is_allowed=True, read=REFUSED[1]) for key in "abc"]
     assert blame([*exempt, LOST], written(10), REFUSED) == ("broken", "durability", "tea")
+
+
+@pytest.mark.parametrize(("lists", "differ"), [([(1, 2), (2, 1)], False), ([(1, 2), (2,)], True)])
+def test_the_members_of_a_node_may_have_different_rings(lists, differ):
+    run = MadeUpRun(written(10), node=OnRing).record
+    cluster = Mock(scenario=run.scenario, tick=40, unpaused_members=lambda: [1, 2])
+    cluster.group.ring = lambda index: Mock(listed=lists[index])
+    assert FinalReads(cluster, run, ["tea"])._has_different_rings() == differ
+
+
+def test_the_audit_reports_the_wrong_answers_of_the_runs_own_clients():
+    lines = "AT 25 FAIL 2\nAT 26 RESTART 2\nAT 30 READ tea VIA 2"
+    [answer] = audit_of(CREATE + lines).wrong_answers
+    assert (answer.tick, answer.excuse) == (30, "")

@@ -22,7 +22,9 @@ from ringscope.events import CopyDropped, NodeFailed
 from ringscope.tolerance import record
 from ringscope.tolerance._attribution import attribute
 from ringscope.tolerance._audit import Audit
+from ringscope.tolerance._harm import Period
 from ringscope.tolerance.report import KeyCounts
+from ringscope.tolerance.unanswered import Limit
 from ringscope.tolerance.violation import Violation
 
 TWO_DOWN = ["AT 40 FAIL 2", "AT 40 FAIL 3"]
@@ -451,3 +453,28 @@ def test_a_read_of_a_failed_write_is_not_examined_in_a_run_with_too_many_events(
     monkeypatch.setattr(record, "MAX_EVENTS", 150)
     dirty = operation(20, "create", "green", "failure"), operation(30, "read", "green")
     assert MadeUpRun(*dirty).period().violations == []
+
+
+def test_an_earlier_clean_audit_does_not_hide_a_later_loss():
+    run = MadeUpRun(written(10), *ALL_DOWN, node=OnRing)
+    period = Period(run.judged, None, 50, intact()._replace(tick=30))
+    assert outline(period) == [("beyond_limits", "lost-holders")]
+
+
+def test_the_measured_limit_replaces_the_time_to_recover():
+    run = MadeUpRun("AT 40 FAIL 5", timeout(50))
+    assert run.report().limit == "recovery-time"
+    run.judged.measure_limit = lambda timeout: Limit("hand-over", "a peer waited")
+    assert run.report().limit == "hand-over"
+
+
+def test_spare_copies_are_exempt_under_the_assignment():
+    spare = written(10, peers=[1, 2, 3, 4]), status(150, "replicas", kind="misplaced")
+    period = MadeUpRun(*spare, **ASSIGNMENT).period()
+    assert (period.findings, period.exempt_names) == ([], {"replicas"})
+
+
+def test_the_exemption_of_wrong_lists_ends_with_its_fault():
+    wrong = status(100, "completeness", kind="unlisted", peers=(1, 5))
+    run = MadeUpRun("AT 40 PAUSE 5 UNTIL 120", wrong)
+    assert [len(run.period(tick=tick).findings) for tick in (110, 130)] == [0, 1]

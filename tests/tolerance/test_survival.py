@@ -549,3 +549,17 @@ def test_harm_in_the_last_episode_is_not_summarised_as_survived():
     faults = added(CRASH), added("AT 100 RESTART 5 KEEP"), added("AT 150 PAUSE 4")
     run = MadeUpRun(*faults, audits={41: lost("tea"), 101: intact()})
     assert outline(run.report(160)) == RECOVERING
+
+
+def test_a_run_with_restored_keys_is_not_summarised_as_survived():
+    faults = added(CRASH), added("AT 100 RESTART 5 KEEP")
+    report = MadeUpRun(*faults, audits={41: lost("tea"), 101: intact()}).report()
+    assert report.headline == report.faults[1].headline
+
+
+def test_a_split_that_still_lasts_gets_no_audit():
+    assert MadeUpRun(added("AT 40 PARTITION HALVES")).report(199).keys is None
+
+
+def test_the_assignment_does_not_vouch_for_copies_that_were_never_seen():
+    assert MadeUpRun(CRASH, is_open("replicas", 40), **ASSIGNMENT).report().result == "unchecked"
