@@ -24,6 +24,7 @@ from typing import NamedTuple
 
 import pytest
 from _pytest.runner import runtestprotocol
+from _pytest.warnings import catch_warnings_for_item
 from coverage import Coverage
 from hypothesis import Phase, settings
 
@@ -47,7 +48,8 @@ PARTS = {
         "tolerance/test_* hunting/test_excuses hunting/test_fault_model",
     ),
     "grades": ("grader/reports/* grader/logs/*", "grader/test_* grader/reports/test_*"),
-    "dashboard": ("notebook/dashboard", "notebook/test_*"),
+    # The tests of sweeps are left out, because one of them cannot be repeated in a process.
+    "dashboard": ("notebook/dashboard", "notebook/test_[!s]* notebook/test_s[!w]*"),
     "session": (
         "server/runs/session server/runs/pacer server/runs/manager server/runs/broadcast "
         "server/runs/frames",
@@ -112,6 +114,14 @@ def list_mutants(path: Path) -> Iterator[Mutant]:
                     yield Mutant(path, node, "None")
 
 
+def run_test(
+    test: pytest.Item, following: pytest.Item | None, *, log: bool
+) -> list[pytest.TestReport]:
+    """Run `test` with its own `filterwarnings` marks, which `runtestprotocol` does not apply."""
+    with catch_warnings_for_item(test.config, test.ihook, "runtest", test):
+        return runtestprotocol(test, log, following)
+
+
 class MutationLoop:
     """A pytest plugin that runs the collected tests once for each mutant."""
 
@@ -130,7 +140,7 @@ class MutationLoop:
         with coverage.collect():
             for test, following in zip(session.items, [*session.items[1:], None], strict=True):
                 coverage.switch_context(test.nodeid)
-                reports = runtestprotocol(test, nextitem=following)
+                reports = run_test(test, following, log=True)
                 self.seconds[test] = sum(report.duration for report in reports)
         gc.unfreeze()
         self.functions = [
@@ -165,7 +175,9 @@ class MutationLoop:
                         value.cache_clear()
             for test, following in zip(tests, [*tests[1:], None], strict=False):
                 signal.alarm(5 + int(5 * self.seconds[test]))
-                if any(report.failed for report in runtestprotocol(test, False, following)):
+                if any(report.failed for report in run_test(test, following, log=False)):
+                    if mutant is None:
+                        os.write(2, f"{test.nodeid} fails when it is repeated.\n".encode())
                     os._exit(1)
             os._exit(0)
         finally:
