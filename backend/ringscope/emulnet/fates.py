@@ -273,7 +273,8 @@ def delay_messages(
             messages[DUE, index] = due
             messages[OVERTAKEN, index] = overtaken
             messages[CLOGGED, index] = clogged
-            messages[ANNOUNCED, index] = (UNKNOWN if clogged else due) if passes else 0
+            if passes:
+                messages[ANNOUNCED, index] = UNKNOWN if clogged else due
     passed, before = np.empty(len(codes), np.int64), held.shape[1]
     all_held, count = np.empty((FIELDS, before + total), np.int64), before
     for field in range(FIELDS):
