@@ -115,7 +115,7 @@ def on_signal(number: int, frame: object) -> None:
     """
     stopping.set()
     if number == signal.SIGTERM:
-        for process in [*running]:
+        for process in list(running):
             process.terminate()
 
 
@@ -288,7 +288,7 @@ def install_checkout(environment: Path, pins: str) -> None:
     pip_install(environment, "--no-deps", PIP, "--editable", ".", **only_link)
     # The .pth file is UTF-8, but older Pythons on Windows read it in the local code page. A
     # relative path avoids the problem, because it contains only ASCII.
-    for link in [*folder_of(environment, "purelib").glob("*ringscope.pth")]:
+    for link in list(folder_of(environment, "purelib").glob("*ringscope.pth")):
         link.unlink()  # uv shares the file with its cache.
         link.write_text(os.path.relpath(ROOT / "backend", link.parent), encoding="ascii")
     (environment / "installed").touch()

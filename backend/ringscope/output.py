@@ -158,7 +158,7 @@ def _is_same_scenario(existing: str, text: str) -> bool:
     options = [re.findall(r"(?m)^(?:NODE|MEMBERSHIP): [^@\s]+", conf) for conf in (existing, text)]
     digests = {scenario_digest(existing), scenario_digest(text)}
     lines = EDITED_SCENARIOS.read_text("utf-8").splitlines()
-    return options[0] == options[1] and any(digests <= {*line.split()} for line in lines)
+    return options[0] == options[1] and any(digests <= set(line.split()) for line in lines)
 
 
 def scenario_digest(text: str) -> str:

@@ -20,10 +20,10 @@ def join_words(things: Iterable[object], most: int | None = None, last: str = "a
 
     A list of more than `most` items is shortened, as in `1, 2 and 7 more`. `last` replaces "and".
     """
-    named = [*things]
+    named = list(things)
     if most is not None and len(named) > most:
         named[most - 1 :] = [f"{len(named) - most + 1} more"]
-    texts = [*map(str, named)]
+    texts = list(map(str, named))
     parts = [", ".join(texts[:-1]), *texts[-1:]]
     return f" {last} ".join(filter(None, parts))
 
@@ -148,7 +148,7 @@ def name_span(peers: Sequence[int]) -> str:
 
     Other peers are listed or counted, as in `peers 1 and 4` or `seven peers`.
     """
-    if len(peers) > 2 and [*peers] == [*range(peers[0], peers[-1] + 1)]:
+    if len(peers) > 2 and list(peers) == list(range(peers[0], peers[-1] + 1)):
         return f"peers {peers[0]} to {peers[-1]}"
     return name_peers(peers)
 

@@ -99,7 +99,7 @@ def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[s
     Returns:
         Two sorted lists: the MP1 folders and the MP2 folders.
     """
-    files = {*map(PurePosixPath, paths)}
+    files = set(map(PurePosixPath, paths))
     homes = {file.parent for file in files if file.name == CPP_MAIN}
     homes = {home for home in homes if homes.isdisjoint(home.parents)}
     stores = {file.parent for file in files if file.name == CPP_STORE}
@@ -122,7 +122,7 @@ def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
     with suppress(OSError, ValueError):
         files = (file for name in CPP_FILES for file in _below(path, name))
         found = solutions_among((file.relative_to(path).as_posix() for file in files), needs_mp1)
-        if [*map(len, found)] == [1, 1]:
+        if list(map(len, found)) == [1, 1]:
             return [path / folder for [folder] in found]
     return [path]
 

@@ -48,7 +48,7 @@ class ExampleError(Exception):
 
 def with_outputs(page: str) -> str:
     """Return a page with the outputs that its examples have now."""
-    blocks = [*_BLOCK.finditer(page)]
+    blocks = list(_BLOCK.finditer(page))
     shell = "".join(map(_as_shell, blocks))
     python = "".join(
         f"{block['code']}\nprint(end='{_END}0{_END}')\n"

@@ -30,7 +30,7 @@ def bugs(bench: Bench) -> None:
     This also reports the percentage of the bugs that it finds within the time limit.
     """
     scale, seeds = bench.scale, range(1, min(SEEDS, bench.scale.repeats) + 1)
-    names, found = [*BUGS][: scale.bugs], dict.fromkeys(seeds, 0)
+    names, found = list(BUGS)[: scale.bugs], dict.fromkeys(seeds, 0)
     for name in names:
         scenario = planted_scenario(name)
         times = {seed: seconds_to_find(scenario, seed, scale.bug_seconds) for seed in seeds}

@@ -97,7 +97,7 @@ def _run_lecture(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str
     wall.goto(f"{address}/learn/{lesson}#token={_TOKEN}")
     wall.get_by_role("button", name="Invite the class").click()
     url = wall.locator("[data-address]").get_attribute("href")
-    phones = [*pool.map(lambda n: SimulatedPhone(url, n), range(phone_count))]
+    phones = list(pool.map(lambda n: SimulatedPhone(url, n), range(phone_count)))
     waiting: list[Future[None]] = []
 
     def attend(phone: SimulatedPhone) -> float | None:

@@ -173,7 +173,7 @@ class Command(ReadingCommand):
             flag for commands in EVERYDAY.values() for flag in commands.get(str(self.name), ())
         )
         first = [rows.pop(flag) for flag in everyday]
-        others = [*rows.values()]
+        others = list(rows.values())
         sections = {"Options": first, "More options": others} if first else {"Options": others}
         for title, section in sections.items():
             with formatter.section(title):

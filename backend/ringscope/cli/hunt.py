@@ -275,8 +275,8 @@ def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> 
     coverage, is_clean = tried.coverage, bool(tried.schedules) and not tried.broken
     lines = []
     if is_asked or is_clean:
-        every_gap = [*coverage.code.describe(None)]
-        gaps = every_gap if is_asked else [*coverage.code.describe(SHORT_REPORT_GAPS)]
+        every_gap = list(coverage.code.describe(None))
+        gaps = every_gap if is_asked else list(coverage.code.describe(SHORT_REPORT_GAPS))
         if gaps != every_gap:
             gaps[-1] += "; use --coverage to see the full list"
         lines += [*coverage.lines, *gaps]

@@ -56,7 +56,7 @@ class OldPaths:
         sys.modules[old] = import_module(new)
         # Alias the loaded submodules too. Otherwise a later import of `old.run` would overwrite a
         # function `run` in the package with that module.
-        for name, module in [*sys.modules.items()]:
+        for name, module in list(sys.modules.items()):
             if name.startswith(f"{new}.") and new_path(path := old + name[len(new) :]) == name:
                 sys.modules.setdefault(path, module)
         # `from old import part` looks only in the current package, so import the moved parts.

@@ -97,7 +97,7 @@ def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[
         owners = [index for index, other in enumerate(prefixes) if other == prefix]
         checks[owners[seen[check.id]]].append(check)
         seen[check.id] += 1
-    return [*map(Section.of, checks)]
+    return list(map(Section.of, checks))
 
 
 def with_sections(

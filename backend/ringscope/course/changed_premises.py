@@ -53,7 +53,7 @@ def membership_premise(
             mistake = false_removal
         return mistake is None or _is_felt_at(scenario, added, mistake.tick)
 
-    return _first_premise(scenario, plan, [*filter(has_touched, actions)])
+    return _first_premise(scenario, plan, list(filter(has_touched, actions)))
 
 
 def _find_wrong_list(changes: Sequence[PropertyChange]) -> PropertyChange | None:

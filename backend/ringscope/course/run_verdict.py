@@ -226,7 +226,7 @@ def _with_properties(
     The verdict ignores a property that the run did not test, unless that property is in `lacking`.
     Then the run cannot pass, and is undecided at best.
     """
-    checks, unchecked = [*report.properties], []
+    checks, unchecked = list(report.properties), []
     for summary in [*properties, *(missing for missing in lacking if missing not in properties)]:
         check_id, title = f"{name}.{summary.name}", f"{summary.name.capitalize()} in {name}"
         reason = summary.text_with_count

@@ -55,8 +55,8 @@ class KindEffects:
 
     def remove(self, faults: Sequence[Hashable]) -> None:
         """Deactivate the effects of `faults`, which are compared by identity."""
-        ended = {*map(id, faults)}
-        for kind, effects in [*self.by_kind.items()]:
+        ended = set(map(id, faults))
+        for kind, effects in list(self.by_kind.items()):
             self.by_kind[kind] = [entry for entry in effects if id(entry[0]) not in ended]
             if not self.by_kind[kind]:
                 del self.by_kind[kind]

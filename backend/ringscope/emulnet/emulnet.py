@@ -93,7 +93,7 @@ class EmulNet:
             (queue.codes, queue.fates, queue.held, queue.needs_delivery(None))
             for queue in (self.membership, self.store)
         ]
-        counted = [[*counts.values()]] if (counts := self.kind_effects.counted) else []
+        counted = [list(counts.values())] if (counts := self.kind_effects.counted) else []
         return queues, self.store_sent, self.envelopes, *counted
 
     # --- sending ----------------------------------------------------------------------------

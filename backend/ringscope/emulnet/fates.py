@@ -103,7 +103,7 @@ def _among(peers: Column, side: Sequence[int] | None) -> Places:
     """
     if side is None:
         return np.ones(len(peers), bool)
-    return np.fromiter(map({*side}.__contains__, peers.tolist()), bool, len(peers))
+    return np.fromiter(map(set(side).__contains__, peers.tolist()), bool, len(peers))
 
 
 @kernel

@@ -190,7 +190,7 @@ class SmallNet(EmulNet):
                 (self._waiting if must_wait else due).append(held)
         due.sort()
         self._arrived = due
-        return None, [*map(_ENVELOPE, due)]
+        return None, list(map(_ENVELOPE, due))
 
     def take_arrived(self) -> list[Held]:
         """Return the messages that `receive_store` delivered last, and clear that list."""

@@ -143,7 +143,7 @@ class DebugLog:
         The ticks of these lines must have ended.
         """
         gaps = sorted(self._left_out)
-        offsets = [*accumulate((self._left_out[gap] for gap in gaps), initial=3)]
+        offsets = list(accumulate((self._left_out[gap] for gap in gaps), initial=3))
         return [
             LogLine(index + offsets[bisect_right(gaps, index)], self._ticks[index], text)
             for index, text in enumerate(self._lines[start:stop], start)

@@ -72,10 +72,10 @@ class MessageCounts:
             table = self._table(ticks)
             totals += table.sum(axis=1)
             as_bytes = table.reshape(-1).view(f"V{table[0].nbytes}").tolist()
-            lines.append([*map(pairs, as_bytes)])
+            lines.append(list(map(pairs, as_bytes)))
             if self._peers >= SPECIAL_PEER:
                 special[first : ticks.stop] = table[SPECIAL_PEER - 1]
-        counts = [*map(LINE_END.join, zip(*lines, strict=True))]
+        counts = list(map(LINE_END.join, zip(*lines, strict=True)))
         if self._peers >= SPECIAL_PEER:
             counts[SPECIAL_PEER - 1] = _special_lines(special)
         return "".join(map(_block, count(1), counts, *totals.T.tolist()))

@@ -149,7 +149,7 @@ class _Trace:
 
 
 def _beginning(started: OperationStarted) -> TraceEvent:
-    return _slice("b", started.tick, started) | {"args": {"replicas": [*started.replicas]}}
+    return _slice("b", started.tick, started) | {"args": {"replicas": list(started.replicas)}}
 
 
 def _slice(phase: str, tick: int, started: OperationStarted) -> TraceEvent:

@@ -76,8 +76,8 @@ def _operations(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
             if isinstance(event, OperationEnded):
                 ended.append(tracker.take(event.transaction))
         if tick.number in span:
-            yield [*map(_operation, ended)]
-    yield [*map(_operation, tracker.operations.values())]
+            yield list(map(_operation, ended))
+    yield list(map(_operation, tracker.operations.values()))
 
 
 def _operation(operation: OperationView) -> TableRow:

@@ -241,7 +241,7 @@ def check_verbs(workload: "DeclaredWorkload", needs_kill: bool = False) -> None:
 
     The name `kill` is allowed, unless `needs_kill` reserves it for the fault `KILL`.
     """
-    faults = {*_fault_words()} - (frozenset() if needs_kill else SHARED_VERBS)
+    faults = set(_fault_words()) - (frozenset() if needs_kill else SHARED_VERBS)
     if taken := [kind for kind in workload.operations if kind.upper() in faults]:
         raise ScenarioError(
             f"{workload.name}.{taken[0]}: {taken[0].upper()} is already the name of a fault; "

@@ -36,7 +36,7 @@ def identify_attempts(
         for download, by_student in kinds.items()
     }
     # A download with nothing to grade, such as one broken archive, goes with the other downloads.
-    known = {*tasks.values()} - {""}
+    known = set(tasks.values()) - {""}
     only_task = known.pop() if len(known) == 1 else ""
     students = separate_namesakes(found)
     for (origin, student), renamed in students.items():

@@ -38,12 +38,12 @@ class Inventory(msgspec.Struct, frozen=True):
         `rows` are the paths that belong to students. Files outside them are listed as unassigned,
         except for system files such as `Thumbs.db`.
         """
-        platforms = [*dict.fromkeys(tree.downloads.values())]
-        return cls(platforms, [*map(blank_unprintable, _unassigned_paths(tree, {*rows}))])
+        platforms = list(dict.fromkeys(tree.downloads.values()))
+        return cls(platforms, list(map(blank_unprintable, _unassigned_paths(tree, set(rows)))))
 
     def plus(self, other: "Inventory") -> "Inventory":
         """Merge the notes on two sets of submissions, dropping any comparison with a roster."""
-        platforms = [*dict.fromkeys((*self.platforms, *other.platforms))]
+        platforms = list(dict.fromkeys((*self.platforms, *other.platforms)))
         return Inventory(platforms, [*self.unassigned, *other.unassigned])
 
     def with_roster(
@@ -58,7 +58,7 @@ class Inventory(msgspec.Struct, frozen=True):
         if roster is None:
             return self, {student: student for student in students}
         known, missing, unknown, left = call_roll(roster, students)
-        missing = [*map(blank_unprintable, missing)]
+        missing = list(map(blank_unprintable, missing))
         return replace(self, missing=missing, unknown=unknown, left=left), known
 
     def without(self, settled: Collection[str]) -> "Inventory":

@@ -61,7 +61,7 @@ def propose_settings(
         key=_count_students_with_program,
         default=FoundClass([]),
     )
-    programs = [*filter(_is_program, found.submissions)]
+    programs = list(filter(_is_program, found.submissions))
     with_program, with_logs = _kinds_by_student(programs), _kinds_by_student(logs)
     is_class = len(with_program) > 1 or log_class.inventory is not None
     if is_class:

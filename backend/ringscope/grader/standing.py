@@ -398,7 +398,7 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     failed = [check for check in checks if check.points < check.max and only in (None, check.id)]
     lost: list[Check] = failed[:1]
     if len(run.log.lines) <= MAX_EXPLAINED:
-        lost = [*explain_section(Section.of(lost), run.log, run).checks]
+        lost = list(explain_section(Section.of(lost), run.log, run).checks)
     causes = []
     for defect in what_to_mend(lost):
         cause = defect.cause

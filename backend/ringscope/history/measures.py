@@ -431,9 +431,9 @@ class hops(Measure):
             case MessagesSent(layer="store") | OperationEnded():
                 self._events.append(event)
             case MessagesHeld(layer="store"):
-                self._due[event.tick] -= {*zip(event.ticks, event.numbers, strict=True)}
+                self._due[event.tick] -= set(zip(event.ticks, event.numbers, strict=True))
             case MessagesReleased(layer="store"):
-                self._due[event.tick] |= {*zip(event.ticks, event.numbers, strict=True)}
+                self._due[event.tick] |= set(zip(event.ticks, event.numbers, strict=True))
             case PeerStarted():
                 self._down.discard(event.peer)
             case PeerFailed() | PeerLeft():
@@ -595,7 +595,7 @@ class _Intervals:
 
 
 def _mean(values: Iterable[int]) -> float | None:
-    found = [*values]
+    found = list(values)
     return sum(found) / len(found) if found else None
 
 

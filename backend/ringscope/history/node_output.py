@@ -58,7 +58,7 @@ class OutputTracker:
                 self.lines.append(PrintedLine(event.tick, None, note))
             case TickEnded():
                 for sentence, peers in self._said.items():
-                    self._mark(event.tick, [*peers], sentence)
+                    self._mark(event.tick, list(peers), sentence)
                 self._said.clear()
 
     def _mark(self, tick: int, peers: Sequence[int], sentence: str) -> None:

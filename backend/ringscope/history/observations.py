@@ -31,9 +31,9 @@ class Observations:
         """Record `event` if it is a note from the simulated operating system about the program."""
         if isinstance(event, NodeSaid) and event.observed:
             found = self._found.setdefault((event.observed, event.place), Observation(event, []))
-            found.peers.extend({event.peer} - {*found.peers})
+            found.peers.extend({event.peer} - set(found.peers))
 
     @property
     def all(self) -> Sequence[Observation]:
         """All observations, in the order of their first occurrence."""
-        return [*self._found.values()]
+        return list(self._found.values())

@@ -19,7 +19,7 @@ def read_names(parameter: str, given: Names) -> tuple[str, ...]:
 
     Raises `ScenarioError`, which names `parameter`, if `given` contains anything but strings.
     """
-    texts = [*given] if isinstance(given, Iterable) and not isinstance(given, str) else [given]
+    texts = list(given) if isinstance(given, Iterable) and not isinstance(given, str) else [given]
     if non_strings := [text for text in texts if not isinstance(text, str)]:
         raise ScenarioError(
             f"the argument `{parameter}` must be a name or a list of names, found "

@@ -231,7 +231,7 @@ def summarize_checks(
                 f"It was undecided at the end of {counts.open:,} of the schedules. For "
                 f"example: {counts.open_reason}"
             )
-        if [*counter.counts] == [Code.name] and not counts.violated:
+        if list(counter.counts) == [Code.name] and not counts.violated:
             from ringscope.course.verdict import ONLY_CODE_CHECKED  # Few searches need this module.
 
             is_enough = scenario.capabilities.checks_itself()

@@ -83,7 +83,7 @@ class Confinement:
         `actions` must be sorted by tick.
         """
         if self._is_unrestricted:
-            return [*actions]
+            return list(actions)
         planned = sorted(self.with_substitutes(actions), key=lambda action: action.tick)
         admitted = (
             self.admit(action) if isinstance(action, Fault) else action for action in planned

@@ -81,7 +81,7 @@ def make_finding(
             violation, which would take another run to work out.
     """
     profile = profile_of(scenario)
-    advice = [caveat] if caveat else [*profile.advise(seed, broken)]
+    advice = [caveat] if caveat else list(profile.advise(seed, broken))
     advice += describe_needs(scenario, needs)
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
     verdict = broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}"
@@ -102,7 +102,7 @@ def make_finding(
     summary = with_head(*dict.fromkeys([notes.headline, verdict]), excuse, *notes.judged, *advice)
     keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
     key = keys.pop() if len(keys) == 1 else ""
-    actions = [*map(str, scenario.timeline)]
+    actions = list(map(str, scenario.timeline))
     names = [need.name for need in needs if not need.is_refuted]
     return Finding(
         broken, conf, run_id(scenario, seed), key, schedule, faults, actions, names, advice, summary

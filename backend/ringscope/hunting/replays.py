@@ -61,7 +61,7 @@ class Replays:
         dice, network = self._dice, self._network
         if network is None or not peers:
             return
-        for peer in sorted({*peers}):
+        for peer in sorted(set(peers)):
             if len(self._done) >= _MAX_REPLAYS:
                 return
             for old in self._old[peer].values():

@@ -52,7 +52,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     order = _ReorderDetector()
     RunInputs.of(scenario, seed).play([happened, breached, order], trace=True)
     faults = [action for action in scenario.timeline if isinstance(action, Fault)]
-    names = {*happened.breaches}
+    names = set(happened.breaches)
     if order.is_changed or any(effect_of(fault).overtaken for fault in faults):
         names.add("reordering")
     down = happened.most_crashed
@@ -67,7 +67,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
         names.discard("delay")  # The delay only serves to reorder or duplicate a message.
     if "partial_steps" in names and down == 1:
         names.discard("crashes")  # A crash within a step already implies one crash.
-    names = (names - {*declared.declared}) | {*breached.breaches}
+    names = (names - set(declared.declared)) | set(breached.breaches)
     return [
         Need(name, *known[name], name in breached.breaches)
         for name in ASSUMPTION_NAMES

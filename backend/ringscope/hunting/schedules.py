@@ -134,9 +134,9 @@ def examples(faults: str) -> Sequence[Fault]:
         general = (fault for fault in all_faults() if not issubclass(fault, special))
         lines = [line for fault in general for line in fault.usage()]
     elif faults in CLASSES:
-        lines = [*CLASSES[faults]]
+        lines = list(CLASSES[faults])
     elif issubclass(VERBS.get(faults.upper(), ClientOperation), Fault):
-        lines = [*VERBS[faults.upper()].usage()]
+        lines = list(VERBS[faults.upper()].usage())
     else:
         raise ScenarioError(
             f"there is no fault class {faults!r}; choose from {', '.join(_NAMED_CLASSES)}, or use "
@@ -396,9 +396,9 @@ def _draw_context(scenario: Scenario, seed: int, randbelow: RandBelow) -> Genera
 def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
     """Choose one to four keys for the clients. About half come from the scenario, if it has any."""
     known = [*course_timeline(scenario, seed), *scenario.timeline]
-    scenario_keys = [
-        *dict.fromkeys(action.key for action in known if isinstance(action, ClientOperation))
-    ]
+    scenario_keys = list(
+        dict.fromkeys(action.key for action in known if isinstance(action, ClientOperation))
+    )
     keys = []
     for _ in range(1 + randbelow(4)):
         if scenario_keys and randbelow(2):
@@ -533,14 +533,14 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     def _variants(self) -> Sequence[Fault]:
         """The faults to try: for `self.fault = "FAIL 3"`, these are `FAIL 1`, `FAIL 2`, etc."""
         fault = example(self.fault)
-        named = [*dict.fromkeys(fault.peers)]
+        named = list(dict.fromkeys(fault.peers))
         # These faults name only the peer that they stop or start.
         stops_peer = isinstance(fault, Fail | Restart | Leave)
         reliable = self.scenario.assumptions.reliable if stops_peer else ()
         candidates = [peer for peer in range(1, self.scenario.peers + 1) if peer not in reliable]
         others = permutations(candidates, len(named))
         renamed = (fault.rename_peers(dict(zip(named, peers, strict=True))) for peers in others)
-        return [*dict.fromkeys(renamed)]
+        return list(dict.fromkeys(renamed))
 
     @property
     def _last(self) -> int:

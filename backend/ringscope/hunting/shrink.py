@@ -193,7 +193,7 @@ def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolatio
 
 def _begin(state: ShrinkState) -> None:
     """Start shrinking: remove comments, make random actions explicit, and queue the other steps."""
-    state.try_change([*state.actions])
+    state.try_change(list(state.actions))
     no_course_test = {"crud_test": None, "single_failure": None}
     state.try_change(_as_it_happened(state.scenario, state.seed), rules=no_course_test)
     state.steps += [
@@ -330,7 +330,7 @@ def _leave_out_among(
     size = (len(candidates()) + 1) // 2
     while size and len(candidates()) <= 4 * hoped * size:
         start = 0
-        while gone := {*candidates()[start : start + size]}:
+        while gone := set(candidates()[start : start + size]):
             rest = [action for index, action in enumerate(state.actions) if index not in gone]
             if not state.try_change(rest):
                 start += size
@@ -366,7 +366,7 @@ def _single_out(state: ShrinkState) -> None:
             continue
         trial, singles = copy(state), _single_message_faults(state, fault)
         if _replace(trial, state.actions.index(fault), singles):
-            _leave_out_among(trial, {*singles}.__contains__, MORE_LINES + 1)
+            _leave_out_among(trial, set(singles).__contains__, MORE_LINES + 1)
             if len(trial.actions) <= len(state.actions) + MORE_LINES:
                 vars(state).update(vars(trial))
         state.runs = trial.runs
@@ -593,7 +593,7 @@ def _without_peer(action: Action, peer: int) -> Action:
 
 def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
     """Return `actions` with the first key that they use renamed to `word` everywhere."""
-    actions = [*actions]
+    actions = list(actions)
     keys = [vars(action)["key"] for action in actions if "key" in vars(action)]
     return _rename_key(actions, keys[0], word) if keys else actions
 

@@ -190,7 +190,7 @@ class Swarm:
 
         These faults are created after the run, so that an ordinary scenario can reproduce it.
         """
-        return [*self._replays.faults()] if self._replays else []
+        return list(self._replays.faults()) if self._replays else []
 
     def play(
         self, cluster: Cluster, observers: EventDispatcher, watcher: CoverageWatcher | None = None

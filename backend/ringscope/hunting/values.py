@@ -55,7 +55,7 @@ class Dice:
 
     def sample(self, items: Iterable[T], count: int) -> list[T]:
         """Return `count` distinct random elements of `items`, or all if there are fewer."""
-        rest = [*items]
+        rest = list(items)
         return [rest.pop(self.randbelow(len(rest))) for _ in range(min(count, len(rest)))]
 
     def chance(self, percent: int) -> bool:

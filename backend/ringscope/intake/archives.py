@@ -183,7 +183,7 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
                 ArchiveMember(archive, index, path, entry.file_size, is_folder, is_executable)
             )
     if any(map(_is_link, entries)):
-        members = [*_follow_links(members, entries, allowance)]
+        members = list(_follow_links(members, entries, allowance))
     for name, times in Counter(member.path for member in members).items():
         if times > 1:
             raise IntakeError(f"it has {times} entries called {_quote(name)}")

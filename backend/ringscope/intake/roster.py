@@ -304,11 +304,11 @@ def _addressees(text: str) -> Iterator[Enrolled]:
         for before, address in zip(parts[::2], [*parts[1::2], ""], strict=True):
             name = re.sub(r"(?i)^\s*(to|b?cc):", "", before).strip(" \t,;\"'")
             if name or address:
-                yield Enrolled(name or address, aliases=[*filter(None, (name, address))])
+                yield Enrolled(name or address, aliases=list(filter(None, (name, address))))
 
 
 def _parse_name_list(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
-    people = [[*filter(None, row)] for row in _without_titles(rows)]
+    people = [list(filter(None, row)) for row in _without_titles(rows)]
     if any(len(cells) > 2 for cells in people):
         raise IntakeError(
             "its first rows have no column heading such as Student, Name, ID or Email; export it "

@@ -35,7 +35,7 @@ def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, li
     for parent, entries in siblings.items():
         files = {path.name: DiskFile(path) for path in entries if path.is_file()}
         names = [path.name for path in entries if path.exists()]
-        listing = FileTree({**files}, {*names} - files.keys())
+        listing = FileTree({**files}, set(names) - files.keys())
         is_listed = len(paths) > 1 and len(entries) == len(names)
         is_download = is_listed and find_download(listing, "", sorted(names))
         if is_download:

@@ -49,7 +49,7 @@ def rows_of(text: str, headings: Collection[str]) -> list[Row]:
     best, start, delimiter = (-1, -1), 0, ","
     for number, line in enumerate(islice(StringIO(text, newline=""), _TITLE_LINES)):
         for sign in _DELIMITERS:
-            cells = [*filter(str.strip, next(csv.reader([line], delimiter=sign), ()))]
+            cells = list(filter(str.strip, next(csv.reader([line], delimiter=sign), ())))
             known = len({plain_key(cell) for cell in cells}.intersection(headings))
             if cells and (score := (known, len(cells))) > best:
                 best, start, delimiter = score, number, sign
@@ -58,7 +58,7 @@ def rows_of(text: str, headings: Collection[str]) -> list[Row]:
         start = 0
     lines = islice(StringIO(text, newline=""), start, None)
     table = csv.reader(lines, delimiter=delimiter, skipinitialspace=True)
-    rows = (Row(start + table.line_num, [*map(_clean_cell, cells)]) for cells in table)
+    rows = (Row(start + table.line_num, list(map(_clean_cell, cells))) for cells in table)
     return [row for row in rows if any(map(plain_key, row.cells))]
 
 

@@ -208,7 +208,10 @@ def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) ->
 def _add_folder(tree: FileTree, root: Path, only: Collection[str]) -> None:
     for folder, subfolders, names in os.walk(root):
         if only and Path(folder) == root:
-            subfolders[:], names = {*subfolders}.intersection(only), [*{*names}.intersection(only)]
+            subfolders[:], names = (
+                set(subfolders).intersection(only),
+                list(set(names).intersection(only)),
+            )
         subfolders[:] = sorted(name for name in subfolders if not is_hidden(name))
         here = Path(folder).relative_to(root)
         tree.folders.update((here / name).as_posix() for name in subfolders)

@@ -95,10 +95,10 @@ class Kernel:
                 return self._usual(*arguments)
             except BufferError:  # The code was built for other array types, and has not run.
                 pass
-        types = (*[
+        types = tuple([
             (value.dtype, value.ndim, value.flags.num) if type(value) is ndarray else type(value)
             for value in arguments
-        ],)  # fmt: skip
+        ])  # fmt: skip
         code = self._by_types.get(types)
         if code is None:
             built = extension.find(self.digest, extension.signature_of(arguments))

@@ -73,7 +73,7 @@ def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> ob
         if value in seen:
             return "function", seen[value]
         seen[value] = len(seen)
-        return [*_describe_function(function, seen)]
+        return list(_describe_function(function, seen))
     if isinstance(value, tuple):
         return getattr(value, "_fields", ()), [_describe(item, names, seen) for item in value]
     if isinstance(value, ndarray):

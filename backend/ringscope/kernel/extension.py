@@ -88,6 +88,6 @@ def _type_of(value: object) -> str:
         return "b1"
     if isinstance(value, int | np.signedinteger):
         return "i8"
-    if type(value) is tuple and {*map(_type_of, value)} == {"i8"}:
+    if type(value) is tuple and set(map(_type_of, value)) == {"i8"}:
         return f"UniTuple(i8, {len(value)})"
     return "?"

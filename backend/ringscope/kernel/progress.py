@@ -19,7 +19,7 @@ class _Progress(Listener):
     has_spoken = False
 
     def __init__(self, kernels: Set[str]) -> None:
-        self._total, self._waiting, self._width = len(kernels), {*kernels}, 0
+        self._total, self._waiting, self._width = len(kernels), set(kernels), 0
 
     def on_start(self, event: Any) -> None:
         name = f"{event.data['module']}.{event.data['qualname']}"

@@ -48,10 +48,10 @@ class Assumptions:
 
                 raise brief(ValueError(f"the assumption {name} must be {expected}, not {value!r}"))
         # Assumptions are used as cache keys, so the user's list has to become a tuple.
-        object.__setattr__(self, "reliable", tuple(sorted({*self.reliable})))
+        object.__setattr__(self, "reliable", tuple(sorted(set(self.reliable))))
 
     def __repr__(self) -> str:
-        shown = vars(self) | {"reliable": [*self.reliable]}
+        shown = vars(self) | {"reliable": list(self.reliable)}
         values = (f"{name}={shown[name]!r}" for name in self.declared)
         return f"rs.Assumptions({', '.join(values)})".replace("'", '"')
 

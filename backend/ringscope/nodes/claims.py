@@ -59,12 +59,12 @@ class Claim(NamedTuple):
     def extras(self, paused: Iterable[int], crashed: Iterable[Node]) -> dict[str, Any]:
         """Return those of the arguments `paused` and `crashed` that `self.function` requires."""
         names = _extra_parameters(self.function)
-        return {name: {*paused} if name == "paused" else [*crashed] for name in names}
+        return {name: set(paused) if name == "paused" else list(crashed) for name in names}
 
 
 @lru_cache(maxsize=64)  # Every run calls this.
 def _extra_parameters(function: Callable[..., object]) -> tuple[str, ...]:
-    later = [*signature(function).parameters.values()][1:]
+    later = list(signature(function).parameters.values())[1:]
     needed = (param.name for param in later if param.default is Parameter.empty)
     return tuple(name for name in needed if name in ("paused", "crashed"))
 

@@ -87,7 +87,7 @@ class CrashedRunner:
 
         The targets of the first lost kind of message are saved, to show the user who missed it.
         """
-        name, targets = kind_name(kind, self._runner.code.members), [*targets_of(to)]
+        name, targets = kind_name(kind, self._runner.code.members), list(targets_of(to))
         if targets and not self._unsent:
             self._unsent = name
         if name == self._unsent:

@@ -161,7 +161,7 @@ def _arrows(to: Any, peers: int) -> list[int]:
             raise ValueError(
                 f"an arrow cannot point at {peer!r}; the peers are numbered 1 to {peers}"
             )
-    return sorted({*map(int, targets)})
+    return sorted(set(map(int, targets)))
 
 
 def _pointers(to: Any, peers: int) -> dict[int, str]:

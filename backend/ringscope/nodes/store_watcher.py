@@ -116,7 +116,7 @@ class StoreWatcher:
         if entry is None or type(entry) is str:
             return entry
         fields = getattr(entry, "__dict__", None) or entry
-        parts = [*fields.values()] if isinstance(fields, dict) else fields
+        parts = list(fields.values()) if isinstance(fields, dict) else fields
         if not isinstance(parts, list | tuple):
             return as_text(entry)
         for part in parts:

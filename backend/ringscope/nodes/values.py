@@ -37,7 +37,7 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
     if isinstance(value, dict):
         return "{" + _joined((f"{inner(k)}: {inner(v)}" for k, v in value.items()), room) + "}"
     if isinstance(value, set | frozenset):  # Sorting needs the full text of each element.
-        is_flat = {*map(type, value)}.issubset(_SCALARS)
+        is_flat = set(map(type, value)).issubset(_SCALARS)
         parts = map(repr if is_flat else partial(describe, depth=depth - 1), value)
         return "{" + _joined(sorted(sorted(parts), key=len), room) + "}"
     if isinstance(value, list | tuple | deque):
@@ -124,7 +124,7 @@ class SetText:
             self._known |= added
             texts = {item: describe(item, _DEPTH - 1) for item in self._first | added}
             order = sorted(texts, key=lambda item: (len(texts[item]), texts[item]))
-            self._first = {*order[: SHOWN_CHARACTERS // len("1, ") + 1]}
+            self._first = set(order[: SHOWN_CHARACTERS // len("1, ") + 1])
         return short_text(self._first)
 
 

@@ -60,9 +60,9 @@ class _Describer:
     def _parts(self, value: Any) -> list[object]:
         match value:
             case list() | tuple():
-                return [*value]
+                return list(value)
             case dict():
-                return [*value.items()]
+                return list(value.items())
             case ModuleType():
                 return [value.__name__]
             case type() if value in REVISIONS:
@@ -90,7 +90,7 @@ class _Describer:
             state = value.__reduce_ex__(4)
         except Exception:  # An open file or a lock cannot be pickled, so only its type counts.
             return []
-        return [[*part] if isinstance(part, Iterator) else part for part in state]
+        return [list(part) if isinstance(part, Iterator) else part for part in state]
 
     def _globals(self, code: CodeType, namespace: dict[str, Any]) -> Iterator[object]:
         """Yield the values of the globals in `namespace` that `code` reads.

@@ -226,7 +226,7 @@ def _reply_states(operation: OperationView) -> dict[int, str]:
 def _count_replies(states: Sequence[str]) -> str:
     if "unknown" in states:
         return f"{states.count('unknown')} of {len(states)} logged a result"
-    is_silent = {*states} <= {"unsent"}
+    is_silent = set(states) <= {"unsent"}
     return "" if is_silent else f"{states.count('arrived')} of {len(states)} replies arrived"
 
 

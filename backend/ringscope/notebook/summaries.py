@@ -94,7 +94,7 @@ def summarize_grading(grades: Sequence[ScenarioGrade], *, is_provisional: bool =
     seeds = len(grades[0].outcomes)
     if seeds > 1:
         paragraphs.append(f"Each scenario counts with the worst of its {seeds:,} seeds.")
-    columns, rows = ("Scenario", "Points", "Result", "Reason"), [*map(_scenario_row, grades)]
+    columns, rows = ("Scenario", "Points", "Result", "Reason"), list(map(_scenario_row, grades))
     # Every scenario has the same check for an obstacle to submission, so we give its reason once.
     paragraphs += dict.fromkeys(_describe_loss(c) for c in checks if c.id.endswith(HAND_IN))
     headline = _describe_total(checks)
@@ -114,7 +114,7 @@ def with_advice(summary: Summary, losing: Sequence[RunInputs]) -> Summary:
 
 def _scenario_row(grade: ScenarioGrade) -> tuple[str, ...]:
     lost = [check for check in grade.checks if not check.passed]
-    results = sorted({*map(_result_of, lost)})
+    results = sorted(set(map(_result_of, lost)))
     result = ", ".join(results) or "passed"
     if grade.tolerance and grade.tolerance.result == "broken":
         result = "BROKEN"

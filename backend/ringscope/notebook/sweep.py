@@ -88,7 +88,7 @@ def sweep(
     """
     if not measures:
         raise brief(TypeError("pass at least one measure, such as rs.measures.detection"))
-    chosen = [*map(_read_measure, measures)]
+    chosen = list(map(_read_measure, measures))
     check_executor(executor)
     check_types(str | bytes | PathLike | None, "the path of a file", resume=resume)
     try:
@@ -142,7 +142,7 @@ def read_seeds(seeds: Iterable[int] | str) -> list[int]:
     try:
         if isinstance(seeds, str):
             first, last = read_range(seeds, 0, MAX_SEED)
-            return [*range(first, last + 1)]
+            return list(range(first, last + 1))
         if isinstance(seeds, Iterable):
             numbers: list[int] = _distinct(map(_read_seed, _distinct(seeds)))
             _warn_of_unusual_seeds(numbers)
@@ -311,7 +311,7 @@ def _is_several(value: object) -> bool:
 
 def _distinct(values: Any) -> list[Any]:
     """Return `values` without duplicates, converting numpy and pandas values to Python types."""
-    return [*dict.fromkeys(values.tolist() if hasattr(values, "tolist") else values)]
+    return list(dict.fromkeys(values.tolist() if hasattr(values, "tolist") else values))
 
 
 def grade(
@@ -353,7 +353,7 @@ def grade(
     columns, rows = ("scenario", "seed", *CHECKS, "subject"), list[tuple[object, ...]]()
     graded: list[GradedRun] = []
     try:
-        loaded = scenarios_to_grade([*map(load, given)])
+        loaded = scenarios_to_grade(list(map(load, given)))
         runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
         with closing(_map_on(executor, run_and_grade, runs)) as results:
             for run, result in zip(runs, results, strict=True):
@@ -435,7 +435,7 @@ class SweepResults(dict[str, Numbers]):
         self, measures: Sequence[type[Measure]], path: PathLike[str] | str | None = None
     ) -> None:
         super().__init__()
-        self._names = [*map(fingerprint, measures)]
+        self._names = list(map(fingerprint, measures))
         self._file: BinaryIO | None = None
         if path is not None:
             check_output(path, "sweep")

@@ -32,7 +32,7 @@ class Table(dict[str, list[object]]):
 
     def __repr__(self) -> str:
         """Show the number of rows, the column names and the first ten rows."""
-        rows = [*zip(*self.values(), strict=True)]
+        rows = list(zip(*self.values(), strict=True))
         lines = [", ".join(map(str, row)) for row in [self.keys(), *rows[:10]]]
         return "\n".join([f"{len(rows)} rows; install pandas to see them as a DataFrame", *lines])
 
@@ -41,7 +41,7 @@ class _SummarizedTable(Table):
     """A `Table` that is displayed as a summary for as long as it has its original content."""
 
     def __init__(self, original: Table, summarize: "Callable[[], Summary]") -> None:
-        super().__init__({name: [*column] for name, column in original.items()})
+        super().__init__({name: list(column) for name, column in original.items()})
         self._original, self._summarize = original, summarize
 
     def __reduce__(self) -> tuple[object, ...]:
@@ -75,7 +75,7 @@ def with_summary(plain: Any, summarize: "Callable[[], Summary]") -> Any:
 
 def table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> Any:
     """Return a `pandas.DataFrame`, or a `Table` if pandas is not installed."""
-    values = [*zip(*rows, strict=True)] or [()] * len(columns)
+    values = list(zip(*rows, strict=True)) or [()] * len(columns)
     found = Table(zip(columns, map(list, values), strict=True))
     try:
         import pandas as pd

@@ -37,7 +37,7 @@ def map_parallel(
         yield from map(work, items)
         return
     run_batch, remaining = same_release(partial(_map_batch, work)), iter(items)
-    batches = iter(lambda: [*islice(remaining, batch)], [])
+    batches = iter(lambda: list(islice(remaining, batch)), [])
     futures = (executor.submit(run_batch, chunk) for chunk in batches)
     pending = deque(futures if max_ahead is None else islice(futures, max(1, max_ahead // 4)))
     try:
@@ -51,4 +51,4 @@ def map_parallel(
 
 
 def _map_batch(work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
-    return [*map(work, items)]
+    return list(map(work, items))

@@ -75,12 +75,12 @@ class ForeignPlacement(Placement):
         return tuple.__new__(cls, (replicas, virtual_nodes, positions))
 
     def __repr__(self) -> str:
-        return f"ForeignPlacement{(*self,)}"
+        return f"ForeignPlacement{tuple(self)}"
 
     @property
     def positions(self) -> Positions:
         """The hash functions that place peers and keys on the ring."""
-        return cast(Positions, [*self][2])
+        return cast(Positions, list(self)[2])
 
 
 #: Three replicas per key and one position per peer, as in the course.
@@ -229,7 +229,7 @@ def _replica_sets(owners: tuple[int, ...], count: int) -> list[ReplicaSet]:
     `owners` has the peer at each position, in ring order.
     """
     around = owners + owners
-    if len({*owners}) == len(owners):  # Each peer has only one position.
+    if len(set(owners)) == len(owners):  # Each peer has only one position.
         return [around[index : index + count] for index in range(len(owners))]
     found: ReplicaSet = ()
     sets = []

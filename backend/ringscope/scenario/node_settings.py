@@ -116,7 +116,7 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
     node, rules = _find_node_and_rules(text, rules)
     if node is None:
         return SETTINGS
-    names = [*filter(is_free_name, _PLAIN_KEY.findall(text)[:MAX_ERRORS])]
+    names = list(filter(is_free_name, _PLAIN_KEY.findall(text)[:MAX_ERRORS]))
     from ringscope.nodes.loading.files import find_node
 
     try:

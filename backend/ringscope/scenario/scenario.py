@@ -198,7 +198,7 @@ class Scenario(ScenarioSettings):
         """
         text = with_final_newline(normalize_text(self.text))
         first = text.count("\n") + 1
-        placed = [*zip(self.timeline, self.lines, strict=True)]
+        placed = list(zip(self.timeline, self.lines, strict=True))
         placed += ((action, line) for line, action in enumerate(actions, first))
         cluster, fitting = self.validator(), []
         for action, line in sorted(placed, key=lambda pair: pair[0].tick):
@@ -495,7 +495,7 @@ def find_errors(text: str, name: str) -> list[ScenarioError]:
 
 def _merge_errors(errors: Sequence[ScenarioError]) -> ScenarioError:
     """Return the first error, after changing its message to list the other errors too."""
-    lines = [*map(str, errors[:_MAX_LISTED])]
+    lines = list(map(str, errors[:_MAX_LISTED]))
     if more := len(errors[_MAX_LISTED:]):
         lines.append(f"and {'at least ' if len(errors) == MAX_ERRORS else ''}{more} more")
     errors[0].args = ("\n".join(lines),)

@@ -133,7 +133,7 @@ class _Speller:
     def __init__(
         self, lines: list[str], complaints: ErrorCollector, settings: Mapping[str, Setting]
     ) -> None:
-        self._known, self._keys = settings, _keys((*settings,))
+        self._known, self._keys = settings, _keys(tuple(settings))
         # A node's constant may have replaced such a setting.
         self._later = {name for name in LATER_KEYS if settings.get(name) is SETTINGS[name]}
         self.has_begun = False

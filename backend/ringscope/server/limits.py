@@ -203,7 +203,7 @@ class ServerLimits:
         if len(inputs.lines) + len(lines) > self.actions:
             raise too_many(f"a run can have at most {self.actions} injected actions", "too-large")
         try:
-            actions = [*parse_all_injected(lines, tick, inputs.scenario, inputs.actions)]
+            actions = list(parse_all_injected(lines, tick, inputs.scenario, inputs.actions))
             # In a file, an argument outside the allowed choices only causes a warning. A client
             # would not see that warning, and a typo would crash the peer that handles the action.
             for action in actions:

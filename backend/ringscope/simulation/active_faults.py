@@ -149,7 +149,7 @@ class ActiveFaults:
 
     def _end_spent(self) -> None:
         """End each fault that targets a single message, if that message has been sent."""
-        spent = {*self._network.kind_effects.spent}
+        spent = set(self._network.kind_effects.spent)
         ticks = {vars(fault)["tick"] for fault in spent}  # Ticks are faster to compare than faults.
         self.end(lambda fault: fault.tick in ticks and fault in spent)
 

@@ -117,7 +117,7 @@ class _FollowedInStore(_Followed):
             self._proposal, self._version, self.replicas = current
             self.is_write = proposal is not None
             self.states = dict.fromkeys(self.replicas, "unsent")
-            self.underway = [*filter(self._fits_round, self.underway)]
+            self.underway = list(filter(self._fits_round, self.underway))
         for envelope in self.sent:
             source, target, message = envelope
             if type(message) is Reply and target == self.coordinator:
@@ -190,7 +190,7 @@ class _FollowedInCode(_Followed):
 
     def take_replies(self, now: int, inboxes: _Inboxes) -> None:
         requests, coordinator = self._requests, self.coordinator
-        for replica in [*self._awaited]:
+        for replica in list(self._awaited):
             received = ((got.transaction, got.kind) for _, _, got in inboxes.get(replica, ()))
             if (self.transaction, self._awaited[replica]) in received:
                 del self._awaited[replica]
@@ -274,10 +274,10 @@ class ReplyWatcher:
         inbox_tick, inboxes = self.inboxes
         if inbox_tick != now:
             inboxes = {}
-        received = {*map(id, chain.from_iterable(inboxes.values()))}
-        in_network = {*map(id, self._in_network(now))}
+        received = set(map(id, chain.from_iterable(inboxes.values())))
+        in_network = set(map(id, self._in_network(now)))
         changed = []
-        for transaction, operation in [*active.items()]:
+        for transaction, operation in list(active.items()):
             replies, tallies = operation.first_replies, operation.tallies
             known = len(replies)
             operation.take_replies(now, inboxes)
@@ -322,7 +322,7 @@ class ReplyWatcher:
         followed, transaction = self._followed, started.transaction
         if started.tick != self._last_start:
             self._last_start = started.tick
-            for old in [*followed.values()]:
+            for old in list(followed.values()):
                 if old.ended and old.ended.tick < started.tick - _LATE_TICKS:
                     del followed[old.transaction]
         if not started.replicas or len(followed) >= _MAX_FOLLOWED:

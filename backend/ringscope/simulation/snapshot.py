@@ -409,7 +409,7 @@ class KeyViewCache:
                     if copy.value is not None:
                         self.held[peer] += 1
             self._seen[peer] = dict(copies)
-        return [*changed]
+        return list(changed)
 
     def _view(self, key: str, ring: Ring, positions: Positions, by_value: bool) -> KeyView:
         newest, fresh, stale = self.newest[key], list[int](), list[int]()

@@ -54,6 +54,6 @@ class Strikes:
         if not self.awaited:
             return
         for layer in self._network.layers:
-            for fault, meets in [*self.awaited.items()]:
+            for fault, meets in list(self.awaited.items()):
                 if meets(layer, now):
                     self.report(now, fault)

@@ -221,7 +221,7 @@ def new_step(
     fact: AnyFact, part: Part = "cause", messages: Iterable[TracedMessage] = (), suspect: str = ""
 ) -> ExplanationStep:
     """Create the step that states `fact`, with references to at most 50 of `messages`."""
-    listed = [*messages][:MESSAGES_LISTED]
+    listed = list(messages)[:MESSAGES_LISTED]
     refs = tuple(MessageRef(message.id, message.source, message.target) for message in listed)
     return ExplanationStep(fact.tick, fact.peers, part, fact.text, refs, fact, suspect)
 
@@ -253,7 +253,7 @@ def in_order(*steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
 
 def _includes(step: ExplanationStep, other: ExplanationStep) -> bool:
     """Return whether `step` states the same fact as `other`, about the same or more peers."""
-    if step.fact is None or other.fact is None or not {*other.peers} <= {*step.peers}:
+    if step.fact is None or other.fact is None or not set(other.peers) <= set(step.peers):
         return False
     # Without the base class, mypy would take ten seconds to check all the kinds in `AnyFact`.
     other_fact: Fact = other.fact

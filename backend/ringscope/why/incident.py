@@ -56,7 +56,7 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
             )
         ends = [new_step(FaultOver(self.tick, (), fault_fact(fault)), "root") for fault in over]
         answer: list[AnyFact] = [_origin(rerun, self.tick, [*begun, *over])]
-        effects = [*_reactions(begun, later, incidents)]
+        effects = list(_reactions(begun, later, incidents))
         actions = actions_of(begun)
         if actions and calls.ids:
             others = _other_outcomes(rerun, calls, Actions(actions), self.tick)

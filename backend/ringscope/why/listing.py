@@ -159,7 +159,7 @@ class Listing:
         started or stopped, when it was added or removed, and any failed attempt to join.
         """
         last_change = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
-        steps = [*incident_steps([last_change] if last_change else [], "cause")]
+        steps = list(incident_steps([last_change] if last_change else [], "cause"))
         first = max(0, len(self._changes) - _CHANGES)
         steps += [self._change_step(index) for index in range(first, len(self._changes))]
         if self._handlers and self.state.is_listed and self.state.undid is None:

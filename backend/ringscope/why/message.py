@@ -303,7 +303,7 @@ class _Delivery:
     def _effects(self) -> list[AnyFact]:
         """Return a fact for each change that the message caused, or for why it caused none."""
         message = self._message
-        faults = [*map(fault_fact, self._incidents.faults_blocking([message], self._until))]
+        faults = list(map(fault_fact, self._incidents.faults_blocking([message], self._until)))
         hindered = MessageHindered(*self._end, message.fate_text, faults)
         fate: list[AnyFact] = [hindered] if faults or message.is_lost else []
         if message.is_lost:
@@ -360,7 +360,7 @@ class _Delivery:
         """Yield facts on what the receiver did with a message of the built-in store."""
         message, target = self._message, self._message.target
         content = self._content
-        carried = {*content.copies} if isinstance(content, COPY_MESSAGE_TYPES) else set()
+        carried = set(content.copies) if isinstance(content, COPY_MESSAGE_TYPES) else set()
         if isinstance(content, WriteRequest):
             carried = {(content.key, content.copy)}
         for event in self._at_arrival:

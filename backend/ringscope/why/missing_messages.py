@@ -26,7 +26,7 @@ class MissingMessages:
         for message in sorted(messages, key=lambda message: message.tick):
             if not message.is_copy and message.tick < until:
                 self._by_fate[self._fate(message)].append(message)
-        self.incidents = [*dict.fromkeys(self.incidents)]
+        self.incidents = list(dict.fromkeys(self.incidents))
 
     def steps(self, transaction: int = 0, meanwhile: bool = False) -> Iterator[ExplanationStep]:
         """Yield one line of explanation per group of messages that failed for the same reason.

@@ -80,7 +80,7 @@ def _trace_rounds(rerun: Rerun, wanted: dict[int, OperationStarted]) -> dict[int
             if isinstance(event, OperationStarted) and event.transaction in wanted:
                 running[event.transaction] = RoundTracker(event)
         ended = {event.transaction for event in tick.events if isinstance(event, OperationEnded)}
-        for transaction, tracker in [*running.items()]:
+        for transaction, tracker in list(running.items()):
             tracker.on_tick(tick)
             if transaction in ended or tick.number + 1 == rerun.until:
                 traces[transaction] = _trace(wanted[transaction], tracker.rounds, tick.number + 1)
@@ -131,11 +131,11 @@ def _trace(started: OperationStarted, rounds: Sequence[Round], end: int) -> Oper
     answers.sort(key=lambda answer: answer.tick)
     return OperationTrace(
         started.transaction,
-        [*last.exchanges],
+        list(last.exchanges),
         answers,
         last.since + 1,
         not last.is_query,
-        [*_messages(rounds, end)],
+        list(_messages(rounds, end)),
     )
 
 

@@ -31,7 +31,7 @@ def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
     """
     scenario, text = inputs.scenario, inputs.conf
     actions = [*scenario.timeline, *inputs.actions]
-    if not {*lines} <= {*map(str, actions)}:
+    if not set(lines) <= set(map(str, actions)):
         test = course_timeline(scenario, inputs.seed)
         # The course's driver calls the student's program to choose the replicas to crash. An `AT`
         # line cannot express that.

@@ -149,9 +149,9 @@ class ExplainedOutcome(ABC):
 
     def steps(self) -> list[ExplanationStep]:
         """Return all steps in order of time, from the root causes to the client's result."""
-        roots = [*incident_steps(self._faults)]
+        roots = list(incident_steps(self._faults))
         if self._ended.outcome == "lost" and not roots:
-            roots = [*incident_steps(self._suspects(), "cause")]
+            roots = list(incident_steps(self._suspects(), "cause"))
         restarts, _ = self._needed_disks
         disks = incident_steps(restarts, "cause")
         return [*in_order(roots, disks, self.between()), new_step(self.effect(), "effect")]
@@ -180,7 +180,7 @@ class ExplainedOutcome(ABC):
     def cures(self) -> list[AnyFact]:
         """Return suggested fixes for an operation that timed out, such as a longer timeout."""
         is_delayed = self._ended.outcome == "timeout" and _delay_of(self._faults) > 0
-        return [*self._with_more_time()] if self._is_fault_free_timeout or is_delayed else []
+        return list(self._with_more_time()) if self._is_fault_free_timeout or is_delayed else []
 
     # --- root causes -----------------------------------------------------------------------------
 
@@ -224,7 +224,7 @@ class ExplainedOutcome(ABC):
         - The only action is the restart of a peer whose crash did not affect the outcome.
         - One of the known causes, `roots`, loses or delays messages at random.
         """
-        if actions <= {*actions_of(near)}:
+        if actions <= set(actions_of(near)):
             return False
         other = self._run.alternatives.without(actions, self._id).find(self._id)
         if other is not None and other.client != self._ended.coordinator:
@@ -334,7 +334,7 @@ class ExplainedOutcome(ABC):
         last, capabilities = self._ended.tick, self._run.rerun.scenario.capabilities
         is_by_crash = any(incident.kind == "crashed" for incident in self._faults)
         is_good = self._ended.outcome == "success" and not self.wrong
-        restarts = [*filter(lost_disk, self._traced.incidents.until(last))]
+        restarts = list(filter(lost_disk, self._traced.incidents.until(last)))
         if is_good or not (restarts and is_by_crash and capabilities.uses_disk):
             return [], []
 

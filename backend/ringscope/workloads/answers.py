@@ -37,7 +37,7 @@ def _plain(value: object) -> object:
     if isinstance(value, set | frozenset | type({}.keys())):
         return sorted(map(_plain, value), key=element_order)
     if isinstance(value, list | tuple | deque | range | type({}.values())):
-        return [*map(_plain, value)]
+        return list(map(_plain, value))
     if hasattr(value, "__dict__") and not callable(value):
         return _plain(vars(value))
     raise TypeError(

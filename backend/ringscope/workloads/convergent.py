@@ -143,7 +143,7 @@ class Converges(Checker):
         with self._workload.running(f"“{operation.request}”"):
             value = getattr(model, operation.kind)(*operation.arguments)
             if isinstance(value, set | frozenset):
-                return {*map(_element, value)}
+                return set(map(_element, value))
             if type(value) not in (int, float):
                 raise TypeError(f"it returned {value!r}; return a number or a set")
             return value
@@ -316,7 +316,7 @@ def _value(read: Operation) -> Any:
     """Return the answer to `read` as a number or a set, or None if it is neither."""
     answer = read.answer
     if isinstance(answer, list):
-        return {*map(_element, answer)}
+        return set(map(_element, answer))
     return answer if type(answer) in (int, float) else None
 
 

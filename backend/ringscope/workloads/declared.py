@@ -220,7 +220,7 @@ class DeclaredWorkload:
 
     def _signature(self, kind: str, method: Callable[..., object]) -> Signature:
         found = signature(method)
-        parameters = [*found.parameters.values()][1:]
+        parameters = list(found.parameters.values())[1:]
         self._check_operation(kind, parameters)
         reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
         has_answer = found.return_annotation not in (None, "None")

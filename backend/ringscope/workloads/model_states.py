@@ -115,7 +115,7 @@ class ModelStates:
             model = object.__new__(self._class)
             attributes = model.__dict__
             for name, value in small:
-                attributes[name] = [*value] if type(value) is tuple else value
+                attributes[name] = list(value) if type(value) is tuple else value
         for operation in reversed(since):
             assert operation is not None
             getattr(model, operation.kind)(*operation.arguments)
@@ -181,7 +181,7 @@ def _digest(data: bytes) -> bytes:
 def _copy(model: Workload) -> Workload:
     """Return a deep copy of `model`, avoiding the slow `deepcopy` if its containers are flat."""
     containers = [value for value in vars(model).values() if type(value) not in _SCALARS]
-    is_shared = len({*map(id, containers)}) < len(containers)
+    is_shared = len(set(map(id, containers))) < len(containers)
     if is_shared or hasattr(model, "__slots__") or not all(map(_is_flat, containers)):
         return deepcopy(model)
     other = object.__new__(type(model))
@@ -211,10 +211,10 @@ def identity_of(value: Any) -> Hashable:
     if isinstance(value, set | frozenset):
         return set, *sorted(map(identity_of, value), key=repr)
     if isinstance(value, Workload) and not hasattr(value, "__slots__"):
-        return (
-            *((name, identity_of(attribute)) for name, attribute in sorted(vars(value).items())),
+        return tuple(
+            (name, identity_of(attribute)) for name, attribute in sorted(vars(value).items())
         )
     if isinstance(value, bool | float | bytes | Enum) or callable(value):
         return type(value), value
     # Any other object is identified by the data that `copy` would use to rebuild it.
-    return type(value), identity_of([*islice(value.__reduce_ex__(4), 1, 3)])
+    return type(value), identity_of(list(islice(value.__reduce_ex__(4), 1, 3)))

@@ -31,7 +31,7 @@ def may_raise(function: Any, codes: Sequence[CodeType]) -> bool:
     """
     reached, names = [function.__code__], set[str]()
     for part in reached:  # The list grows during the loop.
-        new = {*part.co_names} - names
+        new = set(part.co_names) - names
         names |= new
         reached += (code for code in codes if code.co_name in new)
         reached += (constant for constant in part.co_consts if isinstance(constant, CodeType))

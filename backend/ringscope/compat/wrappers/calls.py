@@ -36,7 +36,7 @@ def convert_student_row(cls: type, label: str, grades: Any) -> Arguments:
     from ringscope.grader.reports.grade_book import GradeBook
 
     # The edition and the runs only describe a book. Each grade has its own points and maximum.
-    book = GradeBook(EDITION_OF_LOGS, 1, "best", [*grades.values()])
+    book = GradeBook(EDITION_OF_LOGS, 1, "best", list(grades.values()))
     finals = book.rows[0].finals if grades else {}
     sets = [replace(graded, path=label) for row in book.rows[:1] for graded in row.sets]
     return cls, label, finals, grades, sets

@@ -33,7 +33,7 @@ points = property(_sum_points)
 
 def of_student(self: GradeBook, row: StudentRow) -> GradeBook:
     """Return a book with the grades in `row`, and nothing about other students."""
-    return GradeBook(self.edition, self.runs, self.counted, [*row.grades.values()])
+    return GradeBook(self.edition, self.runs, self.counted, list(row.grades.values()))
 
 
 def of_one(self: GradeBook, has_both: bool) -> GradeBook:

@@ -39,4 +39,4 @@ def compare_with_own(runs: Sequence[RunName], reports: Sequence[Report]) -> Iter
 def read_program(path: Path) -> NodeSources | None:
     """Return the solution at `path` with the files in `OWN_UNITS`, or None if it lacks any."""
     sources = read_solution(path, set(), OWN_UNITS)
-    return sources if {*map(basename, sources.modules)}.issuperset(OWN_UNITS) else None
+    return sources if set(map(basename, sources.modules)).issuperset(OWN_UNITS) else None

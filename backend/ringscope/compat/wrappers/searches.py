@@ -12,7 +12,7 @@ def find_lacking(checks: Sequence[PropertyCheck], required: Iterable[str]) -> li
     """Apply today's rule to `checks`, as far as that is possible without the scenario."""
     names = [check.name for check in checks]
     proven = {check.name for check in checks if check.checked}
-    unproven = find_unproven(quiet_scenario(), names, proven, Requests.NONE, [*required])
+    unproven = find_unproven(quiet_scenario(), names, proven, Requests.NONE, list(required))
     return [name for name in unproven if name in names]
 
 

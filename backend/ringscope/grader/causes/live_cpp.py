@@ -92,7 +92,7 @@ class LiveCppRun(LiveRun):
         for turn in {self.turn_of(line) for line in results.values()}:
             if turn:
                 turn.logged = [results.get(record.line, record) for record in turn.logged]
-        self.log.requests = LoggedRequests(records.of(OperationRecord), [*results.values()])
+        self.log.requests = LoggedRequests(records.of(OperationRecord), list(results.values()))
 
     def _watch(self, cluster: Cluster) -> bool:
         host = cluster.hosting

@@ -369,7 +369,7 @@ class Confirmer:
                 f"The official runs were made without your changes in {name_edits(undone)}, "
                 "because the course takes only your MP1Node and MP2Node files."
             )
-        differing = [self._scenarios[name] for name in sorted(failed ^ {*self._doubted})]
+        differing = [self._scenarios[name] for name in sorted(failed ^ set(self._doubted))]
         yield from describe_driver_differences(differing, restored.sources)
         changed = _describe_changed_scenarios(files, self._scenarios)
         yield from (note for name, note in changed if name in failed)

@@ -300,7 +300,7 @@ def _may_belong_to_one_student(
     They cannot if two folders have a log of the same scenario. For folders with different personal
     names, the same assignment is enough to rule it out. Leftovers like build/dbg.log are ignored.
     """
-    outer = {*folders}
+    outer = set(folders)
     found = [
         log
         for folder in folders

@@ -387,7 +387,7 @@ def _drop_copies(logs: Sequence[FoundLog], notes: list[str]) -> list[FoundLog]:
     A faulty program can write the same log in two scenarios, so a log stays if its name suggests a
     separate run. A sentence about each dropped log is appended to `notes`.
     """
-    kept = [*logs]
+    kept = list(logs)
     for group in _group_identical(logs):
         # These may not be copies: a program that stops early writes the same log in every scenario.
         guess = guess_scenario(group[0].file)

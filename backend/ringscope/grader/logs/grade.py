@@ -475,7 +475,7 @@ class ClassSummary(NamedTuple):
     def bins(self) -> list[Bin]:
         """A histogram of the total points, from zero to full marks."""
         edges = sorted({round(self.max * part / BINS) for part in range(BINS + 1)})
-        ranges = [*zip(edges, (edge - 1 for edge in edges[1:]), strict=False)]
+        ranges = list(zip(edges, (edge - 1 for edge in edges[1:]), strict=False))
         return [
             Bin(low, high, sum(low <= total < high + 1 for total in self.totals))
             for low, high in [*ranges, (self.max, int(max([self.max, *self.totals])))]

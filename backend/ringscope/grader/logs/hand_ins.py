@@ -78,5 +78,5 @@ def group_attempts(parts: Sequence[HandIn]) -> list[list[HandIn]]:
     )
     has_rivals = any(count > 1 for count in tests.values())
     if has_rivals or sum(bool(part.student.platform) for part in parts) > 1:
-        return [*groups.values()]
-    return [[*parts]]
+        return list(groups.values())
+    return [list(parts)]

@@ -182,7 +182,7 @@ def identify_as(kind: Assignment, logs: Sequence[FoundLog]) -> list[FoundLog]:
     others = [log for log in logs if log.test not in TESTS[kind]]
     shown = {log.guess.tests for log in others if len(log.guess.tests) == 1}
     if not others or len(shown) > 1 or any(log.is_named for log in others):
-        return [*logs]
+        return list(logs)
     folders = {log.folder for log in logs if log.test in TESTS[kind]}
 
     def identify_again(log: FoundLog) -> FoundLog:

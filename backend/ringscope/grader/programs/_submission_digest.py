@@ -32,7 +32,7 @@ def _list_parts(work: Submission) -> Iterator[str | bytes]:
     files = work.files or work.home.files
     paths = [path for path in files if is_source_name(path)]
     if not any(not path.lower().endswith("makefile") for path in paths):
-        paths = [*files]
+        paths = list(files)
     if work.kind == "mp1":
         # Students go on with MP2 in the same folder.
         paths = [path for path in paths if not _STORE_NAME.search(path)]

@@ -302,7 +302,7 @@ def read_crash(
         damaging.setdefault(line.function, line)
     if not (fatal or damaging):
         return None
-    return CrashReport(fatal, [*damaging.values()][:MAX_ERRORS], log)
+    return CrashReport(fatal, list(damaging.values())[:MAX_ERRORS], log)
 
 
 def _memory_errors(
@@ -352,7 +352,7 @@ def _find_iterator_after_erase(
     if "@erase" not in erasing_stack:
         return None
     # A helper that erases is correct by itself. The mistake is its call from the loop.
-    erasers = {line.function: line for line in reversed([*_student_frames(erasing_stack, code)])}
+    erasers = {line.function: line for line in reversed(list(_student_frames(erasing_stack, code)))}
     for line in _student_frames(stack, code):
         if eraser := erasers.get(line.function):
             error = error.format(eraser.place)

@@ -150,7 +150,7 @@ class FileAccount:
         return _make_use(path, reason, is_own_work=is_own_work)
 
     def _find_tool_folder(self, source: SourceFile) -> str | None:
-        for folder in reversed([*upwards(parent_of(source.path))]):
+        for folder in reversed(list(upwards(parent_of(source.path)))):
             if _TOOL_FOLDER.fullmatch(basename(folder)) or f"{folder}/pyvenv.cfg" in self.sources:
                 is_solution = source.name in SUBMITTED_FILES and (
                     source.path in self.used or source.name not in self.work.files

@@ -46,7 +46,7 @@ class NodeFiles:
         for path in paths:
             if lineage := self._find_lineage(path):
                 self._lineages[path] = lineage
-        self.mains = {*self._lineages} - self._bases()
+        self.mains = set(self._lineages) - self._bases()
         self._with_nodes = {up for path in self.mains for up in upwards(path)}
 
     def is_only_python(self, folder: str) -> bool:
@@ -63,11 +63,11 @@ class NodeFiles:
         The search stays within `home`, the student's folder. If there is none, pass `main` again.
         """
         modules = self._outline(main, parent_of(main) if home == main else home).modules
-        paths = [*modules]
+        paths = list(modules)
         if any(map(may_hide_files, modules.values())):
             in_home = (path for path in self._paths if home in upwards(path))
             paths += [path for path in in_home if self._tree.files[path].size <= MAX_SOURCE]
-        top = commonpath([*map(parent_of, paths)])
+        top = commonpath(list(map(parent_of, paths)))
         if f"{top}/__init__.py" in paths:  # Imports may use the name of the package.
             top = parent_of(top)
         return {path[len(top) :].lstrip("/"): self._tree.files[path] for path in paths}

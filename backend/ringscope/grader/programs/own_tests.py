@@ -147,7 +147,7 @@ def read_own_tests(path: Path, find: Callable[[str], Path] | None = None) -> Own
     except IntakeError as error:
         raise IntakeError(f"{path.name}: {error}") from None
     names = [*COURSE_SCENARIOS, *(test.name for test in found.test)]
-    if not found.test or len({*names}) < len(names):
+    if not found.test or len(set(names)) < len(names):
         raise IntakeError(
             f"{path.name}: the file needs at least one [[test]], and each test's scenario needs a "
             "different name. Do not use the names of the course's seven scenarios"

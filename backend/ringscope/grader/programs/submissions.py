@@ -239,7 +239,7 @@ def _open(path: Path, only: Sequence[str] = (), tables: Sequence[Path] = ()) -> 
     except IntakeError as error:
         raise IntakeError(f"{path}: {error}") from None
     is_source = path.name in SUBMITTED_FILES or path.suffix == ".py"
-    if path.is_file() and [*tree.files] == [path.name] and not is_source:
+    if path.is_file() and list(tree.files) == [path.name] and not is_source:
         raise IntakeError(f"{path}: is neither a folder nor a zip")
     # Skip grade books, unless they have sources: a student's folder may have been used as a book.
     for book in path.glob(f"*/{BOOK_STATE}"):

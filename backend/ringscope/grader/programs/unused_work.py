@@ -282,7 +282,7 @@ def _describe_doubt(account: FileAccount, paths: Sequence[str]) -> str:
 
 def _describe_wrong_case(account: FileAccount) -> str:
     """Return a doubt if the build lacks a file that macOS and Windows would have found."""
-    names = {*map(basename, (*account.work.files, *account.given))}
+    names = set(map(basename, (*account.work.files, *account.given)))
     by_lowercase = {name.lower(): name for name in sorted(names)}
     for wanted in re.findall(r"[\w.-]+", account.not_found):
         is_missing_file = "." in wanted and wanted not in names

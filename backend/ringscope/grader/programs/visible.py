@@ -50,7 +50,7 @@ class Visible:
         `shared` has further folders to mount read-only. It maps each mount point to the real
         folder.
         """
-        options = [*self._links]
+        options = list(self._links)
         mounts = self._mounts | {target: folder.resolve() for target, folder in shared.items()}
         for target, source in mounts.items():
             options += ["--ro-bind", str(source), str(target)]

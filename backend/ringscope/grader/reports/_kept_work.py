@@ -148,7 +148,7 @@ class KeptWork:
             if attempt.file is None:
                 used = {path for work in attempt.works for path in needed.get(work.name, ())}
                 saved.add(self._save_attempt(attempt, used))
-        for path in {*obsolete} - saved:
+        for path in set(obsolete) - saved:
             path.unlink(missing_ok=True)
 
     def _save_attempt(self, attempt: Attempt, used: set[str]) -> Path:

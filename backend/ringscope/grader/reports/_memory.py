@@ -29,13 +29,13 @@ class SeenWork(msgspec.Struct, frozen=True, omit_defaults=True):
         """Return the digests of the work that `correction` is for, given the `current` work."""
         named = [current if digest == CURRENT_WORK else digest for digest in correction.work]
         if known := self.corrected.get(str(correction.points)):
-            return [*dict.fromkeys((*known, *named))]
+            return list(dict.fromkeys((*known, *named)))
         # The row is new, so staff entered it while they looked at the last grading. If they have
         # only changed its points, it still names the work of the old points.
-        is_edited = any({*named} <= {*digests} for digests in self.corrected.values())
+        is_edited = any(set(named) <= set(digests) for digests in self.corrected.values())
         if named and not is_edited:
             return named
-        return [*dict.fromkeys((*named, self.digest or current))]
+        return list(dict.fromkeys((*named, self.digest or current)))
 
     def update(self, current: str, correction: Correction | None) -> "SeenWork":
         """Return the state after a grading of the `current` work, with its `correction`."""

@@ -57,7 +57,7 @@ def find_newest_work(
     stored = [attempt for attempt in store.list_attempts() if _may_be_for(attempt, kinds)]
     merge = _Merge(given, stored, unmatched, inputs, rule)
     attempts = merge.list_given()
-    platforms = [*unmatched.inventory.platforms]
+    platforms = list(unmatched.inventory.platforms)
     obsolete = []
     taken = {work.name.casefold() for attempt in attempts for work in attempt.works}
     for attempt in stored:
@@ -106,7 +106,7 @@ class _Merge:
         self._inputs = {path.resolve() for path in group_inputs(inputs, ())}
         students = [attempt.student for attempt in (*given, *stored)]
         inventory, self._matched = Inventory().with_roster(found.roster, students)
-        self._unknown = {*inventory.unknown}
+        self._unknown = set(inventory.unknown)
         self._given_by_person = self._index(given)
         self._stored_by_person = self._index(stored)
         self._newcomers = {
@@ -116,7 +116,7 @@ class _Merge:
         }
 
     def _list_people(self, attempt: Attempt) -> list[tuple[str, str]]:
-        return [*self._matched[attempt.student].key]
+        return list(self._matched[attempt.student].key)
 
     def _index(self, attempts: Iterable[Attempt]) -> dict[object, list[Attempt]]:
         index: dict[object, list[Attempt]] = defaultdict(list)

@@ -51,7 +51,7 @@ def recover_memory(folder: Path, grading: EarlierGrading) -> GradingMemory:
 
 def _read_table(path: Path) -> list[list[str]]:
     try:
-        return [*csv.reader(_read(path).splitlines())]
+        return list(csv.reader(_read(path).splitlines()))
     except csv.Error:
         return []
 

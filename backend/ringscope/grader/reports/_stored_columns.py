@@ -17,7 +17,7 @@ def complete_columns(book: StoredBook, given: Sequence[str], sheet: MarkSheet) -
     """
     chosen = StaffChoices(columns=given).titles
     stored = StaffChoices(columns=book.options.get("columns", ())).titles
-    columns = [*given]
+    columns = list(given)
     for kind in sheet.assignments:
         title = stored.get(kind) or stored.get(None)
         if title and kind not in chosen and None not in chosen:

@@ -54,7 +54,7 @@ class BookFolder:
         self._journal = self.results / "written"
         self._written: set[str] = set()
         with suppress(FileNotFoundError):
-            self._written = {*self._journal.read_text("utf-8").splitlines()}
+            self._written = set(self._journal.read_text("utf-8").splitlines())
         self._check_replaceable([_INDEX, *_STAFF_FORMATS, *(f"{form}.csv" for form in IMPORTERS)])
         self.results.mkdir(0o700, parents=True, exist_ok=True)
         lock = ExitStack()
@@ -115,7 +115,7 @@ def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
     taken: set[str] = set()
     students = (f"{row.first.student} {row.first.student_id}".strip() for row in book.rows)
     names = [unique_name(folder_name(student), taken) for student in students]
-    yield _INDEX, partial(write_book_page, book, pages=[*map(_PAGE.format, names)])
+    yield _INDEX, partial(write_book_page, book, pages=list(map(_PAGE.format, names)))
     yield "files.csv", partial(write_files_table, book)
     formats = dict(_STAFF_FORMATS)
     for table in platform_tables(book.sheet):

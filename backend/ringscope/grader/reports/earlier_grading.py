@@ -177,12 +177,12 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         if not omitted:
             return []
         restored = replace(sheet, choices=replace(sheet.choices, corrections=omitted))
-        outdated = {*restored.unconfirmed.values()}
+        outdated = set(restored.unconfirmed.values())
         return [row for row in omitted if row not in outdated]
 
     def list_omitted(self, sheet: MarkSheet) -> list[Correction]:
         """Return the earlier corrections for grades that `sheet` leaves without any correction."""
-        return [*dict.fromkeys(old for old, new in self._pair_corrections(sheet) if new is None)]
+        return list(dict.fromkeys(old for old, new in self._pair_corrections(sheet) if new is None))
 
     def list_changed(self, sheet: MarkSheet) -> list[tuple[Correction, Correction]]:
         """Return the (earlier, current) corrections that give one grade different points."""

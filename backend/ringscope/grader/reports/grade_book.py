@@ -133,7 +133,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         settings: AssignmentSettings | None = None,
     ) -> "GradeBook":
         """Create the book for a graded batch, and compare the submissions for similar code."""
-        similar = [*_find_similar_pairs(submissions, options)] if len(submissions) > 1 else []
+        similar = list(_find_similar_pairs(submissions, options)) if len(submissions) > 1 else []
         return cls(
             options.edition,
             options.runs,

@@ -101,7 +101,7 @@ class NearbyBooks:
 
     def choose(self, sheet: MarkSheet) -> StoredBook:
         """Return the named book of the assignment and class of `sheet`, or else a new book."""
-        kinds = {*sheet.assignments}
+        kinds = set(sheet.assignments)
         fitting = [
             book
             for book in self.named
@@ -207,7 +207,7 @@ class NearbyBooks:
         paths = (self._receipts_folder / f"{'-'.join(kinds)}-{number}" for number in count(1))
         with suppress(OSError):
             new = StoredBook(next(path for path in paths if not path.exists()))
-            known = (old for old in self._list_receipts(sheet) if old.kinds == {*kinds})
+            known = (old for old in self._list_receipts(sheet) if old.kinds == set(kinds))
             receipt = next(known, new)
             if has_table or receipt is new:
                 receipt.save_record(sheet)

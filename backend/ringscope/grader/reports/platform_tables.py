@@ -83,7 +83,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     @property
     def problems(self) -> list[str]:
         """The messages that staff must act on before importing: `problem`, or else `doubts`."""
-        return [self.problem] if self.problem else [*self.doubts]
+        return [self.problem] if self.problem else list(self.doubts)
 
     @property
     def account(self) -> list[str]:
@@ -124,7 +124,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
         return [" ".join(sentences)] if sentences else []
 
     def _name_grade(self, change: GradeChange) -> str:
-        has_both = len({*self.columns.values()}) > 1
+        has_both = len(set(self.columns.values())) > 1
         return f"{change.student} in {change.column}" if has_both else change.student
 
 

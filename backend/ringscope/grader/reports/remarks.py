@@ -73,7 +73,7 @@ def _list_corrected(final_grades: _FinalGrades) -> list[str]:
 
 
 def _without_corrected(labels: Sequence[str], final_grades: _FinalGrades) -> list[str]:
-    corrected = {*map(blank_unprintable, _list_corrected(final_grades))}
+    corrected = set(map(blank_unprintable, _list_corrected(final_grades)))
     return [label for label in labels if label not in corrected]
 
 

@@ -153,8 +153,8 @@ class StoredBook:
             record = msgspec.json.decode((self.results / RECORD_FILE).read_bytes(), type=_Record)
         except (OSError, msgspec.DecodeError):
             record = _recover_record(folder / "grades.jsonl")
-        self.kinds, self.grading = {*record.kinds}, record.grading
-        self.submitted = {*record.submitted}
+        self.kinds, self.grading = set(record.kinds), record.grading
+        self.submitted = set(record.submitted)
         self._record = record
 
     @cached_property
@@ -175,7 +175,7 @@ class StoredBook:
             return self.grading
         others = self.kinds - current.maxima.keys()
         recorded = {row for row in self.grading.corrections if row.assignment not in others}
-        if {*current.corrections} == recorded:
+        if set(current.corrections) == recorded:
             return baseline
         return replace(baseline, corrections=self.grading.corrections)
 
@@ -201,7 +201,7 @@ class StoredBook:
 
     def get_missing_options(self, given: Iterable[str]) -> dict[str, Any]:
         """Return the stored options that are not `given`. Raises `IntakeError` for a lost file."""
-        skipped = {*given}
+        skipped = set(given)
         missing = {name: value for name, value in self.options.items() if name not in skipped}
         copy = self.results / ROSTER_COPY
         if "roster" in missing and not missing["roster"].exists() and copy.exists():
@@ -253,7 +253,7 @@ class StoredBook:
         # A book of both assignments keeps its record of MP1 while only MP2 is graded.
         others = self.kinds - grading.maxima.keys()
         kept = [row for row in self.grading.corrections if row.assignment in others]
-        grading = replace(grading, corrections=[*dict.fromkeys((*grading.corrections, *kept))])
+        grading = replace(grading, corrections=list(dict.fromkeys((*grading.corrections, *kept))))
         all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
         baseline = self.find_baseline(sheet)
         self._save(_Record(all_kinds, grading, submitted, baseline, remember(sheet)))

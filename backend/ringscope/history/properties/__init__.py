@@ -299,7 +299,7 @@ class PropertyMonitor:
         if self._postponed:
             self._due, self._postponed = self._due | self._postponed, set()
             self._judge_due(self._now)
-        for name, verdict in [*self._uncounted.items()]:
+        for name, verdict in list(self._uncounted.items()):
             self._record(self._now, name, verdict, ())
 
     def _note_power_cut(self, event: AnyEvent) -> None:

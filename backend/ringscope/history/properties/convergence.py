@@ -171,7 +171,7 @@ class Convergence(QuietProperty):
             self._serving[key].intersection(self.context.presence.up),
         )
         if self.context.scenario.capabilities.uses_ring:
-            peers = {*self.context.copies.replica_set(key)}
+            peers = set(self.context.copies.replica_set(key))
         found: list[tuple[str | None, list[int]]] = []
         for peer in sorted(peers):
             value = held.get(peer)

@@ -51,7 +51,7 @@ class Detection(Property):
         match event:
             case PeerFailed(peer=peer):
                 live = self.context.membership.live_members().nonzero()[0] + 1
-                self._pending[peer] = _Crash(peer, event.tick, {*live.tolist()})
+                self._pending[peer] = _Crash(peer, event.tick, set(live.tolist()))
             case PeerStarted(peer=peer):
                 if crash := self._pending.pop(peer, None):
                     self._close(crash)

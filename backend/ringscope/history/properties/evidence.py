@@ -74,11 +74,11 @@ def find_unproven(
         proven: The properties for which there is evidence.
     """
     peers, unproven = scenario.capabilities, [name for name in names if name not in proven]
-    if {*names} == {Code.name} and not peers.checks_itself():
+    if set(names) == {Code.name} and not peers.checks_itself():
         return [*unproven, Invariant.name]
-    if not unproven or {*proven} <= {Code.name}:
+    if not unproven or set(proven) <= {Code.name}:
         return unproven
-    required = {*peers.listed_properties}
+    required = set(peers.listed_properties)
     if peers.has_clients and not requests:
         required -= _OF_CLIENTS  # The scenario tests something else, such as an election.
     if Consistency.name in proven:

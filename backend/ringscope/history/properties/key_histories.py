@@ -221,7 +221,7 @@ def _workload_verdict(answers: AnswerTracker, key: str, tick: int) -> KeyVerdict
     }
     if not known:
         return None
-    order = [*takewhile(known.__contains__, history.order())]
+    order = list(takewhile(known.__contains__, history.order()))
     wrong = [
         number for number in history.mistakes if (history.operations[number].ended or 0) < tick
     ]
@@ -257,4 +257,4 @@ def _verdict(key: str, calls: Sequence[Call]) -> KeyVerdict:
 def _count_checked(calls: Sequence[Call]) -> int:
     """Count the answered calls after the first successful write. Earlier ones test nothing."""
     answered = sorted((call for call in calls if call.answered), key=lambda call: call.ended or 0)
-    return len([*dropwhile(lambda call: call.observes, answered)][1:])
+    return len(list(dropwhile(lambda call: call.observes, answered))[1:])

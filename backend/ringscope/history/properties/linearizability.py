@@ -261,7 +261,7 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
     return Contradiction(
         tuple(few),
         "No order of the operations can explain these results: "
-        f"{phrasing.join_words([*map(_describe, few)])}.",
+        f"{phrasing.join_words(list(map(_describe, few)))}.",
     )
 
 

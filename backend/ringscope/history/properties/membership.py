@@ -125,7 +125,7 @@ class Agreement(_ListProperty):
         different = dict.fromkeys(numbers)
         if len(different) < 2:
             return None
-        pair = [members[numbers.index(number)] for number in [*different][:2]]
+        pair = [members[numbers.index(number)] for number in list(different)[:2]]
         listed = self.context.membership.listed
         size, other_size = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
         text = (

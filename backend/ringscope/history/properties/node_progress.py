@@ -316,7 +316,7 @@ class Progress(CalmProperty):
         an undecided verdict on the first request whose extra time is not over, or None.
         """
         verdict, timeout = None, self.context.scenario.operation_timeout
-        for number, since in [*self._grantable.items()]:
+        for number, since in list(self._grantable.items()):
             op = self._late[number]
             # Each write extends the deadline, since it may serve a request ahead in the queue.
             deadline = max(since + self.patience, self._waiters[op.key].changed + timeout)

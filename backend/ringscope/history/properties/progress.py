@@ -259,7 +259,7 @@ class Progress(Property):
 
     def _are_lists_right(self) -> bool:
         membership, rings = self.context.membership, self.context.membership.rings()
-        return not membership.leaving.any() and {*rings.numbers} == {rings.expected}
+        return not membership.leaving.any() and set(rings.numbers) == {rings.expected}
 
     def _is_served(self, tick: int) -> bool:
         """Return whether the store was ready to answer an operation that began in `tick`.

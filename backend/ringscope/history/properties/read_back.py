@@ -127,7 +127,7 @@ class Durability(store.Durability, CalmProperty):
             for other in self._keys.values():
                 other.lacking.clear()
         key.lacking.add(event.coordinator)
-        if key.lacking >= {*self.context.presence.up} and not self._writes.has_unread_disks:
+        if key.lacking >= set(self.context.presence.up) and not self._writes.has_unread_disks:
             text = (
                 f"A write to key {event.key} was acknowledged at tick {newest.ended}, but it is "
                 "lost. Every running peer has given a read result that does not show this write, "

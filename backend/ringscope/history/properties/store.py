@@ -99,7 +99,7 @@ class Replicas(LivenessProperty):
         replicas = copies.replica_set(key)
         if not replicas:  # No peer is a member, because the holders still wait to be admitted.
             return True
-        if len(held) != len(replicas) or self._newest_holders(key) != {*replicas}:
+        if len(held) != len(replicas) or self._newest_holders(key) != set(replicas):
             return False
         self._placed.add(key)
         return True

@@ -81,7 +81,7 @@ def check_answers(calls: Iterable[Call]) -> KeyAnswers:
     known = {call.transaction: call for call in calls}
     wrong: dict[int, WrongAnswer] = {}
     while True:
-        result = check_history("", [*known.values()])
+        result = check_history("", list(known.values()))
         if not result.misplaced or len(wrong) == MAX_WRONG_ANSWERS:
             return KeyAnswers(wrong, result.since)
         *others, call = (known[transaction] for transaction in result.misplaced)

@@ -61,7 +61,7 @@ class CppProfile(SearchProfile):
         notes = super().explain(seed, broken)
         # For a wrong answer, `judge_finding` names the functions itself.
         steps = () if broken.property == "consistency" else notes.steps
-        return Remarks(notes.headline, steps, [*judged])
+        return Remarks(notes.headline, steps, list(judged))
 
     def repeat_advice(self) -> str:
         """Return advice on how to make C++ code deterministic."""

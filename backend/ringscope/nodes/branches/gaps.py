@@ -163,10 +163,10 @@ def _closure(roots: Iterable[Function], functions: Sequence[Function]) -> set[Fu
 
     A function counts as used if its name or the name of its class is mentioned.
     """
-    found = {*roots}
-    new = [*found]
+    found = set(roots)
+    new = list(found)
     while new:
         mentioned = {name for func in new for name in func.mentions}
-        new = [func for func in functions if func not in found and mentioned & {*_names(func)}]
+        new = [func for func in functions if func not in found and mentioned & set(_names(func))]
         found.update(new)
     return found

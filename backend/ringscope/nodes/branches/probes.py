@@ -136,7 +136,7 @@ class _Prober:
 
         `ways` has the numbers of the branches that enter `body`. Returns those that reach its end.
         """
-        statements, body[:] = [*body], []
+        statements, body[:] = list(body), []
         for statement in statements:
             body.append(statement)
             if not (_is_docstring(statement) or isinstance(statement, ast.Global | ast.Nonlocal)):
@@ -205,7 +205,7 @@ class _Prober:
 
     def _expressions(self, node: ast.AST) -> None:
         """Make each `a if c else b` and comprehension `if` in `node` record its outcome."""
-        inner = [*ast.iter_child_nodes(node)]
+        inner = list(ast.iter_child_nodes(node))
         if isinstance(node, ast.IfExp):
             node.test, inner = self._test(node.test, ())[0], [node.body, node.orelse]
         elif isinstance(node, ast.comprehension):
@@ -214,7 +214,7 @@ class _Prober:
             self._expressions(child)
 
     def _text(self, node: ast.expr) -> str:
-        lines = [*self._lines[node.lineno - 1 : node.end_lineno]]
+        lines = list(self._lines[node.lineno - 1 : node.end_lineno])
         lines[-1] = lines[-1][: node.end_col_offset]
         lines[0] = lines[0][node.col_offset :]
         return " ".join(line.decode().strip() for line in lines)

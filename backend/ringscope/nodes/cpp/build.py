@@ -138,7 +138,7 @@ class _Build:
         """
         texts, command = self._sources.modules, self._compiler.command
         if self._home:
-            self._debugging = [*variable_flags(self._compiler)]
+            self._debugging = list(variable_flags(self._compiler))
             self._debugging += (
                 f"-fdebug-prefix-map={path}={self._home}" for path in {folder, folder.resolve()}
             )

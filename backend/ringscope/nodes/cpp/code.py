@@ -80,7 +80,7 @@ class CppCode(NodeCode):
         mp1_enum = declared.get("msgtypes") or declared.get("msgtype", {})
         message_enums = mp1_enum, declared.get("messagetype", {})
         code = "".join(map(without_comments, texts.values()))
-        self.logs_members = {*_LOGS_MEMBER.findall(code)} == {"Add", "Remove"}
+        self.logs_members = set(_LOGS_MEMBER.findall(code)) == {"Add", "Remove"}
         uses = Counter(re.findall(r"\w+", code))
         del uses["DUMMYLASTMSGTYPE"]  # This name only marks the end of the template's enum.
         self.names = [
@@ -170,7 +170,7 @@ class CppCode(NodeCode):
 
     def warnings(self) -> list[str]:
         """Return the compiler's warnings about code that may fail on another machine."""
-        return [*map(str, self.built().warnings)]
+        return list(map(str, self.built().warnings))
 
 
 def from_sources(name: str, sources: NodeSources) -> NodeCode:

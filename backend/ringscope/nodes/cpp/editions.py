@@ -73,7 +73,7 @@ def _read_table(path: Path) -> list[dict[str, Original]]:
         original = Original(tuple(map(_parse, words)), optional)
         for name in names.split(","):
             editions[name][file] = original
-    return [*editions.values()]
+    return list(editions.values())
 
 
 @cache

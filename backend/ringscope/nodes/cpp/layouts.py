@@ -108,7 +108,7 @@ def _layouts_in(compiled: Path, kinds: Collection[str]) -> list[Layout]:
     return [
         struct_type
         for struct_type in found
-        if kinds and {*kinds} <= {*_first(struct_type).constants.values()}
+        if kinds and set(kinds) <= set(_first(struct_type).constants.values())
     ]
 
 
@@ -208,7 +208,7 @@ def _layout(entries: dict[int, _Entry], at: int | None, name: str = "") -> Layou
             length = prod(map(_length, entry.children))
             return Layout("array", name, length * element.size, [("", 0, element)])
         case tag if tag in _RECORDS and entry.is_outside_std:
-            return Layout("record", name, size, [*_members(entries, entry)])
+            return Layout("record", name, size, list(_members(entries, entry)))
         case _:  # For example a vector, whose elements are not inside the message.
             return Layout("unknown", name.partition("<")[0], size)
 

@@ -46,7 +46,7 @@ def is_used(texts: Mapping[str, str], warning: Diagnostic) -> bool:
 
 def _method_at(text: str, line: int) -> tuple[str, str, str]:
     """Return `(return type, name, code after the name)` for the method around `line`."""
-    for name, first, code in reversed([*methods(text)]):
+    for name, first, code in reversed(list(methods(text))):
         if first <= line:
             returned, _, rest = code.partition(name)
             return returned, name.partition("::")[2], rest

@@ -162,7 +162,7 @@ class CppPeer(StoreWatcher):
             self._on_listed(self.members | number if is_added else self.members - number)
 
     def _on_listed(self, members: Sequence[int] | set[int]) -> None:
-        self.members = {*members}
+        self.members = set(members)
         self._host.take_members(self.now, self._peer, self.members, self._has_joined)
 
     def _on_joined(self) -> None:

@@ -197,7 +197,7 @@ def _can_change_runs(piece: Piece) -> bool:
 def _find_changed_flags(path: str, recipe: str) -> Iterator[Edit]:
     recipe = strip_makefile_comments(recipe)
     for number, line in enumerate(recipe.split("\n"), 1):
-        if flags := {*_FLAG.findall(line)} - {COURSE_STANDARD}:
+        if flags := set(_FLAG.findall(line)) - {COURSE_STANDARD}:
             yield Edit(path, number, any(flag.startswith(("-D", "-U")) for flag in flags))
     if "-std=" not in recipe:
         yield Edit(path, 1, can_change_runs=False)

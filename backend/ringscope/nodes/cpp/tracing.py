@@ -99,7 +99,7 @@ class Instrumented:
             *_, capacity, count = _HEADER.unpack(file.read(_HEADER.size))
             if not 0 <= count <= capacity:
                 return None
-            events = [*_EVENT.iter_unpack(file.read(count * _EVENT.size))]
+            events = list(_EVENT.iter_unpack(file.read(count * _EVENT.size)))
         if not all(0 <= number < len(self._probes) for number, *_ in events):
             return None  # The student's code has written over the trace.
         return [TraceEvent(self._probes[number], *fields) for number, *fields in events]
@@ -189,7 +189,7 @@ def _split_tests(code: str, span: Span) -> Iterator[Span]:
 def _split_operands(code: str, test: Span) -> list[Span]:
     """Return the spans of both operands if `test` is clearly one comparison, and [] otherwise."""
     outer = _outside_brackets(code, test)
-    operators = [*_COMPARISON.finditer(outer)]
+    operators = list(_COMPARISON.finditer(outer))
     if len(operators) != 1 or _BELOW_LOGICAL.search(outer) or _BELOW_COMPARISON.search(outer):
         return []
     middle_start, middle_end = (test.start + offset for offset in operators[0].span())

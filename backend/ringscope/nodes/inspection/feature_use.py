@@ -59,7 +59,7 @@ class FeatureUse(NamedTuple):
         The names are "members" (read), "members=" (assigned), "replicas", "disk" and "ages". The
         last means that the node notes when it last heard from each member, but sets no `suspects`.
         """
-        found = {*uses}
+        found = set(uses)
         return cls(
             keeps_members="members=" in found,
             uses_members="members" in found or "replicas" in found,
@@ -202,8 +202,8 @@ class _TrialRunner:
         self._trial, self._peer = trial, peer
         self._timers: dict[object, tuple[int, Any, tuple[Any, ...]]] = {}
         self.node = node = object.__new__(cls)
-        given = {"_runner": self, "id": peer, "peers": [*_PEERS], "random": Random(peer)}
-        given |= {"store": {}, "disk": {}, "members": {} if keeps else [*_PEERS]}
+        given = {"_runner": self, "id": peer, "peers": list(_PEERS), "random": Random(peer)}
+        given |= {"store": {}, "disk": {}, "members": {} if keeps else list(_PEERS)}
         for name, value in given.items():
             vars(Node)[name].__set__(node, value)
         for name, value in own_copies(trial.members).items():

@@ -24,7 +24,7 @@ def is_own(module: str) -> bool:
     if library_of(module) == "ringscope" or module.partition(".")[0] in sys.stdlib_module_names:
         return False
     file = getattr(sys.modules.get(module), "__file__", None) or ""
-    is_installed = {"site-packages", "dist-packages"} & {*PurePath(file).parts}
+    is_installed = {"site-packages", "dist-packages"} & set(PurePath(file).parts)
     return is_of_file(module) or not is_installed
 
 

@@ -39,7 +39,7 @@ def tracing(
 def silence() -> Iterator[None]:
     """Discard everything that is printed or logged inside the `with` block."""
     level, modules = logging.root.manager.disable, len(sys.modules)
-    handlers = {logger: [*logger.handlers] for logger in _loggers()}
+    handlers = {logger: list(logger.handlers) for logger in _loggers()}
     out, errors = _Muted(sys.stdout), _Muted(sys.stderr)
     logging.disable()
     try:

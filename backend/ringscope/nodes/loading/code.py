@@ -122,7 +122,7 @@ class NodeCode:
             self._files.update(sources.modules)
         self.shared = SharedState(cls)
         self.outside: Collection[OutsideCall] = ()
-        self.functions = [*self.shared.functions]
+        self.functions = list(self.shared.functions)
         self.texts = sources.modules if sources else texts or self._cached_texts()
         self.entered_at_import: Collection[tuple[str, int]] = ()
         kinds: Sequence[str] = get_args(OperationKind)
@@ -234,7 +234,10 @@ class NodeCode:
 
         None if the class uses no such modules, or if they cannot be pickled.
         """
-        names = {*self.shared.modules} - {"__main__", *cloudpickle.list_registry_pickle_by_value()}
+        names = set(self.shared.modules) - {
+            "__main__",
+            *cloudpickle.list_registry_pickle_by_value(),
+        }
         modules = [
             sys.modules[name] for name in names if name in sys.modules and not is_of_file(name)
         ]
@@ -294,7 +297,9 @@ class NodeCode:
             return False
         if self.language == "program" and self.sources:
             return has_assertion(self.sources)
-        return can_raise((*self.functions,), frozenset(filterfalse(self.is_handler, self.members)))
+        return can_raise(
+            tuple(self.functions), frozenset(filterfalse(self.is_handler, self.members))
+        )
 
     def prepare(self, keys: Sequence[str] = ()) -> None:
         """Do slow preparation, such as compiling, before a run that uses these keys.
@@ -490,7 +495,10 @@ def _execute(
     code.outside, importer.on_loaded = importer.outside.calls, code.shared.add
     for loaded in importer.modules:
         code.shared.add(loaded)
-    code.functions, code.entered_at_import = [*code.shared.functions], {*importer.outside.entered}
+    code.functions, code.entered_at_import = (
+        list(code.shared.functions),
+        set(importer.outside.entered),
+    )
     return code
 
 

@@ -48,7 +48,7 @@ class NodeFolder:
         self._folders: dict[str, str] = {}
         self._listed: list[str] = []
         self._without_encoding: set[Path] = set()
-        self._search_path = [*sys.path]
+        self._search_path = list(sys.path)
         self.outline = Outline(self._main, self._listing, self._text)
 
     @property
@@ -122,7 +122,7 @@ class NodeFolder:
         near = [path.as_posix() for path in map(_absolute, added) if self._is_near(path)]
         if roots := [root for root in near if root not in outline.roots]:
             outline.roots += roots
-            for path in [*outline.modules]:
+            for path in list(outline.modules):
                 outline.follow(path)
         if is_inside:
             outline.descend(self.top.as_posix(), parts, is_folder=True)
@@ -140,7 +140,7 @@ class NodeFolder:
         real_open, opened, without_encoding = io.open, list[Path](), set[Path]()
 
         def recording_open(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
-            if isinstance(file, str | os.PathLike) and not {*"wax+"} & {*mode}:
+            if isinstance(file, str | os.PathLike) and not set("wax+") & set(mode):
                 opened.append(Path(os.path.normpath(file)))
                 encoding = options.get("encoding", arguments[1] if len(arguments) > 1 else None)
                 if "b" not in mode and encoding in (None, "locale"):
@@ -200,7 +200,7 @@ class NodeFolder:
     def _listing(self, folder: str) -> set[str]:
         with suppress(OSError, ValueError):
             # Add a slash, because on Windows `E:` alone means the current folder of that drive.
-            return {*os.listdir(join(folder, ""))}
+            return set(os.listdir(join(folder, "")))
         return set()
 
     def _text(self, path: str) -> str:

@@ -54,7 +54,7 @@ class NodeImporter:
         if _Finder not in sys.meta_path:
             sys.meta_path.insert(0, _Finder)
         main = next(name for name, file in self._files.items() if file == self._sources.main)
-        search_path = [*sys.path]
+        search_path = list(sys.path)
         try:
             return importlib.import_module(main)
         finally:

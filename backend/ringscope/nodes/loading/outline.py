@@ -48,7 +48,7 @@ class Outline:
         top = dirname(main)
         while top != dirname(top) and self._is_package(top):
             top = dirname(top)
-        self.roots = [*dict.fromkeys((dirname(main), top))]
+        self.roots = list(dict.fromkeys((dirname(main), top)))
         self.add_file(main)
 
     def add_file(self, path: str) -> None:
@@ -74,7 +74,7 @@ class Outline:
         """
         if not level:
             location = self._find_location(parts[0])
-            return self.descend(location, parts[1:]) if location else ("", [*parts])
+            return self.descend(location, parts[1:]) if location else ("", list(parts))
         for _ in range(level):
             origin = dirname(origin)
         return self.descend(origin, parts, is_folder=True)
@@ -90,7 +90,7 @@ class Outline:
         is_package = self._is_package(location)
         if not (is_package or is_folder) and self._has(f"{location}.py"):
             self.add_file(f"{location}.py")
-            return f"{location}.py", [*parts]
+            return f"{location}.py", list(parts)
         file = join(location, "__init__.py") if is_package else ""
         if file:
             self.add_file(file)
@@ -98,7 +98,7 @@ class Outline:
             inner, rest = self.descend(join(location, parts[0]), parts[1:])
             if inner:
                 return inner, rest
-        return file, [*parts]
+        return file, list(parts)
 
     def lineage(self) -> list[str]:
         """Return the user's files that define the node class and its base classes.
@@ -113,7 +113,7 @@ class Outline:
         text = self.modules[self.main]
         if files is None and "ringscope" in text and _NODE_CLASS.search(text):
             return [self.main]
-        return [*dict.fromkeys(files or ())]
+        return list(dict.fromkeys(files or ()))
 
     def _lineage(self, path: str, name: Sequence[str], steps: int) -> list[str] | None:
         """Return the files that define the class `name` and its bases, or None if it is not a node.

@@ -95,4 +95,4 @@ def may_hide_files(text: str) -> bool:
 
 
 def _is_inside(path: str) -> bool:
-    return not {"", ".."} & {*path.split("/")} and not {"\\", ":"} & {*path}
+    return not {"", ".."} & set(path.split("/")) and not {"\\", ":"} & set(path)

@@ -34,7 +34,7 @@ def read_folder(folder: Path, capacity: int) -> FolderContent:
     count towards `capacity`. Raises `ScenarioError` for an unreadable file or for too many files.
     """
     try:
-        paths = [*_paths(folder)]
+        paths = list(_paths(folder))
         sizes = {path: path.stat().st_size for path in paths if path.is_file()}
         found = FolderContent(
             {}, [f"{path.as_posix()}/" for path in paths if path not in sizes], paths
@@ -62,7 +62,7 @@ def _paths(top: Path) -> Iterator[Path]:
 
 
 def _is_plain(name: str) -> bool:
-    return name[0] != "." and not {"\\", ":"} & {*name}
+    return name[0] != "." and not {"\\", ":"} & set(name)
 
 
 def _is_foreign(folder: Path) -> bool:

@@ -201,7 +201,7 @@ def _guess_addresses(text: str) -> Iterator[Guess]:
         reason = f"the program mentions {ips[0]}; other addresses are invented"
         yield Guess("ips", json.dumps(list(dict.fromkeys(ips + invented))[:10]), reason)
     if not (hosts or ips) and re.search(r"localhost|127\.0\.0\.1", text):
-        ports = [*dict.fromkeys(map(int, _LOCAL_PORT.findall(text)))][:10]
+        ports = list(dict.fromkeys(map(int, _LOCAL_PORT.findall(text))))[:10]
         first = ports[0] if ports else 5001
         value = str(ports) if len(ports) > 2 else f"range({first}, {first + 5})"
         yield Guess("ports", value, "the program mentions localhost, and no other host")
@@ -237,7 +237,7 @@ def _value(name: str, known: Mapping[str, str]) -> str:
 
     `known` has the guesses so far, under keys such as "hosts", "port" and "introducer".
     """
-    words = {*re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower())}
+    words = set(re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower()))
     is_local = "ports" in known
     if words & {"introducer", "intro", "seed", "contact", "bootstrap", "leader"}:
         first = re.search(r"\d+", known["ports"]) if is_local else None

@@ -164,7 +164,7 @@ def machine_of(reference: str, sources: NodeSources, settings: Settings) -> Mach
     key = reference, os.getpid()
     machine = _MACHINES.pop(key) if key in _MACHINES else Machine(reference, sources, settings)
     _MACHINES[key] = machine
-    for old in [*_MACHINES][:-2]:
+    for old in list(_MACHINES)[:-2]:
         del _MACHINES[old]
     return machine
 

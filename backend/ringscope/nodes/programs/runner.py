@@ -36,7 +36,7 @@ class ProgramRunner(NodeRunner):
         self._wake, self._line = NEVER, ""  # `_line` is the unfinished line of output.
         self._leaves_until: int | None = None
         self._has_ended = self._is_killed = False
-        self.node.members, self.node.peers = set(), [*host.peers]
+        self.node.members, self.node.peers = set(), list(host.peers)
         self._shown: set[str] = set()
 
     @property
@@ -82,7 +82,7 @@ class ProgramRunner(NodeRunner):
             self._life.close()
 
     def _request(self, name: str, transaction: int = 0, arguments: tuple[Any, ...] = ()) -> None:
-        self._asked.append((transaction, name, [*arguments[1:]]))
+        self._asked.append((transaction, name, list(arguments[1:])))
 
     def turn(self, now: int, inbox: Sequence[Envelope[Any]], ring: Ring | None) -> int:
         """Run the program for this tick. Return the next tick in which it needs a turn."""
@@ -139,7 +139,7 @@ class ProgramRunner(NodeRunner):
                     self._show(view)
                 case "lists", lists:
                     listed = lists.get(self._program.pace.member_list, ((), ()))
-                    members, suspects = ({*ids} & {*host.peers} for ids in listed)
+                    members, suspects = (set(ids) & set(host.peers) for ids in listed)
                     self.node.members = members
                     if lists:
                         vars(self.node)["suspects"] = suspects
@@ -170,10 +170,10 @@ class ProgramRunner(NodeRunner):
     def _show(self, view: dict[Any, Any]) -> None:
         """Store a result of `Program.view` as the node's attributes, replacing the last one."""
         shown = {str(name): value for name, value in view.items() if name not in Node.__slots__}
-        for name in self._shown - {*shown}:
+        for name in self._shown - set(shown):
             del vars(self.node)[name]
         vars(self.node).update(shown)
-        self._shown, self.is_running = {*shown}, True
+        self._shown, self.is_running = set(shown), True
 
     def _observe(self, kind: str, place: str, sentence: str) -> None:
         if self._environment.is_watched:

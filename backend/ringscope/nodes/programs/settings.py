@@ -213,15 +213,15 @@ def _by_peer(members: Mapping[str, Any], name: str, default: str) -> list[str]:
             f'the setting `{name}` must be different for each peer, as in "{default}"; if the '
             "peers share one host, use the setting `ports` instead"
         )
-    return [*given]
+    return list(given)
 
 
 def _ports(given: Any) -> list[list[int]]:
     _expect(isinstance(given, list | tuple | range), "ports", "range(5001, 5011)")
     ports = [
-        [*entry] if isinstance(entry, list | tuple) else [entry] for entry in given[:MAX_PEERS]
+        list(entry) if isinstance(entry, list | tuple) else [entry] for entry in given[:MAX_PEERS]
     ]
     every = [port for of_peer in ports for port in of_peer]
     are_ports = all(ports) and all(type(port) is int and 0 < port < 65536 for port in every)
-    _expect(are_ports and len({*every}) == len(every), "ports", "range(5001, 5011)")
+    _expect(are_ports and len(set(every)) == len(every), "ports", "range(5001, 5011)")
     return ports

@@ -266,7 +266,7 @@ class _Trial:
         if self._has_clients:
             settled, _ = self._answer_times()
             return settled is not None and not self._unanswered() and self._now > settled + quiet
-        named = [*filter(self._is_named, self._lists)]
+        named = list(filter(self._is_named, self._lists))
         is_formed = any(var in self._complete for var in named or self._lists)
         expects_list = self._lists or self._member_list or self._view_error
         return (is_formed or not expects_list) and self._now > self._grown + quiet
@@ -308,7 +308,7 @@ class _Trial:
         else:
             self._wakes.pop(victim, None)
         names = [var for var in names if var not in self._unsteady or self._is_named(var)]
-        unsteady = {*self._unsteady}
+        unsteady = set(self._unsteady)
         # Wait less for other variables, because they may be constants.
         seconds = _DETECT_SECONDS if any(map(self._is_named, names)) else _SETTLE_SECONDS
         end = since + self._ticks(seconds)
@@ -389,7 +389,7 @@ class _Trial:
     def _step(self, requests: list[tuple[int, Any]]) -> None:
         check_time()
         inboxes, self._inboxes = self._inboxes, defaultdict(list)
-        for peer, wake in [*self._wakes.items()]:
+        for peer, wake in list(self._wakes.items()):
             asked = [request for at, request in requests if at == peer]
             packets = inboxes.get(peer, [])
             if asked or packets or (wake is not None and wake <= self._now):
@@ -417,7 +417,7 @@ class _Trial:
                     self._last_output[peer] += f" ({where}: {sentence})"
             case "lists", lists:
                 for name, (members, _) in lists.items():
-                    self._take_list(name, peer, {peer, *members} & {*self._peers})
+                    self._take_list(name, peer, {peer, *members} & set(self._peers))
             case "view", _:
                 self._view_error = None
             case "no view", error if self._view_error is not None:

@@ -57,7 +57,7 @@ class CatchUp:
         """
         request, held = operation.request, operation.held
         if operation.quorum <= len(held) < len(request.replicas):
-            missing = {*request.replicas}.difference(held)
+            missing = set(request.replicas).difference(held)
             write = _PartialWrite(operation, copy, missing, operation.last_sent)
             self.writes[request.transaction] = write
 
@@ -72,7 +72,7 @@ class CatchUp:
     def run_due(self, now: int, ring: Ring, send: SendMessage) -> int:
         """Resend the writes that are due. Return the tick of the next call, or `NEVER`."""
         due = NEVER
-        for transaction, write in [*self.writes.items()]:
+        for transaction, write in list(self.writes.items()):
             if now - write.last_sent >= RESEND_TICKS:
                 # A new replica gets the copy in its hand-over, and a former one does not need it.
                 write.missing.intersection_update(ring.replicas(write.operation.request.key))

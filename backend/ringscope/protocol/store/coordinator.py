@@ -531,7 +531,7 @@ def _shows_pending_write(operation: PendingOperation, reply: Reply) -> bool:
 
     They do if the sender of `reply` expects a newer write, or if the replicas' copies differ.
     """
-    return reply.is_superseded or len({*operation.held.values()}) > 1
+    return reply.is_superseded or len(set(operation.held.values())) > 1
 
 
 def _is_current(peer: int, own: Incarnations, other: Incarnations) -> bool:

@@ -54,7 +54,7 @@ def list_requests(server: Services) -> Annotated[bytes, ApiIndex]:
         "`scenario`), as text (in `text` or as the body) or as a file (in `file`). "
         "/openapi/openapi.json describes all types."
     )
-    index = ApiIndex(about, _EXAMPLES, [*map(_request_info, ROUTES)])
+    index = ApiIndex(about, _EXAMPLES, list(map(_request_info, ROUTES)))
     return msgspec.json.format(msgspec.json.encode(index)) + b"\n"
 
 

@@ -58,7 +58,7 @@ def _find_earlier_edition(preview: MarkSheet, classes: Sequence[bytes]) -> _Earl
     for content in classes:
         stored = msgspec.json.decode(gzip.decompress(content), type=_StoredGrading)
         sheet = stored.sheet
-        if sheet is None or {*sheet.assignments}.isdisjoint(preview.assignments):
+        if sheet is None or set(sheet.assignments).isdisjoint(preview.assignments):
             continue
         edition = _find_stored_edition(stored.rules, sheet.settings)
         if edition and EarlierGrading.of(sheet).is_same_class(preview):

@@ -142,7 +142,7 @@ class GradingJobs(Jobs[Grading]):
             )
         worker = self._workers.reserve("gradings")
         names = [scenario.name for scenario in scenarios]
-        nodes = [*dict.fromkeys(scenario.code.name for scenario in scenarios if scenario.code)]
+        nodes = list(dict.fromkeys(scenario.code.name for scenario in scenarios if scenario.code))
         grading = Grading(new_id(), "running", f"{first}-{last}", names, 0, runs, (), nodes=nodes)
         subjects = list(dict.fromkeys(map(subject_of, scenarios)))
         grading = replace(grading, subjects=subjects, replaced_scenarios=replaced)

@@ -129,7 +129,7 @@ class HuntJobs(Jobs[Hunt]):
         hunt = super().find(job)
         if hunt.state == "running":
             return hunt
-        findings, last = [*hunt.findings], hunt.smallest
+        findings, last = list(hunt.findings), hunt.smallest
         if (
             hunt.state == "cancelled"
             and last

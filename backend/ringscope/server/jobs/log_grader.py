@@ -122,13 +122,13 @@ def grade_logs(
     log_class = _log_class(upload, limits, roster)
     if (log_class.inventory or choices.corrections) and not upload.can_add_class:
         raise no_class_capacity()
-    grades = [*map(grade, log_class.sets)]
+    grades = list(map(grade, log_class.sets))
     owned = zip((log_set.student for log_set in log_class.sets), grades, strict=True)
     maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")
     sheet = MarkSheet.of_logs(owned, roster, choices, log_class.inventory, maxima, upload.settings)
     # Staff may change their choices later, so the mark sheet is stored too.
     if log_class.inventory or choices.corrections:
-        yield from archiver.results([*zip(log_class.sets, grades, strict=True)], sheet=sheet)
+        yield from archiver.results(list(zip(log_class.sets, grades, strict=True)), sheet=sheet)
     else:
         by_grade = {
             id(grade): log_set for log_set, grade in zip(log_class.sets, grades, strict=True)

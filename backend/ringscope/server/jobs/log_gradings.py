@@ -99,7 +99,7 @@ class LogGradings:
                 new_id(), now(), logs, scenario, rubric, edition, *staff, can_add_class, is_replaced
             )
             results = list(worker.results(grade_logs(upload, self._limits)))
-        return self.store(results, owner, [*logs], caller)
+        return self.store(results, owner, list(logs), caller)
 
     def propose(self, files: Mapping[str, Sequence[UploadedFile]], owner: str) -> Proposal:
         """Return the settings that an upload suggests. `files` holds the files of each form field.
@@ -215,7 +215,7 @@ class LogGradings:
         # Another request may change or delete the class while the task runs.
         while stored := self._storage.grading(grading):
             work = offer_corrections(before, after, stored.content, self._storage.book(grading))
-            results = [*self._workers.results(work, small=True)]
+            results = list(self._workers.results(work, small=True))
             if self._storage.grading(grading) == stored:
                 for graded in results:
                     self._storage.replace(graded)

@@ -73,7 +73,7 @@ def mark_omitted(
         return
     recorded = [row for _, known in history for row in known.corrections]
     choices = replace(
-        sheet.choices, corrections=[*_recall_origins(graded.entered, recorded, sheet)]
+        sheet.choices, corrections=list(_recall_origins(graded.entered, recorded, sheet))
     )
     omitted = _list_omitted(replace(sheet, choices=choices), history)
     uploads = [stored for stored, known in history if known.maxima.keys() & sheet.assignments]
@@ -109,7 +109,7 @@ def _list_changed_grades(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) ->
     if not (uploads and (last := uploads[0].sheet)):
         return []
     if _is_repetition(sheet, last):
-        return [*uploads[0].changed_grades]
+        return list(uploads[0].changed_grades)
     return EarlierGrading.of(last).list_changed_grades(sheet)
 
 
@@ -124,13 +124,13 @@ def _list_changed_settings(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) 
     if earlier and (last := earlier[0].assignment):
         differences = sheet.assignment.list_changes(last)
         if not differences and _is_repetition(sheet, earlier[0]):
-            differences = [*last.changed]
+            differences = list(last.changed)
         changed += differences
     present = _list_staff_files(sheet)
     for other in earlier:
         if other.work_form in ("", sheet.work_form):
             changed += (name for name in _list_staff_files(other) if name not in present)
-    return [*dict.fromkeys((*changed, *sheet.assignment.changed))]
+    return list(dict.fromkeys((*changed, *sheet.assignment.changed)))
 
 
 def _list_staff_files(sheet: MarkSheet) -> list[str]:
@@ -171,7 +171,7 @@ def _list_omitted(
     for stored, known in reversed(history):
         replaced.update(stored.declined, known.corrections)
         replaced.difference_update(() if stored.omitted else _list_applied(stored))
-    entered = {*sheet.bound_corrections}
+    entered = set(sheet.bound_corrections)
     current = entered - replaced
     omitted, declined = list[Correction](), set[Correction]()
     for stored, known in history:
@@ -197,7 +197,7 @@ def offer_corrections(
     old_sheet = StaffDecisions.read(before).sheet
     if not (old_sheet and edited.sheet and stored.sheet):
         return
-    known, old = EarlierGrading.of(edited.sheet), {*old_sheet.bound_corrections}
+    known, old = EarlierGrading.of(edited.sheet), set(old_sheet.bound_corrections)
     if not known.is_same_class(stored.sheet):
         return
     undone = old.difference(known.corrections)
@@ -205,7 +205,7 @@ def offer_corrections(
     omitted = [row for row in stored.omitted if row not in undone]
     omitted += added.list_omitted(stored.sheet)
     omitted += (row for row, _ in added.list_changed(stored.sheet))
-    if omitted != [*stored.omitted]:
+    if omitted != list(stored.omitted):
         grading, book = load_class(content, stored_book)
         # The earlier upload knows which work its new corrections are for.
         sheet = replace(stored.sheet, memory=recall(edited.sheet).merge(recall(stored.sheet)))

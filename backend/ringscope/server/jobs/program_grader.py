@@ -151,7 +151,7 @@ def _graded(
     book = GradeBook.of(grades, submissions, options, settings).of_class(found_class, choices)
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
     sheet = book.sheet if book.inventory else None
-    yield from archiver.results([*_counted_runs(book, logs)], book, sheet)
+    yield from archiver.results(list(_counted_runs(book, logs)), book, sheet)
 
 
 def _read(
@@ -174,7 +174,7 @@ def _read(
     settings = AssignmentSettings(
         "programs",
         _choose_assignments(rules, [kind for kind in given if kind]),
-        skeleton=join_words([*upload.files["skeleton"]], _MAX_NAMES) if skeleton else "",
+        skeleton=join_words(list(upload.files["skeleton"]), _MAX_NAMES) if skeleton else "",
         tests=next((path.name for path in (private / "tests").rglob("*.toml")), ""),
         attempt=rules.attempt,
         language=language,

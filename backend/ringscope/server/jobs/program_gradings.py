@@ -113,7 +113,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                 assert isinstance(first, GradedSoFar)
                 grading = replace(grading, total=first.total)
             release = cleanup.pop_all().close
-        states = self._states(grading, results, owner, [*saved["file"]], caller)
+        states = self._states(grading, results, owner, list(saved["file"]), caller)
         return self._launch(grading, states, release)
 
     def book(self, job: str) -> bytes:

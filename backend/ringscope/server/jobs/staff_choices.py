@@ -116,7 +116,7 @@ def with_choices(
     earlier = {(row.student, row.points) for row in bound}
     new = [row for row in sheet.bound_corrections if (row.student, row.points) not in earlier]
     unfiltered = replace(
-        sheet, choices=replace(choices, assignments=[*sheet.maxima], corrections=new)
+        sheet, choices=replace(choices, assignments=list(sheet.maxima), corrections=new)
     )
     omitted = EarlierGrading(sheet.maxima, corrections=grading.omitted).list_omitted(unfiltered)
     kept = {*sheet.bound_corrections, *omitted}
@@ -238,7 +238,7 @@ def _list_corrected_work(sheet: MarkSheet) -> list[CorrectedWork]:
         for kind, correction in sheet.decisions.of.get(mark.who, {}).items():
             if kind in sheet.maxima:
                 digests[correction].update(sheet.list_corrected_work(mark, kind))
-    unconfirmed = {*sheet.unconfirmed.values()}
+    unconfirmed = set(sheet.unconfirmed.values())
     return [
         CorrectedWork(sorted(digests[row] - {""}), row in unconfirmed)
         for row in sheet.choices.corrections
@@ -259,7 +259,7 @@ def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:
     Rows that exist only because of a correction are left out.
     """
     sets = (shown.uncorrected or shown for shown in grading.sets)
-    return [*{(graded.path, graded.kind): graded for graded in sets if graded.path}.values()]
+    return list({(graded.path, graded.kind): graded for graded in sets if graded.path}.values())
 
 
 def _list_final(grading: LogGrading, book: GradeBook | None) -> Iterator[LogSetGrade]:

@@ -104,11 +104,12 @@ class Standings:
         confirmation = standing.confirmation
         if confirmation and confirmation.state == "pending":
             self._provisional[file] = earlier or standing
-            return [] if earlier else [*standing.lines()]
+            return [] if earlier else list(standing.lines())
         is_known = earlier and (
-            [*earlier.lines()] == [*replace(standing, confirmation=earlier.confirmation).lines()]
+            list(earlier.lines())
+            == list(replace(standing, confirmation=earlier.confirmation).lines())
         )
-        lines = [] if is_known else [*standing.lines()]
+        lines = [] if is_known else list(standing.lines())
         if confirmation and confirmation.summary:
             word = {"passed": "Passed", "failed": "Failed"}.get(confirmation.state, "Not confirmed")
             verdict = "" if confirmation.summary.startswith(word) else f"{word}. "

@@ -53,7 +53,9 @@ def summarize_class(content: bytes) -> ClassSummary | None:
         kinds.setdefault(log_set.path, []).extend([log_set.kind] if log_set.kind else [])
     # Early releases stored no sheet. Only folders such as `mp1` and `mp2` are surely one student's.
     has_rivals = len(kinds) > len({log_set.kind for log_set in grading.sets})
-    if not (grading.sheet or grading.tables or has_rivals or len({*map(personal_part, kinds)}) > 1):
+    if not (
+        grading.sheet or grading.tables or has_rivals or len(set(map(personal_part, kinds))) > 1
+    ):
         return None
     sheet = grading.sheet or _Sheet()
     return ClassSummary(

@@ -71,7 +71,7 @@ class RunIndex:
 
     def _select(self, condition: str, *values: object) -> list[RunEntry]:
         query = f"SELECT id, owner, parent, size FROM runs WHERE {condition} ORDER BY number"
-        return [*map(RunEntry._make, self._database.rows(query, *values))]
+        return list(map(RunEntry._make, self._database.rows(query, *values)))
 
     def find_summary(self, run: str) -> RunInfo | None:
         """Return the summary of a run with its stored progress, or None if there is none."""

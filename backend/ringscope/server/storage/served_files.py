@@ -228,7 +228,7 @@ class ServedFiles:
 
     def serve(self, path: Path) -> ServedFile:
         """Add a file to the served files, or reload it if already served. Return its state."""
-        self._offer = self._offer._replace(files=[*dict.fromkeys([*self._offer.files, path])])
+        self._offer = self._offer._replace(files=list(dict.fromkeys([*self._offer.files, path])))
         self._stamps.pop(path, None)
         self.refresh()
         return self._files[path]

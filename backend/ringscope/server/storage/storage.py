@@ -189,7 +189,7 @@ class Storage:
     def runs(self) -> list[StoredRun]:
         """Return all runs, newest first. This reads every scenario, so requests use `index`."""
         rows = self._database.rows(_SELECT_RUNS + "ORDER BY number DESC")
-        return [*self._readable(self._run, rows, "run")]
+        return list(self._readable(self._run, rows, "run"))
 
     def run(self, run: str) -> StoredRun | None:
         """Return the run with this id, or None if it does not exist."""
@@ -336,7 +336,7 @@ class Storage:
     def gradings(self) -> list[Grading]:
         """Return all stored gradings, oldest first."""
         rows = self._database.rows("SELECT job, grading FROM gradings ORDER BY number")
-        return [*self._gradings(rows)]
+        return list(self._gradings(rows))
 
     def _gradings(self, rows: Iterable[DatabaseRow]) -> Iterator[Grading]:
         decode = msgspec.json.Decoder(Grading).decode

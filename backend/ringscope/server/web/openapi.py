@@ -67,7 +67,7 @@ def openapi() -> dict[str, Any]:
             "responses": _responses(route, answer) | {"4XX": problem},
         }
         if content := _content(route, fields, request_schemas):
-            required = {*fields.get("required", ())} - route.in_path - route.in_query != set()
+            required = set(fields.get("required", ())) - route.in_path - route.in_query != set()
             operation["requestBody"] = {"content": content, "required": required}
         if route.method != "GET":
             operation["security"] = _TOKEN

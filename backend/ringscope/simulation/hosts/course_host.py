@@ -36,7 +36,7 @@ class CourseHost(Host[NodeT]):
         self._has_course_schedule, self._defers_crashes = scenario.has_course_schedule, False
         self._has_course_buffer = scenario.rules >= COURSE_BUFFER
         early = range(1, scenario.peers + 1) if self._has_course_buffer else ()
-        self._start_ticks = [*map(scenario.start_tick, early)]
+        self._start_ticks = list(map(scenario.start_tick, early))
 
     @staticmethod
     def new_network(scenario: Scenario) -> CourseNet:
@@ -78,7 +78,7 @@ class CourseHost(Host[NodeT]):
                 self.emit(event)
         awake = (is_up if resting is None else is_up & ~resting).nonzero()[0].tolist()
         inboxes: dict[int, list[Any]] = {index + 1: [] for index in awake}
-        network.fetching = [*inboxes] if self._has_course_buffer else ()
+        network.fetching = list(inboxes) if self._has_course_buffer else ()
         for envelope in network.as_fetched(arriving):
             if envelope[1] in inboxes:
                 inboxes[envelope[1]].append(envelope)

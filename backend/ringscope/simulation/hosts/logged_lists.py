@@ -18,7 +18,7 @@ class LoggedLists(NodeLists):
 
     def received(self) -> list[int]:
         """Return how many messages each peer received in the last tick."""
-        return [*self.arrived]
+        return list(self.arrived)
 
     def take_listed(
         self, now: int, peer: int, members: Iterable[int], has_joined: bool
@@ -32,7 +32,7 @@ class LoggedLists(NodeLists):
         self._write(
             now, peer, [now if member in listed else ABSENT for member in range(1, self.size + 1)]
         )
-        events = [*self._changes(now, peer, listed, set())]
+        events = list(self._changes(now, peer, listed, set()))
         if has_joined and self.state[peer - 1] == JOINING:  # Its list is still empty.
             self.state[peer - 1] = MEMBER
             self.invalidate_ring(peer - 1)

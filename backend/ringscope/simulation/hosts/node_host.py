@@ -133,7 +133,9 @@ class NodeHost(LocalHost[NodeRunner]):
         These are the running members, or all peers if the node uses a fixed ring that ignores
         crashes.
         """
-        return [*range(1, self.group.size + 1)] if self._is_ring_fixed else super().ring_members()
+        return (
+            list(range(1, self.group.size + 1)) if self._is_ring_fixed else super().ring_members()
+        )
 
     def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
         """Return the replicas of `key` if the node uses a fixed ring of all peers, else None."""
@@ -233,7 +235,7 @@ class NodeHost(LocalHost[NodeRunner]):
         self, now: int, tracker: VacuityTracker, running: list[NodeRunner], paused: Collection[int]
     ) -> None:
         if tracker.check(running, paused, self.claims.crashed) and self.is_watched:
-            self.emit(InvariantsUnchanged(now, (*tracker.unchanged,)))
+            self.emit(InvariantsUnchanged(now, tuple(tracker.unchanged)))
         if not tracker.unchanged:
             self._vacuity = None
 

@@ -29,7 +29,7 @@ class _ViewClaims(ClaimChecker):
     ) -> str | None:
         if (error := super()._refute(claim, nodes, paused, is_invariant)) and is_invariant:
             try:
-                claim.function([*nodes], **claim.extras(paused, self.crashed))
+                claim.function(list(nodes), **claim.extras(paused, self.crashed))
             except (AttributeError, NameError):
                 raise ScenarioError(
                     f"{error}; this error is in your Program class, not in the program itself"

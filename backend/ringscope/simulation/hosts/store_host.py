@@ -181,7 +181,7 @@ class StoreHost(LocalHost[KeyValueNode]):
             for peer in self._running
             if (ring := self.group.ring(peer - 1)) and not self.nodes[peer - 1].decommission
         }
-        for oldest, founding in [*rings.items()][:1]:
+        for oldest, founding in list(rings.items())[:1]:
             founders = [p for p in founding.members if p in rings and oldest in rings[p].listed]
             expected = min(FOUNDERS, len(self._roster.peers - self.disks.keys()))
             if (

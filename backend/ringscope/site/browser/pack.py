@@ -32,7 +32,7 @@ def pack(folder: str) -> None:
 
 
 def _write(target: Path, root: str, files: Iterable[tuple[str, bytes]]) -> None:
-    imported = {getattr(module, "__file__", None): module for module in [*sys.modules.values()]}
+    imported = {getattr(module, "__file__", None): module for module in list(sys.modules.values())}
     with ZipFile(target, "w") as archive:
         for name, content in sorted(files):
             if name.endswith(".py") and (module := imported.get(f"{root}/{name}")):

@@ -341,7 +341,7 @@ class ClientScenes:
 
         Returns "" if the key has only one replica, or if the ring does not explain its placement.
         """
-        missing = {*operation.replicas} - {*holders}
+        missing = set(operation.replicas) - set(holders)
         replicas = self._run.replica_set(self._story.key, operation.started, missing)
         crashed = {
             peer
@@ -349,14 +349,14 @@ class ClientScenes:
             if change.what == "crashed" and change.tick <= operation.started
             for peer in change.peers
         }
-        crashed -= {*self._run.members(operation.started + 1)}
+        crashed -= set(self._run.members(operation.started + 1))
         follows_ring = set(replicas) == set(operation.replicas) and missing <= crashed
         if len(replicas) < 2 or not follows_ring:
             return ""
         keep = "each keep a copy"
         if missing:
             has = verb(len(missing))
-            keep = f"should each keep a copy, but {name_peers([*missing])} {has} crashed"
+            keep = f"should each keep a copy, but {name_peers(list(missing))} {has} crashed"
         position = "A key's name decides its position on the ring."
         return f"{position} The next {number_word(len(replicas))} peers clockwise {keep}."
 
@@ -375,7 +375,7 @@ class ClientScenes:
             note = f"{peers} answered, and {_describe_quorum(operation)}."
         elif silent:
             peers = name_peers(silent)
-            if {*silent} & {*self._run.members(end)}:
+            if set(silent) & set(self._run.members(end)):
                 how = f"without waiting for {peers}"
             else:
                 how = f"although {peers} {verb(len(silent), 'is', 'are')} silent"
@@ -522,10 +522,10 @@ class ClientScenes:
     def _count_on_sides(self, operation: OperationView, sides: Sequence[Sequence[int]]) -> str:
         """Describe how many answers are needed, and how many copies each side of a split has."""
         holders = self._story.values(operation.started).keys()
-        numbers = [len(holders & {*side}) for side in sides]
+        numbers = [len(holders & set(side)) for side in sides]
         copies = [count(numbers[0], "copy", "copies"), *map(number_word, numbers[1:])]
         needs = f"Each request needs {count(operation.quorum, 'answer')}"
-        if len({*numbers}) == 1 and numbers[0]:
+        if len(set(numbers)) == 1 and numbers[0]:
             return f"{needs}, and each side has {copies[0]}."
         have = [f"{name_span(sides[0])} have {copies[0]}"]
         for side, number in zip(sides[1:], copies[1:], strict=True):

@@ -67,7 +67,7 @@ class FaultScenes:
     def _suspicions(self, change: GroupChange) -> Iterator[Scene]:
         """Yield captions on the live peers that get suspected after `change` starts a fault."""
         assert change.fault is not None
-        live = {*self._run.members(change.tick + 1)}
+        live = set(self._run.members(change.tick + 1))
         live_targets = [peer for peer in change.fault.peers if peer in live]
         # Maps the times of the suspicion and of the removal (0 for never) to the peers.
         found: dict[tuple[int, int], list[int]] = {}
@@ -238,7 +238,7 @@ class FaultScenes:
         settled = self._settled_since(tick)
         time = min(complete or tick + 1, settled - 1 if settled else self._run.tick)
         copies = story.values(time)
-        values = sorted({*copies.values()})
+        values = sorted(set(copies.values()))
         if len(values) > 1:
             clauses = []
             for value in values:
@@ -265,13 +265,13 @@ class FaultScenes:
         if winner.value is None:
             return  # The key is being deleted.
         if not self._run.offered.has_versions:  # A user's node may not pick the newest version.
-            [value] = {*story.values(time).values()}
+            [value] = set(story.values(time).values())
             title = f"All copies of {quote_names(story.key)} are {quote_names(value)} now."
             yield Scene(time - 2, time, title, "", MAJOR, "", story.highlights())
             return
         copies = sorted(story.stored(before).values(), key=lambda copy: copy.version)
         losers = [copy for copy in copies if copy.value not in (None, winner.value)]
-        writers = [*map(self._writer, losers)]
+        writers = list(map(self._writer, losers))
         last = max(writers, key=lambda writer: writer.started)
         won = quote_names(winner.value)
         lost = quote_names(*dict.fromkeys(copy.value for copy in losers))

@@ -30,7 +30,7 @@ def with_grade(scenes: Sequence[Scene], checks: Sequence[Check], subject: str) -
     `subject` is the caption's word for what was graded: "run" or "log".
     """
     if not checks:
-        return [*scenes]
+        return list(scenes)
     *before, last = scenes
     earned = sum(check.points for check in checks)
     possible = sum(check.max for check in checks)

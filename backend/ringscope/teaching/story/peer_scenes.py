@@ -48,7 +48,7 @@ class PeerScenes:
         story = self._story
         crashes = [change for change in self._run.changes if change.what == "crashed"]
         of_holders = [
-            crash for crash in crashes if {*crash.peers} & story.values(crash.tick).keys()
+            crash for crash in crashes if set(crash.peers) & story.values(crash.tick).keys()
         ]
         for operation in story.operations:
             if operation.key == story.key and operation.outcome in ("timeout", "lost"):
@@ -172,7 +172,7 @@ class PeerScenes:
         note = ""
         if removed:
             note = f"{ticks_after(tick, removed)} later, no peer lists {pronoun(peers)} any more."
-        was_holder = bool({*peers} & self._story.values(tick).keys())
+        was_holder = bool(set(peers) & self._story.values(tick).keys())
         weight = NORMAL if was_holder or self._story.is_new("left") else OMITTED
         if self._ends_group(change):
             note, weight = _NOBODY, MAJOR
@@ -191,14 +191,14 @@ class PeerScenes:
         if known and known > next_change:
             known = None
         note = self._describe_listing(change, known) if known else ""
-        restored = {*peers} & story.values(tick + 1).keys() if change.with_disk else ()
+        restored = set(peers) & story.values(tick + 1).keys() if change.with_disk else ()
         if restored:
             copies = capitalize(count(len(restored), "copy", "copies"))
             are = verb(len(restored), "is", "are")
             note = f"{copies} of {quote_names(story.key)} {are} back. {note}".strip()
         # A copy that a user's node restores from disk in this tick did not come from another peer.
         since = tick + 1 if restored and not self._run.offered.has_versions else tick
-        copied = [*self._reactions.copied(since, min(next_change, tick + AFTERMATH_TICKS))]
+        copied = list(self._reactions.copied(since, min(next_change, tick + AFTERMATH_TICKS)))
         weight = NORMAL if story.is_new(change.what) or copied or restored else OMITTED
         chapter = f"{'Return' if change.what == 'returned' else 'Join'} of {short_list(peers)}"
         title = _describe_arrival(change)
@@ -246,7 +246,7 @@ class PeerScenes:
         # has not listed the peer either.
         stops = (stop for stop in self._run.changes if stop.what in ("crashed", "left"))
         stopped = {other for stop in stops if since <= stop.tick <= time for other in stop.peers}
-        stayed = {*self._run.members(since)} - stopped
+        stayed = set(self._run.members(since)) - stopped
         return (
             since < time
             and bool(stayed)

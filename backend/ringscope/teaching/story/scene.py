@@ -133,7 +133,7 @@ class StoryContext:
         candidates = [
             *(op for op in self.operations if op.outcome == "timeout" and op.answers),
             *(op for op in self.operations if op.outcome == "timeout"),
-            *(op for op in self.operations if crashed & {*op.replicas}),
+            *(op for op in self.operations if crashed & set(op.replicas)),
             *(op for op in self.operations if _changes_old_key(op)),
             *self.operations,
         ]

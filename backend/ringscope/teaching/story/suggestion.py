@@ -13,7 +13,7 @@ def with_suggestion(story: StoryContext, scenes: Sequence[Scene]) -> list[Scene]
     Nothing is added if a scene already has a suggestion.
     """
     if any(scene.suggest for scene in scenes):  # A waiting store's scene already suggests a fix.
-        return [*scenes]
+        return list(scenes)
     turning = _turning_point(story, scenes)
     actions = _actions(story, turning.tick)
     return [scene._replace(suggest=actions) if scene is turning else scene for scene in scenes]

@@ -164,7 +164,7 @@ def _is_about(check: Check, operation: OperationView) -> bool:
     """Return whether the check's evidence includes the log line that started the operation."""
     words = {operation.kind.upper(), "OPERATION", operation.key}
     lines = (line.text for line in check.evidence if line.tick == operation.started)
-    return check.id.startswith(operation.kind) and any(words <= {*text.split()} for text in lines)
+    return check.id.startswith(operation.kind) and any(words <= set(text.split()) for text in lines)
 
 
 def _failed_check_scene(check: Check, end: int) -> Scene:

@@ -104,7 +104,7 @@ class Turnover(KeyRisk):
     def is_restored(self) -> bool:
         """Return whether only the replicas hold the key, and they all have the same version."""
         held, replicas = self.copies.held, self.group.replicas(self.key or "")
-        return {*held} == {*replicas} and len({*held.values()}) == 1
+        return set(held) == set(replicas) and len(set(held.values())) == 1
 
     def needs_write(self) -> bool:
         """Return False, because answers must be correct again as soon as the copies agree."""

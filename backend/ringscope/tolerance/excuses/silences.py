@@ -34,7 +34,7 @@ class Silences:
 
     def __init__(self, run: Evidence) -> None:
         self._run, self._patience = run, recovery_ticks(run.scenario)
-        self._peers = [*run.disturbances.presence.lives]
+        self._peers = list(run.disturbances.presence.lives)
         self._has_own_lists = run.scenario.membership == "NODE"
         self._assumed = run.scenario.assumptions if self._has_own_lists else Assumptions()
         self._stops: list[int] = []

@@ -160,7 +160,7 @@ def _left_or_returned(run: Evidence, broken: Violation) -> int | None:
     # Member lists must handle a peer that leaves or returns, unless it was removed while running.
     peers = _limits(run, broken).taken_for_dead
     if broken.kind in ("unlisted", "still-listed"):
-        peers &= {*broken.peers}
+        peers &= set(broken.peers)
     return min((tick for peer, tick in turnover.moved.items() if peer in peers), default=None)
 
 

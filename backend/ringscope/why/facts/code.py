@@ -375,7 +375,9 @@ class ReplicasLogged(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        lack = f"did not have key {self.key} and " if [*self.lacking] == [*self.refused] else ""
+        lack = (
+            f"did not have key {self.key} and " if list(self.lacking) == list(self.refused) else ""
+        )
         did = {
             "reported success": self.agreed,
             f"{lack}reported failure": self.refused,

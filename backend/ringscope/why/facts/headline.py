@@ -178,7 +178,7 @@ class Headline(NamedTuple):
         Replicas of the operation's key, say x, are usually called `two of x's three replicas`.
         """
         asked = self.operation
-        if asked and {*peers} <= {*asked.replicas} and not self._find(CoordinatorLost):
+        if asked and set(peers) <= set(asked.replicas) and not self._find(CoordinatorLost):
             replicas = count(len(asked.replicas), "replica")
             return f"{number_word(len(peers))} of {asked.key}'s {replicas}"
         return name_peers(peers)
@@ -217,7 +217,7 @@ class Headline(NamedTuple):
     @property
     def _are_stops(self) -> bool:
         changes = [getattr(fact, "change", "") for fact in self._incidents]
-        return bool(changes) and {*changes} <= {"crashed", "leaving", "left"}
+        return bool(changes) and set(changes) <= {"crashed", "leaving", "left"}
 
     def _peer(self, peer: int) -> str:
         """Return `peer N`, or `it` if the headline's first half names just this peer."""
@@ -358,7 +358,7 @@ class Headline(NamedTuple):
         if fact.outcome is None:
             return f"{asked} has not ended: it has {got} and needs {fact.quorum}"
         if (waits := self._find(StoreWaits)) and waits.peers:
-            whom, awaited = name_peers(waits.peers), {*waits.peers}
+            whom, awaited = name_peers(waits.peers), set(waits.peers)
             if awaited == self._named:
                 whom = verb(len(awaited), "it", "them")
             elif awaited < self._named:

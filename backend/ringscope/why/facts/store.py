@@ -122,7 +122,7 @@ class RoundHindered(Fact, frozen=True):
     @property
     def text(self) -> str:
         replicas = peer_list(self.replicas)
-        is_resent = {*self.fates.counts} <= {"lost", "cut off"}
+        is_resent = set(self.fates.counts) <= {"lost", "cut off"}
         late = "only when it was sent again" if is_resent else "late"
         if self.what == "reply":
             got = (

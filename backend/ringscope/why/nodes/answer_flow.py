@@ -16,7 +16,7 @@ def answer_trail(
     """Return the call that answered an operation, and the calls that the answer came through."""
     trail = flow.trail(answer, _answered_value(started, answer))
     # A message such as `not_found` carries an answer without containing its value.
-    return [*dict.fromkeys(filter(None, [*trail, flow.find_trigger(answer)]))]
+    return list(dict.fromkeys(filter(None, [*trail, flow.find_trigger(answer)])))
 
 
 def overlooked_calls(

@@ -53,7 +53,7 @@ def claim_steps(
     story = Story(rerun.cache.operations, flow.calls, symptoms, written, is_stuck, flow=flow)
     story.keep_writes(writes)
     story.keep(islice(skipped_writes(flow, writes, found.peers[:_FOLLOWED_PEERS]), 1))
-    stuck = [*found.values][:_STUCK] if is_stuck else ()
+    stuck = list(found.values)[:_STUCK] if is_stuck else ()
     story.keep_new(call for peer in stuck for call in stalled_request(flow, peer))
     # If the run is stuck, the values that did arrive are not the problem.
     if not is_stuck:
@@ -63,7 +63,7 @@ def claim_steps(
         story.keep(dropped_input(flow, writes[0]))
     story.show(symptoms)
     steps = story.steps()
-    missing = [*MissingMessages(story.missed, incidents, found.tick).steps()][:_MISSING]
+    missing = list(MissingMessages(story.missed, incidents, found.tick).steps())[:_MISSING]
     waits = [
         step for peer in stuck for step in waiting_step(handlers, peer, ticks.start, found.tick)
     ]

@@ -94,7 +94,7 @@ class Counterexample(NamedTuple):
     @property
     def peers(self) -> list[int]:
         """All peers in the counterexample, whether they are running or have crashed."""
-        return [*dict.fromkeys([*self.values, *(peer for peer, _ in self.remains)])]
+        return list(dict.fromkeys([*self.values, *(peer for peer, _ in self.remains)]))
 
     def held(self) -> list[ValuesHeld]:
         """Describe the variables that make the condition false, in at most `_NAMED` items.
@@ -128,7 +128,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
     is narrowed down to the peers and keys that turn it false.
     """
     after = _Scene(claim, _cluster_after(rerun, tick), tick, was_true)
-    peers, kept = [*after.nodes], None
+    peers, kept = list(after.nodes), None
     error = after.refute(peers, kept)
     # The condition behaves differently with proxies, so show all attributes of all peers.
     if error is None or (error and error != after.refute_directly()):
@@ -140,13 +140,13 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
         elif not was_true:
             peers = _find_unsatisfied(after)
         # What a liveness condition reads of all peers is shown, since it may compare them.
-        after.refute(peers if was_true else [*after.nodes], kept)
+        after.refute(peers if was_true else list(after.nodes), kept)
         names = after.attributes_to_show()
     view = _View(names, kept, [after.nodes[peer] for peer in peers])
     values = {peer: view.values(after.nodes[peer]) for peer in peers if peer > 0}
     remains = [(after.nodes[peer].id, view.values(after.nodes[peer])) for peer in peers if peer < 0]
     found = Counterexample(tick, values, (), remains)
-    return found._replace(changes=[*_changes(rerun, view, found.peers[:_NAMED], tick)])
+    return found._replace(changes=list(_changes(rerun, view, found.peers[:_NAMED], tick)))
 
 
 class _Scene:
@@ -228,7 +228,7 @@ def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept
     def shows(peers: Sequence[int], kept: _Kept) -> bool:
         return after.refute(peers, kept) == error and before.refute(peers, kept) is None
 
-    peers = [*after.nodes]
+    peers = list(after.nodes)
     if len(peers) <= _MAX_TRIED:
         peers = fewest(lambda group: bool(group) and shows(group, None), peers) or peers
     after.refute(peers, None)
@@ -247,7 +247,7 @@ def _find_unsatisfied(scene: _Scene) -> list[int]:
     others one by one, and blame those that make it false. This works for "every peer has had its
     turn", but not for "there is a leader", which may be true for no peer.
     """
-    everyone = [*scene.nodes]
+    everyone = list(scene.nodes)
     if len(everyone) > _MAX_TRIED:
         return everyone
     running = [peer for peer in everyone if peer > 0]

@@ -65,7 +65,7 @@ class DataFlow:
         self.calls = calls
         self.writes = {call: writes_of(call) for call in calls}
         self.reads = cache(self._reads)
-        self._message_keys = cache(lambda message: _keys_in([*message.fields().values()]))
+        self._message_keys = cache(lambda message: _keys_in(list(message.fields().values())))
         # For each call, the last writes of its peer before it.
         self._visible: dict[HandlerCall, _LastWrites] = {}
         # All keys that any peer has written, by variable and depth.
@@ -129,7 +129,7 @@ class DataFlow:
         A link is a message, a timer, or an entry that one call wrote and another read.
         """
         distances = dict.fromkeys(ends, 0)
-        queue = [*distances]
+        queue = list(distances)
         for call in queue:
             for earlier in (*self.writers(call), find_sender(call) or call.setter):
                 if earlier and earlier not in distances:

@@ -253,7 +253,7 @@ class HandlerTracker:
             if isinstance(event, OperationEnded) and event.transaction == number
         )
         answer = next(answers, None)
-        chain = {*answer.chain(started.tick)} if answer else ()
+        chain = set(answer.chain(started.tick)) if answer else ()
         return Lineage([c for c in calls if c.transaction == number or c in chain], answer)
 
     def _link(self, tick: ComputedTick) -> None:

@@ -96,7 +96,7 @@ class NodeOutcome(ExplainedOutcome):
         if self._ended.outcome == "lost":
             return self._coordinator_stop()
         missing = _missing(self._traced), *self._other_messages.values()
-        return [*dict.fromkeys(incident for group in missing for incident in group.incidents)]
+        return list(dict.fromkeys(incident for group in missing for incident in group.incidents))
 
     def _mechanism(self) -> OutcomeFact:
         ended, (calls, answer) = self._ended, self._traced.lineage
@@ -147,7 +147,7 @@ class NodeOutcome(ExplainedOutcome):
             for incident in known
             if incident.error and (incident in near or incident.error in events)
         ]
-        return [*incident_steps(crashes, "cause")]
+        return list(incident_steps(crashes, "cause"))
 
     @cached_property
     def _logged(self) -> ReplicasLogged | None:
@@ -174,7 +174,7 @@ class NodeOutcome(ExplainedOutcome):
             sorted(peer for peer, ok in reports.items() if ok),
             refused,
             [peer for peer in refused if traced.stored and not self._holds(peer)],
-            sorted({*started.replicas} - {*reports}),
+            sorted(set(started.replicas) - set(reports)),
             started.quorum,
         )
 

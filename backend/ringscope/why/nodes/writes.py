@@ -105,11 +105,11 @@ def parts_of(value: object) -> Iterator[object]:
     """Yield a result of `copy_value`, and all the keys and values that are nested in it."""
     yield value
     if isinstance(value, _Record):
-        value = [*value.fields.values()]
+        value = list(value.fields.values())
     elif isinstance(value, dict):
         value = [*map(copy_value, value), *value.values()]
     elif isinstance(value, frozenset):
-        value = [*map(copy_value, value)]
+        value = list(map(copy_value, value))
     if isinstance(value, list | tuple):
         for item in value:
             if type(item) in (int, str):

@@ -101,7 +101,7 @@ def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) ->
 def _involved(replica: int, reason: NoReplyReason) -> set[int]:
     """Return the peers whose crashes and restarts may explain why `replica` did not reply."""
     if reason.why == "not-replica":
-        return {*reason.named} ^ {*reason.asked}
+        return set(reason.named) ^ set(reason.asked)
     return set() if reason.why == "lease" else {replica, *reason.named}
 
 

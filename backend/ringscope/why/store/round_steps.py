@@ -69,7 +69,7 @@ def _received(round_: Round) -> list[TracedMessage]:
 
 def _reason(before: Round, round_: Round) -> NextRound:
     """Return the reason why the coordinator began `round_` after the round `before`."""
-    if [*round_.exchanges] != [*before.exchanges]:
+    if list(round_.exchanges) != list(before.exchanges):
         return "replicas"
     if not round_.is_query:
         return "unconfirmed" if round_.is_repair else "allowed"

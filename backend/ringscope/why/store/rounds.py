@@ -228,7 +228,7 @@ class RoundTracker:
             replicas, message = message.replicas, replace(message, insists=False)
         if self.rounds:
             last = self.rounds[-1]
-            if last.message == message and [*last.exchanges] == [*replicas]:
+            if last.message == message and list(last.exchanges) == list(replicas):
                 return last
             last.until = tick.number
         counts_declines = tick.cluster.scenario.rules >= COUNTED_DECLINES
@@ -260,7 +260,7 @@ def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait |
         ends_at = min((wait.ends_at for wait in waits if wait.ends_at is not None), default=None)
         if ends_at is None:
             wiped = sorted({peer for wait in waits for peer in wait.wiped})
-    if {*down}.isdisjoint(awaited):
+    if set(down).isdisjoint(awaited):
         return None
     can_forget = cluster.scenario.rules >= ROSTER
     return Wait(awaited, "quorum" if is_short else "outage", down, can_forget, wiped, ends_at)

@@ -78,7 +78,7 @@ class StoreOutcome(ExplainedOutcome):
     def _decided(self) -> list[str]:
         facts = [reason.fact for reason in self._reasons]
         captions = [fact.caption for fact in facts if isinstance(fact, KeyInTheWay | NeverWritten)]
-        return [*dict.fromkeys(captions)]
+        return list(dict.fromkeys(captions))
 
     def summary(self) -> OutcomeFact:
         """Return the one fact that best says what decided the operation's outcome.
@@ -142,7 +142,7 @@ class StoreOutcome(ExplainedOutcome):
 
     def left_out(self) -> list[AnyFact]:
         """For a wrong answer, add a note if the coordinator did not list any peer with the data."""
-        return [*self._missed.unlisted_holders()] if self._missed else []
+        return list(self._missed.unlisted_holders()) if self._missed else []
 
     def cures(self) -> list[AnyFact]:
         """Return suggested fixes for a timeout, including how to end a wait for crashed peers."""

@@ -65,7 +65,7 @@ class ControlFlow:
                 break
             ran_earlier = (other for other in _earlier_siblings(skipped) if self.has_run(other))
             if earlier := next(ran_earlier, None):
-                if jumps := [*self._jumps_out_of(earlier)]:
+                if jumps := list(self._jumps_out_of(earlier)):
                     yield self._jump_branch(max(jumps, key=self._trace.counts.__getitem__))
                 return
             if parent.kind in ("if", "loop", "switch") and self._trace.counts[parent]:
@@ -151,7 +151,7 @@ class ControlFlow:
 
     def _jumps_out_of(self, statement: Statement) -> Iterator[Statement]:
         """Yield the jumps that ran inside `statement` and skipped the code after it."""
-        inside = {*statement.walk()}
+        inside = set(statement.walk())
         for jump in statement.walk():
             if jump.kind == "jump" and self._trace.counts[jump] and _target_of(jump) not in inside:
                 yield jump
@@ -192,7 +192,7 @@ def _earlier_siblings(statement: Statement) -> list[Statement]:
         return []
     siblings = statement.parent.children
     before = reversed(siblings[: siblings.index(statement)])
-    return [*takewhile(lambda sibling: sibling.kind != "label", before)]
+    return list(takewhile(lambda sibling: sibling.kind != "label", before))
 
 
 def _target_of(jump: Statement) -> Statement | None:
@@ -213,7 +213,7 @@ def _guards_of(statement: Statement) -> Iterator[tuple[Statement, bool]]:
     """
     for inner in (statement, *statement.ancestors()):
         for earlier in _earlier_siblings(inner):
-            if earlier.kind == "if" and [*earlier.children[0].walk()][-1].kind == "jump":
+            if earlier.kind == "if" and list(earlier.children[0].walk())[-1].kind == "jump":
                 yield earlier, False
         if inner.parent and inner.parent.kind == "if":
             yield inner.parent, inner is inner.parent.children[0]

@@ -401,7 +401,7 @@ def _has_tested_old_entry(branch: Branch) -> bool:
 
     If not, the failed peer's entry was skipped or kept fresh, and the condition was right.
     """
-    compared = ([*tested.operands.values()] for tested in branch.evaluations if tested.operands)
+    compared = (list(tested.operands.values()) for tested in branch.evaluations if tested.operands)
     margins = [left - sum(right) for left, *right in compared]
     return bool(margins) and max(margins) - min(margins) > _MAX_LIVE_AGE_TICKS
 

@@ -141,7 +141,7 @@ def record_trace(
         program = build(solution.name, code.sources).program
         create_trace(path := folder / "trace", peer, ticks, only_messages=only_messages)
         try:
-            logged = [*_logged_lines(live, Launch(program=program, trace=path), ticks.stop)]
+            logged = list(_logged_lines(live, Launch(program=program, trace=path), ticks.stop))
         finally:
             # Probes slow the code down, which must not count against the original.
             solution.has_run_away = had_run_away

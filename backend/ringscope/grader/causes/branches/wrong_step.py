@@ -150,7 +150,7 @@ class _LogCall:
             caller = self._trace.order[call][1]
             if caller.kind == "simple" and _KIND.findall(caller.code) == [kind]:
                 return self._with_origin("The kind", Origin(call, caller, kind), is_faulty=True)
-        outer = {*self._statement.ancestors()}
+        outer = set(self._statement.ancestors())
         cases = (s for s in self._statement.predecessors() if s.kind == "label" or s in outer)
         case = next((statement for statement in cases if _KIND.search(statement.code)), None)
         if case is None:

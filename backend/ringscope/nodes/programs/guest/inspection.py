@@ -217,7 +217,7 @@ class MemberLists:
         labels = set()
         for holder, names in variables():
             owner = type(holder).__name__
-            for name, value in [*names.items()]:
+            for name, value in list(names.items()):
                 is_vague = "member" in owner.lower() and "member" not in name.lower()
                 label = f"{owner}.{name}" if is_vague else name
                 is_likely = self._name == "*" and _LIST_NAME.search(label)

@@ -161,7 +161,7 @@ class Peer:
         is_script = words and not is_module
         sys.path.insert(0, os.path.dirname(os.path.abspath(words[0])) if is_script else self._home)
         sys.argv = words[1:] if is_module else words[:]
-        return [*words]
+        return list(words)
 
     def _run(self, words: list[str], module: ModuleType) -> None:
         command, words = shlex.join(words), self._enter(words)
@@ -276,7 +276,7 @@ class Peer:
         """Stop all threads and close all sockets, as the system does when a process exits."""
         self._has_ended, NETWORK.is_up = True, False
         SCHEDULER.tasks.clear()
-        for end in [*NETWORK.open.values()]:
+        for end in list(NETWORK.open.values()):
             end.close()
 
     def _answer(self, packets: list[tuple[int, Packet]]) -> float:
@@ -308,7 +308,7 @@ class Peer:
             for index, record in enumerate(records):
                 if record[0] == "printed":
                     records[index] = "printed", record[1].replace(self._home, "~")
-            self._steps.append((cause, number, [*filter(None, SCHEDULER.ran)], records))
+            self._steps.append((cause, number, list(filter(None, SCHEDULER.ran)), records))
             RECORDS.clear()
         SCHEDULER.ran.clear()
 

@@ -326,4 +326,4 @@ def flush() -> float:
 
     Returns the earliest simulated time at which a connection has to act again, or infinity.
     """
-    return min([stream.flush() for stream in [*_BUSY.values()]], default=inf)
+    return min([stream.flush() for stream in list(_BUSY.values())], default=inf)
