@@ -308,7 +308,8 @@ def installed(*meanwhile: "Callable[[], None]") -> None:
 
     If there is anything to install, the steps in `meanwhile` run at the same time.
     """
-    pins, node = "requirements.txt", "frontend/node-requirements.txt"
+    pins = "requirements.txt"
+    node = "frontend/node-requirements.txt"
     with installing(VENV):
         create(VENV)
         if is_stale(VENV / "installed", ROOT / pins, ROOT / node, ROOT / "pyproject.toml"):
@@ -501,7 +502,9 @@ def split_like_shell(text: str) -> "list[str]":
     A backslash is not an escape character, so that Windows paths work.
     """
     words = shlex.shlex(text, posix=True)
-    words.whitespace_split, words.escape, words.commenters = True, "", ""
+    words.whitespace_split = True
+    words.escape = ""
+    words.commenters = ""
     return [match for word in words for match in sorted(glob.glob(word)) or [word]]
 
 

@@ -44,7 +44,8 @@ def trial(path: Path) -> str:
     for number, cell in enumerate(json.loads(path.read_text("utf-8"))["cells"]):
         if cell["cell_type"] != "code":
             continue
-        source, place = "".join(cell["source"]), f"{path.name}, cell {number}"
+        source = "".join(cell["source"])
+        place = f"{path.name}, cell {number}"
         tree = ast.parse(re.sub(r"^SEEDS = .*", "SEEDS = range(2)", source, flags=re.M))
         last = tree.body.pop().value if isinstance(tree.body[-1], ast.Expr) else None
         exec(compile(tree, place, "exec"), names)
@@ -79,7 +80,8 @@ def without_frame(html: str) -> str:
 
 def is_stale(path: Path) -> bool:
     """Return whether the saved outputs are not those that the notebook would give now."""
-    saved, now = json.loads(path.read_text("utf-8"))["metadata"].get("trial"), trial(path)
+    saved = json.loads(path.read_text("utf-8"))["metadata"].get("trial")
+    now = trial(path)
     return bool(saved != now)
 
 

@@ -18,7 +18,9 @@ from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.randomness import _fill, draw_below
 from ringscope.simulation import member_lists
 
-_CODES, _TABLE, _ROWS = "i8[::1]", "i8[:, ::1]", "i2[:, ::1]"
+_CODES = "i8[::1]"
+_TABLE = "i8[:, ::1]"
+_ROWS = "i2[:, ::1]"
 _EFFECTS = f"{_TABLE}, i4[:, :, ::1]"
 
 

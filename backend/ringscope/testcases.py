@@ -208,7 +208,8 @@ def _prefer_users_file(word: str, shipped_file: Path) -> Named:
 
     For example, a student's folder `store` must not be mistaken for the shipped example.
     """
-    plain, file = Path(word), Path(shipped_file.name)
+    plain = Path(word)
+    file = Path(shipped_file.name)
     has_file = file.is_file() and not file.samefile(shipped_file)
     noun = "example" if is_node_file(shipped_file) else "scenario"
     description = f"the {noun} that comes with Ringscope"

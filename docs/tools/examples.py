@@ -113,9 +113,11 @@ def _renewed(
     """Return a block with its new output, or as it is if only `_VARYING` text differs."""
     slices = block["words"].split() if block["note"] == "lines" else [":"]
     if block["output"] is not None:
-        part, new = "output", _shown(next(scripts)[0], slices)
+        part = "output"
+        new = _shown(next(scripts)[0], slices)
     elif block["language"] == "console":
-        part, new = "code", ""
+        part = "code"
+        new = ""
         typed = _COMMAND.findall(block["code"])
         for number, command in enumerate(typed, 1):
             output, code = next(commands)

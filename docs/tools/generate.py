@@ -365,7 +365,8 @@ def workloads() -> str:
 
     def rows() -> Iterator[Sequence[str]]:
         for name, cls in WORKLOADS.items():
-            declared, first = DeclaredWorkload(cls, ()), f"`{name}`"
+            declared = DeclaredWorkload(cls, ())
+            first = f"`{name}`"
             for kind, operation in declared.operations.items():
                 yield first, f"`{declared.usage(kind)}`", operation.meaning
                 first = ""

@@ -29,14 +29,18 @@ CAPTION_HEIGHT = 52
 FILM_COLOURS = 64
 PATIENCE_MS = 90_000
 #: Ticks per second: the speed that the page calls normal, and one at which a run hardly moves.
-NORMAL, CRAWL = 20, 0.1
+NORMAL = 20
+CRAWL = 0.1
 
 
 class Studio:
     """A browser's page, a folder for files, and a server once `serve` has started it."""
 
     def __init__(self, page: Page, folder: Path, stack: ExitStack) -> None:
-        self.page, self.folder, self.address, self._stack = page, folder, "", stack
+        self.page = page
+        self.folder = folder
+        self.address = ""
+        self._stack = stack
 
     def serve(self, *files: Path) -> None:
         """Start the server of this scene."""
@@ -114,10 +118,12 @@ class Studio:
         """Return the screen once it has not changed for `still_ms`."""
         self.page.mouse.move(0, 0)
         expect(self.page.locator("[aria-busy=true]")).to_have_count(0)
-        before, screen = None, self.page.screenshot()
+        before = None
+        screen = self.page.screenshot()
         while screen != before:
             self.page.wait_for_timeout(still_ms)
-            before, screen = screen, self.page.screenshot()
+            before = screen
+            screen = self.page.screenshot()
         return Image.open(io.BytesIO(screen)).convert("RGB")
 
     def save(self, name: str, part: Locator | None = None) -> None:

@@ -73,7 +73,8 @@ class FrozenValue:
         if not named and len(values) == len(self._names):
             self.__dict__.update(zip(self._names, values))  # noqa: B905 (`strict` doubles the time)
             return
-        names, state = self._names, self.__dict__
+        names = self._names
+        state = self.__dict__
         state.update(self._defaults)
         state.update(zip(names, values), **named)  # noqa: B905
         is_twice = named and not named.keys().isdisjoint(names[: len(values)])

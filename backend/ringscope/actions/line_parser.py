@@ -53,7 +53,8 @@ class ScenarioError(ValueError):
         super().__init__(f"{place}: {reason}" if place else reason)
         self.reason = reason
         self.line = line
-        self.keys, self.raised_at = keys, raised_at
+        self.keys = keys
+        self.raised_at = raised_at
 
     @classmethod
     def in_code(cls, where: tuple[str, int] | None, reason: str) -> Self:
@@ -109,8 +110,11 @@ class LineParser:
         peers: int,
         ticks: int | None,
     ) -> None:
-        self.verb, self.words = verb, words
-        self.tick, self.peers, self.ticks = tick, peers, ticks
+        self.verb = verb
+        self.words = words
+        self.tick = tick
+        self.peers = peers
+        self.ticks = ticks
         self._after = ""  # Names the preceding keyword in error messages.
         self._usage_of = usage_of
 
@@ -160,7 +164,8 @@ class LineParser:
         """
         ends = (n for n, word in enumerate(self.words) if any(map(word.is_keyword, keywords)))
         end = next(ends, len(self.words))
-        taken, self.words = self.words[:end], self.words[end:]
+        taken = self.words[:end]
+        self.words = self.words[end:]
         return " ".join(word.text for word in taken)
 
     def take_range(self, expected: str) -> str:
@@ -212,7 +217,8 @@ class LineParser:
 def tokenize(line: str) -> list[Token]:
     """Split a line into words, keeping quoted text together and dropping any `#` comment."""
     words: list[Token] = []
-    text, position = line.strip(), 0
+    text = line.strip()
+    position = 0
     while position < len(text):
         if position > MAX_TEXT:  # Ordinary lines are too short to need this.
             yield_hook.get()()

@@ -135,25 +135,30 @@ class Create(ClientOperation):
     """A client creates a key."""
 
     needs_key = False
-    phrase, participle, refusal = "save {value} under the key {key}", "created", "exists"
+    phrase = "save {value} under the key {key}"
+    participle = "created"
+    refusal = "exists"
 
 
 class Read(ClientOperation):
     """A client reads a key."""
 
     writes = False
-    phrase, plea = "ask for {key}", "for {key}"
+    phrase = "ask for {key}"
+    plea = "for {key}"
 
 
 class Update(ClientOperation):
     """A client changes the value of a key."""
 
     is_blind = True
-    phrase, participle = "change {key} to {value}", "updated"
+    phrase = "change {key} to {value}"
+    participle = "updated"
 
 
 class Delete(ClientOperation):
     """A client deletes a key."""
 
     deletes = True
-    phrase, participle = "delete {key}", "deleted"
+    phrase = "delete {key}"
+    participle = "deleted"

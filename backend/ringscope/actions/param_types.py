@@ -126,7 +126,9 @@ class ParamType:
 
 
 class PeerType(ParamType):
-    input_kind, example, expected = "peer", "3", "a peer"
+    input_kind = "peer"
+    example = "3"
+    expected = "a peer"
 
     def __init__(self, keyword: bool = False) -> None:
         self.keyword = keyword
@@ -142,14 +144,17 @@ class PeerType(ParamType):
 
 
 class SenderType(PeerType):
-    word, meaning = "FROM", "The peer that sends the message."
+    word = "FROM"
+    meaning = "The peer that sends the message."
 
     def __init__(self) -> None:
         super().__init__(keyword=True)
 
 
 class NewcomerType(ParamType):
-    input_kind, example, expected = "newcomer", "11", "a peer"
+    input_kind = "newcomer"
+    example = "11"
+    expected = "a peer"
 
     def parse(self, line: LineParser) -> int:
         return line.take_int(1, line.peers + 1, self.expected)
@@ -159,7 +164,9 @@ class NewcomerType(ParamType):
 
 
 class ProbabilityType(ParamType):
-    input_kind, example, expected = "probability", "0.3", "a probability from 0 to 1"
+    input_kind = "probability"
+    example = "0.3"
+    expected = "a probability from 0 to 1"
 
     def parse(self, line: LineParser) -> float:
         return abs(line.read(line.take_token(self.expected).text, self.expected, read_probability))
@@ -179,7 +186,10 @@ class ChanceType(ProbabilityType):
 
 
 class TicksType(ParamType):
-    input_kind, example, expected, keyword = "ticks", "4", "a number of ticks", True
+    input_kind = "ticks"
+    example = "4"
+    expected = "a number of ticks"
+    keyword = True
     label = "{name} (ticks)"
     meaning = "The number of ticks."
 
@@ -194,12 +204,10 @@ class TicksType(ParamType):
 
 
 class OffsetType(ParamType):
-    input_kind, example, expected, keyword = (
-        "offset",
-        "-20",
-        "a number of ticks (negative if the clock is behind)",
-        True,
-    )
+    input_kind = "offset"
+    example = "-20"
+    expected = "a number of ticks (negative if the clock is behind)"
+    keyword = True
     label = "{name} (ticks)"
 
     def parse(self, line: LineParser) -> int:
@@ -218,7 +226,10 @@ class OffsetType(ParamType):
 
 
 class UntilType(ParamType):
-    input_kind, example, expected, keyword = "until", "200", "a tick", True
+    input_kind = "until"
+    example = "200"
+    expected = "a tick"
+    keyword = True
     label = "Until tick"
     meaning = "The first tick without the fault. By default, the fault lasts to the end of the run."
 
@@ -232,11 +243,9 @@ class UntilType(ParamType):
 
 
 class SpanType(ParamType):
-    input_kind, example, expected = (
-        "range",
-        "1-4",
-        f"a number of ticks from 1 to {MAX_TICKS}, or a range such as 1-4",
-    )
+    input_kind = "range"
+    example = "1-4"
+    expected = f"a number of ticks from 1 to {MAX_TICKS}, or a range such as 1-4"
     label = "Extra ticks"
 
     def parse(self, line: LineParser) -> tuple[int, int]:
@@ -259,11 +268,15 @@ class SpanType(ParamType):
 
 
 class LatenessType(SpanType):
-    example, keyword = "12", True
+    example = "12"
+    keyword = True
 
 
 class OrdinalType(ParamType):
-    input_kind, example, expected, keyword = "count", "2", "the number of a message", True
+    input_kind = "count"
+    example = "2"
+    expected = "the number of a message"
+    keyword = True
     meaning = (
         "Which of the matching messages is affected: 1 is the first from this tick on, 2 is the "
         "second, and so on. The default is 1."
@@ -280,7 +293,9 @@ class OrdinalType(ParamType):
 
 
 class CountType(ParamType):
-    input_kind, example, expected = "count", "2", "a number of replicas"
+    input_kind = "count"
+    example = "2"
+    expected = "a number of replicas"
     label = "How many"
 
     def parse(self, line: LineParser) -> int:
@@ -291,7 +306,8 @@ class TextType(ParamType):
     input_kind: FieldKind | None = "key"
 
     def __init__(self, example: str, may_be_empty: bool = False) -> None:
-        self.expected, self.example = f"a {example}", example
+        self.expected = f"a {example}"
+        self.example = example
         self._may_be_empty = may_be_empty
 
     def parse(self, line: LineParser) -> str:
@@ -305,7 +321,8 @@ class TextType(ParamType):
 
 
 class MessageKindType(TextType):
-    input_kind, label = "message", "Kind of message"
+    input_kind = "message"
+    label = "Kind of message"
 
     def __init__(self) -> None:
         super().__init__("kind of message")
@@ -313,7 +330,9 @@ class MessageKindType(TextType):
 
 
 class FlagType(ParamType):
-    example, expected, keyword = "", "", True
+    example = ""
+    expected = ""
+    keyword = True
 
     def parse(self, line: LineParser) -> bool:
         return True
@@ -378,11 +397,9 @@ class LinkSet(NamedTuple):
 
 
 class LinksType(ParamType):
-    example, expected, leading_words = (
-        "FROM 3 TO OTHERS",
-        "links such as FROM 1 TO 2",
-        ("FROM", "BETWEEN"),
-    )
+    example = "FROM 3 TO OTHERS"
+    expected = "links such as FROM 1 TO 2"
+    leading_words = ("FROM", "BETWEEN")
     words: ClassVar[Mapping[str, str]] = {
         "FROM": "The peers that send. Only one direction of each link is affected.",
         "TO": "The peers that receive. Only one direction of each link is affected.",
@@ -467,12 +484,10 @@ class LinksType(ParamType):
 
 
 class ReceiversType(ParamType):
-    input_kind, example, expected, keyword = (
-        "receivers",
-        "1,2",
-        "the peers that receive the message",
-        True,
-    )
+    input_kind = "receivers"
+    example = "1,2"
+    expected = "the peers that receive the message"
+    keyword = True
     meaning = "The peers that the message is sent to before the crash."
 
     def parse(self, line: LineParser) -> tuple[int, ...]:
@@ -493,7 +508,9 @@ class ReceiversType(ParamType):
 
 
 class GroupsType(ParamType):
-    input_kind, example, expected = "groups", "1-3 | 4,5", "at least one group of peers"
+    input_kind = "groups"
+    example = "1-3 | 4,5"
+    expected = "at least one group of peers"
 
     def parse(self, line: LineParser) -> tuple[tuple[int, ...], ...]:
         words = line.take_until("UNTIL")

@@ -24,7 +24,11 @@ class Request(ClientOperation, of_store=False):
     has_key: bool = False
     writes: bool = True  # type: ignore[misc]
 
-    needs_key, stores, is_exclusive, rounds, operand_names = False, False, False, 0, ()
+    needs_key = False
+    stores = False
+    is_exclusive = False
+    rounds = 0
+    operand_names = ()
 
     @classmethod
     def parameters(cls) -> tuple[Parameter, ...]:  # type: ignore[override]

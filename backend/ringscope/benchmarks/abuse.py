@@ -29,7 +29,8 @@ from ringscope.parallel.start import _package_folders
 
 T = TypeVar("T")
 
-_FLOOD_ADDRESS, _SECOND_FLOOD_ADDRESS = "127.0.0.2", "127.0.0.3"
+_FLOOD_ADDRESS = "127.0.0.2"
+_SECOND_FLOOD_ADDRESS = "127.0.0.3"
 #: The number of threads for each of the two kinds of HTTP flood.
 _FLOOD_THREADS = 20
 #: The average time between two clicks of a user, in seconds.
@@ -193,7 +194,8 @@ def _flood_texts(_: str, port: int) -> None:
             )
             while True:
                 text = f"MAX_NNB: 5000\nTICKS: 2000\nSEED: {random.randrange(10**9)}\n{lines}"
-                body, kind = json.dumps({"text": text}), {"Content-Type": "application/json"}
+                body = json.dumps({"text": text})
+                kind = {"Content-Type": "application/json"}
                 connection.request("POST", "/api/scenarios/check", body, kind)
                 connection.getresponse().read()
 
@@ -214,7 +216,8 @@ def full_disk(process: int) -> Iterator[None]:
 
 def abuse(bench: Bench) -> None:
     """Measure ordinary users' response times and lost actions while the server is being flooded."""
-    user_count, seconds = bench.scale.users, bench.scale.seconds
+    user_count = bench.scale.users
+    seconds = bench.scale.seconds
     with started(bench.folder("abuse")) as (address, process), misused(address, 40 * user_count):
         with ThreadPoolExecutor(user_count) as pool:
             clicks = int(seconds / PAUSE)

@@ -46,13 +46,12 @@ def frames(bench: Bench) -> None:
     ticks = 50  # Ticks per sample. The first sample is a warm-up.
     for peers in bench.scale.drawn:
         scenario = create(peers, f"STARTS_PER_TICK: {peers}\n")
-        cluster, history = (
-            Cluster(scenario, seed=SEED, trace=False),
-            HistoryBuilder(scenario.placement),
-        )
+        cluster = Cluster(scenario, seed=SEED, trace=False)
+        history = HistoryBuilder(scenario.placement)
         frame_builder = FrameBuilder("bench", cluster, history)
         encode = msgspec.json.Encoder().encode
-        rates, size = [], 0
+        rates = []
+        size = 0
         with frozen_gc():
             for sample in range(bench.scale.repeats + 1):
                 seconds = 0.0
@@ -179,7 +178,8 @@ def _seek_timer(bench: Bench, run: str) -> Callable[[], float]:
 
     `run` is the URL of the run.
     """
-    ticks, order = bench.scale.ticks, random.Random(7)
+    ticks = bench.scale.ticks
+    order = random.Random(7)
     ask(f"{run}/snapshot?tick={ticks - 1}")  # The first request may have to start a process.
     return lambda: 1000 * bench.time(partial(ask, f"{run}/snapshot?tick={order.randrange(ticks)}"))
 
@@ -240,7 +240,8 @@ def viewers(bench: Bench) -> None:
     The run is paused and advanced one step at a time, so that we know when each tick was requested.
     Each delay includes that request, so it is an upper bound. All viewers share one thread.
     """
-    viewer_count, seconds = bench.scale.viewers, bench.scale.seconds
+    viewer_count = bench.scale.viewers
+    seconds = bench.scale.seconds
     with serving(bench.folder("viewers")) as address:
         run = start_run(address, 10, 2000, paused=True)
         driver, *watching = (Viewer(address) for _ in range(viewer_count + 1))
@@ -266,7 +267,8 @@ def _measure_delays(
     by_socket: dict[Any, Viewer] = {viewer.socket.sock: viewer for viewer in (driver, *watching)}
     began: dict[int, float] = {}
     delays: dict[int, list[float]] = defaultdict(list)
-    first, last = clock(), _WARM_UP_TICKS + int(seconds * TICKS_PER_SECOND)
+    first = clock()
+    last = _WARM_UP_TICKS + int(seconds * TICKS_PER_SECOND)
     for tick in range(1, last + 2):
         until = first + tick / TICKS_PER_SECOND if tick <= last else clock() + 1
         while (left := until - clock()) > 0:
@@ -411,7 +413,9 @@ def check_built() -> None:
 def page(bench: Bench) -> None:
     """Measure the frame rate of the ring and matrix views for a large cluster in a real browser."""
     check_built()
-    peers, speed = bench.scale.page_peers, 25  # The speed, in ticks/s, is the server's frame rate.
+    # The speed, in ticks/s, is the server's frame rate.
+    peers = bench.scale.page_peers
+    speed = 25
     views = {"ring": "r", "matrix": "l"}
     # For each view, the samples of each installation.
     samples: dict[str, list[list[list[float]]]] = {name: [] for name in views}

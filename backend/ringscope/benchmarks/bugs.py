@@ -29,8 +29,10 @@ def bugs(bench: Bench) -> None:
 
     This also reports the percentage of the bugs that it finds within the time limit.
     """
-    scale, seeds = bench.scale, range(1, min(SEEDS, bench.scale.repeats) + 1)
-    names, found = list(BUGS)[: scale.bugs], dict.fromkeys(seeds, 0)
+    scale = bench.scale
+    seeds = range(1, min(SEEDS, bench.scale.repeats) + 1)
+    names = list(BUGS)[: scale.bugs]
+    found = dict.fromkeys(seeds, 0)
     for name in names:
         scenario = planted_scenario(name)
         times = {seed: seconds_to_find(scenario, seed, scale.bug_seconds) for seed in seeds}
@@ -82,7 +84,8 @@ def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
 
 def alarms(bench: Bench) -> None:
     """Run the failure search on correct nodes, and count the violations, which are false alarms."""
-    count, total = bench.scale.sound_schedules, 0
+    count = bench.scale.sound_schedules
+    total = 0
     for name in SOUND:
         began = time.process_time()
         *_, progress = search(RandomSchedules(planted_scenario(name)), 0, count)

@@ -172,7 +172,9 @@ _WRITERS = {"figures": _figures_table, "machine": _machine, "versus": _versus_ta
 
 # --- Plots ----------------------------------------------------------------------------------------
 
-_BLUE, _AMBER, _GREY = "#1f6fbf", "#b36b00", "#808890"
+_BLUE = "#1f6fbf"
+_AMBER = "#b36b00"
+_GREY = "#808890"
 _DOTTED = {"color": _GREY, "dash": "dot", "width": 1.5}
 
 
@@ -240,7 +242,8 @@ def _by_peers(results: BenchmarkResults, pattern: str) -> dict[int, Measurement]
 def _points(name: str, points: dict[int, Measurement], colour: str, symbol: str) -> go.Scatter:
     """Return a trace of the medians, with error bars from the lowest to the highest value."""
     marker = {"color": colour, "size": 8, "symbol": symbol}
-    x, y = list(points), [point.median for point in points.values()]
+    x = list(points)
+    y = [point.median for point in points.values()]
     style = {"mode": "markers+lines", "marker": marker, "line": {"width": 1}}
     return go.Scatter(name=name, x=x, y=y, error_y=_spread(points), **style)
 

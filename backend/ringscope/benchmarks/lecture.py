@@ -92,7 +92,8 @@ def press_until(wall: Any, selector: str) -> None:
 
 
 def _run_lecture(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> None:
-    phone_count, seconds = bench.scale.phones, bench.scale.seconds
+    phone_count = bench.scale.phones
+    seconds = bench.scale.seconds
     lesson = json.loads(ask(f"{address}/api/lessons"))[0]["name"]
     wall.goto(f"{address}/learn/{lesson}#token={_TOKEN}")
     wall.get_by_role("button", name="Invite the class").click()

@@ -73,7 +73,8 @@ def membership(bench: Bench) -> None:
         settled.append(_measure_size(bench, peers, DEFAULT_FANOUT, bench.scale.repeats))
         _measure_size(bench, peers, 1, bench.scale.repeats)
     if peers := bench.scale.huge:  # Not every machine has enough memory for this size.
-        needed, free = memory_needed(peers, 20_000) * 5 / 4, free_memory()
+        needed = memory_needed(peers, 20_000) * 5 / 4
+        free = free_memory()
         if needed <= free:
             _measure_size(bench, peers, DEFAULT_FANOUT, 2)
         else:
@@ -157,7 +158,8 @@ def bandwidth(bench: Bench, size: int) -> list[float]:
 
     Each sample computes a = b + s * c (the STREAM triad) on arrays of `size` bytes.
     """
-    cells, cores = size // 8, os.cpu_count() or 1
+    cells = size // 8
+    cores = os.cpu_count() or 1
     target, addend, other = (np.full(cells, value, np.float64) for value in (0.0, 1.0, 2.0))
     edges = [cells * part // cores for part in range(cores + 1)]
     with ThreadPoolExecutor(cores) as pool:

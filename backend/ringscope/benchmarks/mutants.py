@@ -63,7 +63,8 @@ def _edits(
     node: ast.AST, method: ast.FunctionDef
 ) -> Iterator[tuple[str, ast.expr | ast.stmt, str]]:
     """Yield each possible mutation of an AST node as (kind, node to replace, new source text)."""
-    show, is_start = ast.unparse, method.name == "start"
+    show = ast.unparse
+    is_start = method.name == "start"
     match node:
         case ast.Compare(left=left, ops=[operator], comparators=[right]):
             for replacement in _FLIPS.get(type(operator), ()):

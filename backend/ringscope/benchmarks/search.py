@@ -21,7 +21,9 @@ from ringscope.simulation.inputs import RunInputs
 
 def search(bench: Bench) -> None:
     """Measure how many random scenarios the failure search runs per second, on one core and all."""
-    count, repeats, cores = bench.scale.schedules, bench.scale.repeats, os.cpu_count() or 1
+    count = bench.scale.schedules
+    repeats = bench.scale.repeats
+    cores = os.cpu_count() or 1
     sent = _count_messages(count)
     _run_search(count, None)
     seconds = [_processor_time(partial(_run_search, count, None)) for _ in range(repeats)]
@@ -40,7 +42,8 @@ def nodes(bench: Bench) -> None:
 
     For the example `store`, this also measures the speed of the failure search.
     """
-    count, repeats = bench.scale.schedules, range(bench.scale.repeats)
+    count = bench.scale.schedules
+    repeats = range(bench.scale.repeats)
     for name in ("store", "raft", "gossip"):
         scenario = scenario_of(find_node(name)).with_(peers=10, ticks=700)
         play = RunInputs.of(scenario).play
@@ -59,7 +62,8 @@ def _run_search(count: int, executor: Executor | None, plan: RandomSchedules | N
 
 def _count_messages(count: int) -> int:
     """Return how many messages are sent in the first `count` runs of a default failure search."""
-    listener, plan = _MessageCounter(), RandomSchedules(quiet_scenario())
+    listener = _MessageCounter()
+    plan = RandomSchedules(quiet_scenario())
     for number in range(count):
         schedule = plan.schedule(number)
         RunInputs.of(schedule.scenario, schedule.seed).play([listener])

@@ -134,7 +134,8 @@ def interpreter() -> str:
 
     Profile-guided and link-time optimisation make the store a fifth to a third faster.
     """
-    version, arguments = platform.python_version(), sysconfig.get_config_var("CONFIG_ARGS")
+    version = platform.python_version()
+    arguments = sysconfig.get_config_var("CONFIG_ARGS")
     if arguments is None:  # Windows does not record the build flags.
         return version
     flags = {"PGO": "--enable-optimizations", "LTO": "--with-lto"}

@@ -53,7 +53,8 @@ def _ringscope_timer(bench: Bench, scenario: Scenario, folder: str) -> Callable[
 
     Each call uses a new seed, and writes its logs to the scratch folder named `folder`.
     """
-    log_folder, seeds = bench.folder(folder), count(SEED)
+    log_folder = bench.folder(folder)
+    seeds = count(SEED)
     return lambda: bench.time(partial(write_run, scenario, next(seeds), log_folder, recorded=False))
 
 
@@ -117,8 +118,10 @@ def store(bench: Bench) -> None:
     """
     if bench.reference is None:
         return
-    peers, many = 10, bench.scale.inserts
-    name, numbers = f"store.{many}", (INSERTS, many)
+    peers = 10
+    many = bench.scale.inserts
+    name = f"store.{many}"
+    numbers = (INSERTS, many)
     try:
         if bench.reference_9000 is None:
             few, large = rebuild(bench.reference.program, numbers, bench.scratch / "rebuilt")
@@ -184,7 +187,8 @@ def campaign(bench: Bench) -> None:
     If `bench` has the course's C++ program, the same number of runs is timed with it. This is done
     once sequentially, as in a shell loop, and once with one process per core.
     """
-    runs, cores = bench.scale.campaign, os.cpu_count() or 1
+    runs = bench.scale.campaign
+    cores = os.cpu_count() or 1
     ours = bench.time(partial(_run_command, "grade", "create", "--seeds", f"1-{runs}", "--json"))
     note = f"{runs} runs of create.conf, graded, on {cores} cores, whole command"
     bench.add("campaign", "run/s", [runs / ours], note)
@@ -241,7 +245,8 @@ def cold(bench: Bench) -> None:
 # --- The store by itself --------------------------------------------------------------------------
 
 #: The tick of the first operations, by which all peers have joined, and the operations per tick.
-BEGIN, PER_TICK = 50, 1_000
+BEGIN = 50
+PER_TICK = 1_000
 #: The delay in ticks from a key's create to its read, and from its read to its update.
 LATER = 10
 KINDS: tuple[type[ClientOperation], ...] = (Create, Read, Update)
@@ -251,7 +256,8 @@ class Successes:
     """Counts successful operations. `began` is the `clock` time just before the first operation."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
-        self.count, self.began = 0, 0.0
+        self.count = 0
+        self.began = 0.0
         self.handlers = {OperationEnded: self.on_event, TickEnded: self.on_event}
         self._clock = clock
 
@@ -265,7 +271,9 @@ class Successes:
 
 def operations(bench: Bench) -> None:
     """Measure the store's operations per second with 10 peers and logging, and count failures."""
-    rates, lost, numbers = [], 0, bench.scale.operations
+    rates = []
+    lost = 0
+    numbers = bench.scale.operations
     for number in numbers:
         scenario = operations_of(number)
         repeats = bench.scale.repeats if number <= 100_000 else 1
@@ -325,7 +333,8 @@ def grading(bench: Bench) -> None:
     if not scenarios:
         return
     grade_seed(scenarios, 0)
-    seconds, full = [], 0
+    seconds = []
+    full = 0
     for seed in range(1, bench.scale.seeds + 1):
         began = bench.clock()
         report = grade_seed(scenarios, seed)

@@ -55,7 +55,8 @@ class AdvicePrinter:
 
     def _list_news(self, earlier: "Standing", final: "Standing") -> list[str]:
         """Return the lines of the `final` advice for a reader who has seen the `earlier` one."""
-        before, after = earlier.next, final.next
+        before = earlier.next
+        after = final.next
         if before is None or after is None:
             return self._list_lines(final)
         if after.heading != before.heading or not after.finding.startswith(before.finding):

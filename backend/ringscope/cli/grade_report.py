@@ -111,7 +111,8 @@ def print_scenarios(
 
     width = max(len(scenario.name) for scenario in scenarios)
     sections = [sections_by_scenario(scenarios, report) for report in reports]
-    live_sections, printed = sections_by_scenario(scenarios, live_report), set[str]()
+    live_sections = sections_by_scenario(scenarios, live_report)
+    printed = set[str]()
     for index, scenario in enumerate(scenarios):
         scenario_reports = [
             _of_scenario(scenario, report, row[index])
@@ -177,7 +178,8 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
     lost = _list_failed_checks(report)
     if any(check.id.endswith((".code", ".make")) for check in lost):
         lost = [check for check in lost if not check.max]  # The others follow from the error.
-    shown, others = 0, []
+    shown = 0
+    others = []
     for check in lost:
         is_error = check.id.endswith((".code", ".make", HAND_IN))
         if check.reason in printed or (is_error and has_advice):

@@ -80,7 +80,8 @@ MANUAL_PAGES = {
     "verify": "reference/nodes.md",
     "why": "explanation/why-and-search.md",
 }
-PASSED, FAILED = 0, 1
+PASSED = 0
+FAILED = 1
 MAX_SEED = 2**63 - 1
 _GIVEN = click.core.ParameterSource.COMMANDLINE
 
@@ -214,7 +215,8 @@ class LazyGroup(click.Group):
 
     def invoke(self, ctx: click.Context) -> Any:
         """Run the chosen command, and convert its exceptions to a message and an exit code."""
-        sys.stdout, sys.stderr = _configure_stream(sys.stdout), _configure_stream(sys.stderr)
+        sys.stdout = _configure_stream(sys.stdout)
+        sys.stderr = _configure_stream(sys.stderr)
         try:
             with redirect_stdout(ResultStream(sys.stdout)):
                 try:

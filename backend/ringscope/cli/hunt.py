@@ -179,7 +179,9 @@ def hunt(
 
     with preparing(seconds) as seconds_left:
         plan = _plan(name, faults, every, ticks, operations, seed, allow)
-    tried, reported, is_stopped = SearchProgress(), 0, False
+    tried = SearchProgress()
+    reported = 0
+    is_stopped = False
     with open_executor(jobs or usable_cores()) as executor, _progress() as show:
         try:
             max_findings = 0 if count else findings
@@ -272,7 +274,8 @@ def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> 
     """
     from ringscope.hunting.coverage import SHORT_REPORT_GAPS
 
-    coverage, is_clean = tried.coverage, bool(tried.schedules) and not tried.broken
+    coverage = tried.coverage
+    is_clean = bool(tried.schedules) and not tried.broken
     lines = []
     if is_asked or is_clean:
         every_gap = list(coverage.code.describe(None))

@@ -109,7 +109,8 @@ def late_progress(title: str, total: int) -> Iterator[Callable[[], object]]:
 
     The delay spares short commands the import of Rich, which takes as long as a course scenario.
     """
-    due, steps = monotonic() + _BAR_DELAY_SECONDS, 0
+    due = monotonic() + _BAR_DELAY_SECONDS
+    steps = 0
     advance_bar: Callable[[], object] | None = None
 
     def advance() -> None:

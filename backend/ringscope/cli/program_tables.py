@@ -112,7 +112,8 @@ def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:
     for scenario in scenarios:
         ended = ", ".join(f"{how} ({times}×)" for how, times in scenario.ended.items())
         points = f"{_spread(scenario.points)} of {scenario.max}"
-        logs, seconds = str(scenario.distinct_logs), _spread(scenario.seconds)
+        logs = str(scenario.distinct_logs)
+        seconds = _spread(scenario.seconds)
         table.add_row(scenario.name, str(scenario.runs), points, escape(ended), logs, seconds)
     return table
 

@@ -526,7 +526,8 @@ def verify(context: click.Context, name: "RunName") -> None:
     from ringscope.simulation.examination import ADVICE
 
     print_chosen_files(name.files)
-    scenario, seed = name.scenario, name.inputs.seed
+    scenario = name.scenario
+    seed = name.inputs.seed
     announce([scenario], at_once=2)
     difference = find_nondeterminism(scenario, THOROUGH_TURNS)
     if difference is None:

@@ -136,7 +136,8 @@ def _parse_vary(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list
         ) from None
     if not all(words):
         raise BadInput(usage)
-    setting, values = settings[OTHER_NAMES.get(name, name)], list[str]()
+    setting = settings[OTHER_NAMES.get(name, name)]
+    values = list[str]()
     for word in words:
         if re.fullmatch(rf"\d+ ?{RANGE_SIGN} ?\d+", word):
             values += map(str, number_range(word, "--vary"))

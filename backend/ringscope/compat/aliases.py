@@ -124,7 +124,9 @@ class MemberAlias:
     """
 
     def __init__(self, owner: type, new: str, keywords: Mapping[str, str]) -> None:
-        self.owner, self.new, self._keywords = owner, new, keywords
+        self.owner = owner
+        self.new = new
+        self._keywords = keywords
 
     def __get__(self, instance: object, cls: type) -> Any:
         source: Any = cls if instance is None else instance

@@ -173,7 +173,8 @@ def has_test(scenario: Scenario) -> bool:
 
 
 def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], object]) -> Report:
-    run, errors = RunInputs.of(scenario, seed), NodeErrors()
+    run = RunInputs.of(scenario, seed)
+    errors = NodeErrors()
     with deferred_gc():
         if counts_properties(run):
             return _check_run(run)

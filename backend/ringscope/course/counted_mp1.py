@@ -67,7 +67,8 @@ class CountedLog:
         return [result.worth(points) for result in (join, completeness)]
 
     def _join(self, test: MembershipTest) -> OfficialResult:
-        peers, pairs = self._peers, int(np.count_nonzero(self._joined))
+        peers = self._peers
+        pairs = int(np.count_nonzero(self._joined))
         others = np.count_nonzero(self._joined, axis=1) - self._joined.diagonal()
         passed = pairs == peers**2 or int(np.count_nonzero(others == peers - 1)) == peers
         reason = f"{peers**2} different (peer, joined member) pairs", str(pairs)
@@ -93,7 +94,8 @@ class CountedLog:
 
     def _multi_failure_results(self) -> tuple[OfficialResult, OfficialResult]:
         """Return (completeness, accuracy) for the test in which half of the peers fail."""
-        expected, survivors = self._peers // 2, self._peers - self._peers // 2
+        expected = self._peers // 2
+        survivors = self._peers - self._peers // 2
         named = self._named[sorted(self._failed, key=address)]
         wanted = survivors * (expected - 1)
         noticed = int(np.count_nonzero(named[: expected + 1] >= survivors))
@@ -119,6 +121,7 @@ def _pairs(
 
     The log has no line for a peer that adds or removes itself.
     """
-    first, second = np.asarray(observers, np.int64), np.asarray(members, np.int64)
+    first = np.asarray(observers, np.int64)
+    second = np.asarray(members, np.int64)
     others = first != second
     return first[others], second[others]

@@ -127,7 +127,8 @@ def _element(suite: Suite) -> ElementTree.Element:
 
 def _case_names(checks: Sequence[Check]) -> Iterator[str]:
     """Yield a unique name for each check, because GitLab ignores test cases with repeated names."""
-    counts, seen = Counter(check.id for check in checks), Counter[str]()
+    counts = Counter(check.id for check in checks)
+    seen = Counter[str]()
     for check in checks:
         seen[check.id] += 1
         ending = f" #{seen[check.id]}: {check.title}" if counts[check.id] > 1 else ""

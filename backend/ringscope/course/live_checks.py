@@ -29,7 +29,8 @@ class LiveChecks:
     """Annotates the checks of the run that writes `log`. Pass `observers` to that run."""
 
     def __init__(self, scenario: Scenario, log: DebugLog) -> None:
-        self._scenario, self._plans = scenario, plan_checks(scenario)
+        self._scenario = scenario
+        self._plans = plan_checks(scenario)
         self._batches = OperationBatches(scenario, self._plans)
         self._added = AddedActions(scenario)
         self._history = ResultHistory(scenario, self._plans, log, self._batches.by_check)

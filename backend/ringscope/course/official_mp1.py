@@ -76,7 +76,8 @@ def grade_membership(
         return results
     # This check searches for the word "failed" alone. If several lines match, the script's next
     # grep fails, and so it finds no false removal.
-    with_word, is_removed = unique(grep_file(grep("failed"), lines)), results[-1].check.evidence
+    with_word = unique(grep_file(grep("failed"), lines))
+    is_removed = results[-1].check.evidence
     if len(with_word) > 1 and is_removed:
         reason = (
             "Several lines contain the word 'failed'. In that case, the course's grader cannot "
@@ -134,7 +135,8 @@ def _others_by_logger(joins: Sequence[LogLine], peers: int) -> dict[str, int]:
 
 
 def _others_found_by_grep(logger: str, joins: Sequence[LogLine]) -> int:
-    own_lines, others = grep(f"^ {logger}"), grep_unquoted_inverted(logger)
+    own_lines = grep(f"^ {logger}")
+    others = grep_unquoted_inverted(logger)
     messages = {cut_fields(line.text, _MESSAGE) for line in joins if own_lines(line.text)}
     return sum(map(others, messages))
 
@@ -205,7 +207,8 @@ def _multi_completeness(
     `failed` has their addresses. A failed peer earns points if the `removals` name it at least once
     per survivor. `is_capped` limits the number of failed peers that are examined.
     """
-    expected, survivors = peers // 2, peers - peers // 2
+    expected = peers // 2
+    survivors = peers - peers // 2
     # The script has an off-by-one error: it examines six peers instead of five.
     victims = split_words(failed)[: expected + 1 if is_capped else None]
     counts = _lines_with(victims, removals, peers)
@@ -242,7 +245,8 @@ def _multi_accuracy(
     20 lines are about other peers. Removing a live peer would add a line.
     """
     failed = _addresses(failures)
-    expected, survivors = peers // 2, peers - peers // 2
+    expected = peers // 2
+    survivors = peers - peers // 2
     wanted = survivors * (expected - 1)
     others = _lines_without(split_words(failed), removals, peers)
     good = 0

@@ -71,7 +71,8 @@ def _grade_delete(lines: Sequence[LogLine], timeout: int) -> list[OfficialResult
         "coordinator)",
         f"{len(failures)}{ticks_of(failures)}",
     )
-    passed, decided = len(failures) == RESULT_LINES, _end_tick(operations, timeout)
+    passed = len(failures) == RESULT_LINES
+    decided = _end_tick(operations, timeout)
     return [
         _success_per_key("delete.1", operations, successes, len(operations) - 1, timeout),
         official_result("delete.2", passed, reason, failures, decided=decided),
@@ -157,7 +158,8 @@ class _SixOperations:
     """
 
     def __init__(self, test: OperationKind, lines: Sequence[LogLine], timeout: int) -> None:
-        self.test, self.timeout = test, timeout
+        self.test = test
+        self.timeout = timeout
         # Most lines are about other things. This saves searching them three times.
         lines = [line for line in lines if test in line.text.lower() or not line.text.isascii()]
         self.operations = _lines_containing(lines, f"{test} operation")
@@ -169,7 +171,8 @@ class _SixOperations:
         self.value = "\n".join(cut(line.text, 9) for line in first).rstrip("\n")
         third = self._lines_with_time(2)
         self.failing_key = "\n".join(cut(line.text, 7) for line in third).rstrip("\n")
-        about_key, about_value = grep_unquoted(self.key), grep_unquoted(self.value)
+        about_key = grep_unquoted(self.key)
+        about_value = grep_unquoted(self.value)
         self.successes = [
             line
             for line in _lines_containing(lines, f"{test} success")
@@ -219,9 +222,13 @@ class _SixOperations:
         return windows
 
     def _failures_by_window(self) -> tuple[list[LogLine], list[LogLine]]:
-        t31, t32, t5 = self._time(2), self._time(3), self._time(5)
-        about_key, about_invalid = grep(self.failing_key), grep(INVALID_KEY)
-        failing, invalid = [], []
+        t31 = self._time(2)
+        t32 = self._time(3)
+        t5 = self._time(5)
+        about_key = grep(self.failing_key)
+        about_invalid = grep(INVALID_KEY)
+        failing = []
+        invalid = []
         for line, text in read_lines(self.failures):
             tick = _result_tick(text)
             if between(t31, tick, t32):

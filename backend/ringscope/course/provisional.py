@@ -49,7 +49,10 @@ class ResultHistory:
         log: DebugLog,
         batches: Mapping[str, Batch],
     ) -> None:
-        self._scenario, self._plans, self._log, self._batches = scenario, plans, log, batches
+        self._scenario = scenario
+        self._plans = plans
+        self._log = log
+        self._batches = batches
         # Only the lines that the checks count, so that other lines cause no new evaluation.
         self._lines: list[LogLine] = []
         self._line_ticks: list[int] = []
@@ -68,7 +71,8 @@ class ResultHistory:
         self, tick: int, results: Sequence[OfficialResult], changes: Sequence[PropertyChange]
     ) -> None:
         """Read the log up to `tick`, for which the course's rules gave `results`."""
-        self._changes, plan = changes, self._plans[0]
+        self._changes = changes
+        plan = self._plans[0]
         if (count := self._log.count_before(tick)) > self._lines_read:
             word = "" if plan.is_membership else f"{plan.subject} "
             lines = self._log.find_lines(word, self._lines_read, count)
@@ -185,9 +189,11 @@ class ResultHistory:
         )
 
     def _evaluate(self, tick: int, known: Sequence[OfficialResult] = ()) -> dict[str, _Evaluation]:
-        count, started = bisect_left(self._line_ticks, tick), bisect_left(self._window_starts, tick)
+        count = bisect_left(self._line_ticks, tick)
+        started = bisect_left(self._window_starts, tick)
         if (count, started) not in self._evaluations:
-            lines, verb = self._lines[:count], self._plans[0].subject.upper()
+            lines = self._lines[:count]
+            verb = self._plans[0].subject.upper()
             official = known or evaluate_rules(self._scenario, lines)
             coming = [
                 LogLine(0, start, f" - [{start}] {verb} OPERATION KEY: ? VALUE: ?")

@@ -230,7 +230,8 @@ def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[
     centre = share + z * z / (2 * total)
     spread = z * sqrt(share * (1 - share) / total + z * z / (4 * total * total))
     scale = 1 + z * z / total
-    low, high = (centre - spread) / scale, (centre + spread) / scale
+    low = (centre - spread) / scale
+    high = (centre + spread) / scale
     return (0.0 if passed == 0 else low), (1.0 if passed == total else high)
 
 

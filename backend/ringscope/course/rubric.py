@@ -189,7 +189,8 @@ def official_result(
     max_points, title, text, wants = _RULES_OF_ALL_EDITIONS[check_id]
     points = max_points * points if isinstance(points, bool) else points
     if isinstance(reason, str):
-        expected, seen = wants or text, reason
+        expected = wants or text
+        seen = reason
     else:
         expected, seen = reason
         reason = f"Expected {expected}, saw {seen}."
@@ -205,5 +206,6 @@ def ticks_of(lines: Sequence[LogLine]) -> str:
     ticks = [line.tick for line in lines]
     if not ticks:
         return ""
-    first, last = min(ticks), max(ticks)
+    first = min(ticks)
+    last = max(ticks)
     return f" at tick {first}" if first == last else f" at ticks {first} to {last}"

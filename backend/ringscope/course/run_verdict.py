@@ -226,9 +226,11 @@ def _with_properties(
     The verdict ignores a property that the run did not test, unless that property is in `lacking`.
     Then the run cannot pass, and is undecided at best.
     """
-    checks, unchecked = list(report.properties), []
+    checks = list(report.properties)
+    unchecked = []
     for summary in [*properties, *(missing for missing in lacking if missing not in properties)]:
-        check_id, title = f"{name}.{summary.name}", f"{summary.name.capitalize()} in {name}"
+        check_id = f"{name}.{summary.name}"
+        title = f"{summary.name.capitalize()} in {name}"
         reason = summary.text_with_count
         checks.append(
             Check(check_id, title, 0, 0, summary.passed, reason, tick=summary.violated_at)
@@ -254,8 +256,11 @@ class RunJudge:
     def __init__(self, run: RunInputs, *, is_live: bool = False) -> None:
         from ringscope.tolerance.assessment import ToleranceJudge
 
-        self._run, self._test, self.errors = run, course_test(run.scenario), NodeErrors()
-        scenario, is_small = run.scenario, run.scenario.peers <= GRADED_PEERS
+        self._run = run
+        self._test = course_test(run.scenario)
+        self.errors = NodeErrors()
+        scenario = run.scenario
+        is_small = run.scenario.peers <= GRADED_PEERS
         self.log = DebugLog(store=scenario.crud_test is not None, members=is_small)
         self.observers: list[EventObserver] = [self.errors]
         if self._test:

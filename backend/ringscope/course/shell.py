@@ -243,7 +243,8 @@ def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tu
     A part is one character, escape or `[...]` set. Returns its length in `pattern`, and its
     translation. `before` has the translations of the earlier parts.
     """
-    character, rest = pattern[position], pattern[position + 1 :]
+    character = pattern[position]
+    rest = pattern[position + 1 :]
     opening = not before or before[-1] in ("(", "|")
     repeatable = not opening and before[-1] != "^"
     if character == "\\":

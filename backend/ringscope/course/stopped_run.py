@@ -41,5 +41,6 @@ def cause_of_stop(stop: NodeFailed) -> Cause:
 
 def explain_stop(stop: NodeFailed) -> LostPoints:
     """Return the explanation for a check that failed because the run exceeded a limit."""
-    rule, cause = "A run must stay within its limits.", cause_of_stop(stop)
+    rule = "A run must stay within its limits."
+    cause = cause_of_stop(stop)
     return LostPoints(rule, "a complete run", f"a stop at tick {stop.tick}", defects=(cause,))

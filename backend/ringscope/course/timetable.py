@@ -44,7 +44,8 @@ def plan_checks(scenario: Scenario) -> list[CheckPlan]:
 
 def _plan(check_id: str, scenario: Scenario) -> CheckPlan:
     test, _, step = check_id.partition(".")
-    delay, last_tick = scenario.schedule_delay, scenario.ticks - 1
+    delay = scenario.schedule_delay
+    last_tick = scenario.ticks - 1
     if test in MEMBERSHIP_TESTS.values():
         start = 0 if step == "join" else CRASH_TICK + delay
         return CheckPlan(check_id, step, start, last_tick, start)

@@ -122,13 +122,15 @@ def apply_hits(hits: Hits, fates: Fates, sent: Messages) -> tuple[Fates, Message
     `fates` has the delivery outcome of each message so far. Returns updated copies of `fates` and
     `sent`, with any new duplicates at the end.
     """
-    messages, outcomes = sent.T.tolist(), fates.tolist()
+    messages = sent.T.tolist()
+    outcomes = fates.tolist()
     for index in range(len(messages)):
         message = messages[index]
         if not (own_hits := hits.get(message[ORIGINAL])) or outcomes[index] in (LOST, CUT):
             continue
         if any(hit.effect.fate for hit in own_hits):
-            outcomes[index], message[ANNOUNCED] = LOST, 0
+            outcomes[index] = LOST
+            message[ANNOUNCED] = 0
             continue
         for hit in own_hits:
             if hit.ticks and not hit.effect.copies:

@@ -65,7 +65,8 @@ class EmulNet:
         self.kind_effects = KindEffects()
         self.tap: Callable[[Sequence[Envelope[Any]]], None] | None = None
         self.hits: dict[str, Hits] = {"membership": {}, "store": {}}
-        self.membership, self.store = LayerQueue(0), LayerQueue(1)
+        self.membership = LayerQueue(0)
+        self.store = LayerQueue(1)
         self.store_in_flight: list[Envelope[Any]] = []
         self.envelopes: dict[int, list[Envelope[Any]]] = {}
         self._size = size
@@ -166,7 +167,8 @@ class EmulNet:
         by_tick = self.envelopes
         by_tick[now - 1] = self.store_sent
         arrival = self.store.deliver(now, resting, self.rules)
-        ticks, numbers = arrival.delivered[SENT].tolist(), arrival.delivered[ORIGINAL].tolist()
+        ticks = arrival.delivered[SENT].tolist()
+        numbers = arrival.delivered[ORIGINAL].tolist()
         envelopes = [by_tick[sent][number] for sent, number in zip(ticks, numbers)]  # noqa: B905
         self.envelopes = {}
         if self.store.held.size:
@@ -226,7 +228,8 @@ class EmulNet:
     def membership_traffic(self) -> MessageColumns:
         """Return all membership messages of the last tick, in sending order."""
         queue = self.membership
-        codes, copies = queue.codes, queue.copies
+        codes = queue.codes
+        copies = queue.copies
         if len(copies):
             codes = np.concatenate((codes, codes[copies]))
         return membership_traffic(self._kinds, codes, *_columns(queue))

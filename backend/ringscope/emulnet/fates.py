@@ -67,10 +67,14 @@ def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> Com
 
     Each item of `effects` is (key for its random numbers, effect). `peers` has all peer numbers.
     """
-    rows, ends, may_delay = [], np.empty((len(effects), 2, len(peers)), np.int32), False
+    rows = []
+    ends = np.empty((len(effects), 2, len(peers)), np.int32)
+    may_delay = False
     for index, (key, effect) in enumerate(effects):
-        links, places = effect.links, effect.places
-        both, reach = links is not None and links.both, -1 if places is None else effect.reach
+        links = effect.links
+        places = effect.places
+        both = links is not None and links.both
+        reach = -1 if places is None else effect.reach
         rows.append(
             (key, int(effect.probability * (1 << 32)), effect.fate, effect.copies, effect.overtaken,
              effect.clogged, *effect.late, both, reach, effect.circle, *effect.rhythm)
@@ -90,7 +94,8 @@ def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:
     """
     if links is None:
         return np.ones(len(peers), bool), np.ones(len(peers), bool)
-    is_source, is_target = _among(peers, links.sources), _among(peers, links.targets)
+    is_source = _among(peers, links.sources)
+    is_target = _among(peers, links.targets)
     if links.others:
         return (~is_target, is_target) if links.others == "sources" else (is_source, ~is_source)
     return is_source, is_target
@@ -186,11 +191,15 @@ def drop_messages(
     Each message's delivery outcome is written to `fates`. `rows` and `ends` are the arrays of
     `CompiledEffects`. Delays and duplicates are ignored here, so use `delay_messages` for them.
     """
-    rows, ends, codes, fates = borrowed(rows), borrowed(ends), borrowed(codes), borrowed(fates)
+    rows = borrowed(rows)
+    ends = borrowed(ends)
+    codes = borrowed(codes)
+    fates = borrowed(fates)
     in_flight = np.empty(len(codes), np.int64)
     passed = 0
     for number in range(len(codes)):
-        source, target = (codes[number] >> PEER_BITS) & PEER_MASK, codes[number] & PEER_MASK
+        source = (codes[number] >> PEER_BITS) & PEER_MASK
+        target = codes[number] & PEER_MASK
         fates[number] = worst_fate(rows, ends, source, target, now, number, layer)
         if fates[number] == IN_FLIGHT:
             in_flight[passed] = codes[number]
@@ -243,15 +252,20 @@ def delay_messages(
         3. The `codes` that were not dropped.
         4. The table `held`, extended by the new messages that were not dropped.
     """
-    rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
+    rows = borrowed(rows)
+    ends = borrowed(ends)
+    codes = borrowed(codes)
     capacity = len(codes) * (1 + rows[:, COPIES].sum())
     fates = np.zeros(capacity, np.int8)
     messages = np.zeros((FIELDS, capacity), np.int64)
     total = len(codes)
     for number in range(len(codes)):
-        source, target = (codes[number] >> PEER_BITS) & PEER_MASK, codes[number] & PEER_MASK
+        source = (codes[number] >> PEER_BITS) & PEER_MASK
+        target = codes[number] & PEER_MASK
         fate = worst_fate(rows, ends, source, target, now, number, layer)
-        copies, overtaken, clogged = 0, 0, 0
+        copies = 0
+        overtaken = 0
+        clogged = 0
         if fate == IN_FLIGHT:
             for rule in range(rows.shape[0]):
                 if (
@@ -275,8 +289,10 @@ def delay_messages(
             messages[CLOGGED, index] = clogged
             if passes:
                 messages[ANNOUNCED, index] = UNKNOWN if clogged else due
-    passed, before = np.empty(len(codes), np.int64), held.shape[1]
-    all_held, count = np.empty((FIELDS, before + total), np.int64), before
+    passed = np.empty(len(codes), np.int64)
+    before = held.shape[1]
+    all_held = np.empty((FIELDS, before + total), np.int64)
+    count = before
     for field in range(FIELDS):
         copy_into(all_held[field], held[field])
     originals = 0
@@ -298,10 +314,13 @@ def clogged_mask(
 
     `rows` and `ends` are the arrays of `CompiledEffects`.
     """
-    rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
+    rows = borrowed(rows)
+    ends = borrowed(ends)
+    codes = borrowed(codes)
     is_clogged = np.zeros(len(codes), np.bool_)
     for number in range(len(codes)):
-        source, target = (codes[number] >> PEER_BITS) & PEER_MASK, codes[number] & PEER_MASK
+        source = (codes[number] >> PEER_BITS) & PEER_MASK
+        target = codes[number] & PEER_MASK
         for rule in range(rows.shape[0]):
             if rows[rule, CLOGS] and applies_to_link(rows, ends, rule, source, target, now):
                 is_clogged[number] = True

@@ -79,7 +79,8 @@ class LayerQueue:
 
     def __init__(self, number: int) -> None:
         self.codes = self.in_flight = NO_CODES
-        self.fates, self.held = _NO_FATES, _NO_MESSAGES
+        self.fates = _NO_FATES
+        self.held = _NO_MESSAGES
         self.sent = self.lost = 0
         self._number = number
         self._sent_in = -1  # The tick in which `codes` were sent.
@@ -95,14 +96,17 @@ class LayerQueue:
             rules: The effects of the faults that apply to all kinds of messages, if there are any.
             hits: By message index, the effects of faults that are limited to one kind of message.
         """
-        self._sent_in, self.codes = now, codes
+        self._sent_in = now
+        self.codes = codes
         self._holds = rules is not None and rules.may_delay and len(codes) > 0
         if hits:
             self._send_with_hits(now, rules or _NO_EFFECTS, hits)
         elif not len(codes):
-            self.fates, self.in_flight = _NO_FATES, codes
+            self.fates = _NO_FATES
+            self.in_flight = codes
         elif rules is None:
-            self.fates, self.in_flight = np.zeros(len(codes), np.int8), codes
+            self.fates = np.zeros(len(codes), np.int8)
+            self.in_flight = codes
         elif not rules.may_delay:
             self.fates = np.empty(len(codes), np.int8)
             self.in_flight = drop_messages(
@@ -116,15 +120,18 @@ class LayerQueue:
         self.lost = len(codes) - self.sent
 
     def _send_with_hits(self, now: int, rules: CompiledEffects, hits: Hits) -> None:
-        codes, self._holds = self.codes, True
+        codes = self.codes
+        self._holds = True
         fates, sent, _, _ = delay_messages(
             codes, now, self._number, rules.rows, rules.ends, _NO_MESSAGES
         )
         self.fates, self._sent = apply_hits(hits, fates, sent)
-        self.in_flight, passing = codes, self._sent
+        self.in_flight = codes
+        passing = self._sent
         if 0 in passing[ANNOUNCED].tolist():
             passes = passing[ANNOUNCED] != 0
-            self.in_flight, passing = codes[passes[: len(codes)]], passing[:, passes]
+            self.in_flight = codes[passes[: len(codes)]]
+            passing = passing[:, passes]
         self.held = np.ascontiguousarray(np.concatenate((self.held, passing), 1))
 
     def needs_delivery(self, resting: PeerMask | None) -> bool:
@@ -209,19 +216,22 @@ def split_arrivals(
         fates: The delivery outcome of each of the `codes`.
         resting: Marks the peers that skip this tick. It is empty if no peer does.
     """
-    before, capacity = held.shape[1], held.shape[1] + len(codes)
+    before = held.shape[1]
+    capacity = held.shape[1] + len(codes)
     messages = np.zeros((FIELDS, capacity), np.int64)
     for field in range(FIELDS):
         copy_into(messages[field], held[field])
     count = before
     for number in range(len(codes)):
         if fates[number] == IN_FLIGHT:
-            messages[CODE, count], messages[SENT, count] = codes[number], now - 1
+            messages[CODE, count] = codes[number]
+            messages[SENT, count] = now - 1
             messages[NUMBER, count] = messages[ORIGINAL, count] = number
             messages[DUE, count] = messages[ANNOUNCED, count] = now
             count += 1
     taken = np.empty(count, np.int64)
-    waiting, staying = taken.copy(), taken.copy()
+    waiting = taken.copy()
+    staying = taken.copy()
     takes = waits = stays = 0
     for index in range(count):
         due = messages[DUE, index] <= now and not messages[CLOGGED, index]

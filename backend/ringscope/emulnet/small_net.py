@@ -82,7 +82,8 @@ class SmallNet(EmulNet):
 
     def set_effects(self, effects: Sequence[_Rule], peers: Column) -> None:
         """Replace the effects that apply to all kinds of messages. `peers` is not used."""
-        self._links, self._may_free = _LinkRules(effects), True
+        self._links = _LinkRules(effects)
+        self._may_free = True
 
     @property
     def has_store_traffic(self) -> bool:
@@ -99,9 +100,12 @@ class SmallNet(EmulNet):
         self.store_sent = posted = self._posted.copy()
         self._posted.clear()
         hits: Hits = self.kind_effects.hits_on(now, posted) if self.kind_effects.by_kind else {}
-        self.hits["store"], self.store.lost = hits, 0
-        links, total = self._links, len(posted)
-        has_rules, in_time = bool(links.rules), []
+        self.hits["store"] = hits
+        self.store.lost = 0
+        links = self._links
+        total = len(posted)
+        has_rules = bool(links.rules)
+        in_time = []
         for number, envelope in enumerate(posted):
             rules = links[envelope[:2]] if has_rules else ()
             if rules or number in hits:
@@ -126,7 +130,10 @@ class SmallNet(EmulNet):
         `rules` are the effects of the faults on its link. `hits` are the effects of faults that
         target its kind of message. The duplicates are numbered from `first_copy`.
         """
-        copies, overtaken, clogged, delays = 0, False, False, []
+        copies = 0
+        overtaken = False
+        clogged = False
+        delays = []
         for key, effect in rules:
             if not _applies(key, effect, now, number):
                 continue
@@ -184,7 +191,9 @@ class SmallNet(EmulNet):
             self._free(now)
         due = self._by_arrival.pop(now, [])
         if self._waiting or resting is not None:
-            arrived, due, self._waiting = self._waiting + due, [], []
+            arrived = self._waiting + due
+            due = []
+            self._waiting = []
             for held in arrived:
                 must_wait = resting is not None and resting[held[4][1] - 1]
                 (self._waiting if must_wait else due).append(held)
@@ -194,7 +203,8 @@ class SmallNet(EmulNet):
 
     def take_arrived(self) -> list[Held]:
         """Return the messages that `receive_store` delivered last, and clear that list."""
-        arrived, self._arrived = self._arrived, []
+        arrived = self._arrived
+        self._arrived = []
         return arrived
 
     def repeat(self, arrived: Held, tick: int) -> int:
@@ -210,7 +220,8 @@ class SmallNet(EmulNet):
 
     def _free(self, now: int) -> None:
         """Release the held messages whose links are no longer blocked."""
-        clogged, self._clogged = self._clogged, []
+        clogged = self._clogged
+        self._clogged = []
         self._may_free = any(rule.rhythm[2] != 1 for _, rule in self._links.rules)
         for held in clogged:
             if any(rule.clogged and rule.is_active(now) for _, rule in self._links[held[4][:2]]):

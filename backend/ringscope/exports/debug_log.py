@@ -92,7 +92,9 @@ class DebugLog:
     """
 
     def __init__(self, store: bool, file: TextIO | None = None, *, members: bool = True) -> None:
-        self._store, self._file, self._members = store, file, members
+        self._store = store
+        self._file = file
+        self._members = members
         self._left_out = Counter[int]()  # The number of omitted lines before each index.
         self._lines: list[str] = []
         self._ticks: list[int] = []  # The tick of each line, for finished ticks only.
@@ -192,7 +194,8 @@ class DebugLog:
                 self._record(peer, event.tick, "APP MP2")
 
     def _peer_started(self, event: PeerStarted) -> None:
-        peer, tick = event.peer, event.tick
+        peer = event.peer
+        tick = event.tick
         self._is_time_keeper_up |= peer == TIME_KEEPER
         if self._peers_log:
             return
@@ -225,7 +228,8 @@ class DebugLog:
             others = np.not_equal(event.observers, event.members)
             self._left_out[len(self._lines)] += int(np.count_nonzero(others))
             return
-        middle, end = f" [{event.tick}] Node ", f" {verb} at time {event.tick}"
+        middle = f" [{event.tick}] Node "
+        end = f" {verb} at time {event.tick}"
         observers = map(address, _as_int_list(event.observers))
         members = map(address, _as_int_list(event.members))
         self._lines += [
@@ -296,7 +300,8 @@ def format_result(peer: int, role: str, event: ReplicaAnswered | OperationEnded,
 
     `role` is "server" for a replica's answer, and "coordinator" for the end of the operation.
     """
-    tick, kind = str(event.tick), event.kind
+    tick = str(event.tick)
+    kind = event.kind
     verdict = "success" if ok else "fail"
     operation = OPERATIONS[kind]
     has_value = operation.stores or (ok and not operation.writes)

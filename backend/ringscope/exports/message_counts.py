@@ -60,7 +60,8 @@ class MessageCounts:
 
     def text(self) -> str:
         """Return the content of msgcount.log for the ticks so far."""
-        pairs, totals = cache(_pairs), np.zeros((self._peers, 2), np.int64)
+        pairs = cache(_pairs)
+        totals = np.zeros((self._peers, 2), np.int64)
         # Indexed by line and peer. The last line has fewer than ten ticks, and may have none.
         lines: list[Sequence[str]] = []
         special = np.zeros((self._ticks, 2), np.int64)

@@ -37,10 +37,14 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import ComputedTick, Rerun
 
 #: The lengths of a tick and of a turn within it, in microseconds.
-TICK, TURN = 1000, 900
+TICK = 1000
+TURN = 900
 #: Offsets from the start of a turn, in microseconds. A loss must come after all arrows have begun,
 #: or Perfetto would attach an arrow to it.
-RECEIVE, EVENT, SEND, LOSS = 100, 300, 500, 600
+RECEIVE = 100
+EVENT = 300
+SEND = 500
+LOSS = 600
 THREADS: dict[Layer, int] = {"membership": 1, "store": 2}
 #: Viewers cannot open files with more messages.
 MAX_MESSAGES = 1_000_000
@@ -157,7 +161,8 @@ def _slice(phase: str, tick: int, started: OperationStarted) -> TraceEvent:
 
     We use the format's async events, because operations can overlap.
     """
-    name, at = started.asked, tick * TICK + EVENT
+    name = started.asked
+    at = tick * TICK + EVENT
     event = _event(phase, name, at, started.coordinator, THREADS["store"], "operation")
     return event | {"id": started.transaction}
 
@@ -193,7 +198,8 @@ def _arrow(number: int, message: TracedMessage, tick: int) -> Iterator[TraceEven
 
 
 def _loss(message: TracedMessage) -> TraceEvent:
-    name, at = f"{message.kind} lost", message.tick * TICK + LOSS
+    name = f"{message.kind} lost"
+    at = message.tick * TICK + LOSS
     args = {"to": message.target, "message": message.id}
     return _instant(name, at, message.source, THREADS[message.layer], "t") | {"args": args}
 

@@ -76,7 +76,8 @@ def _check_folder(folder: Path, scenario: Scenario, seed: int) -> None:
         return
     with suppress(ScenarioError):
         if recording.is_file() and (earlier := load_run(recording)):
-            scenario, seed = earlier, earlier.seed
+            scenario = earlier
+            seed = earlier.seed
     from filecmp import cmp
     from tempfile import TemporaryDirectory
 

@@ -30,7 +30,8 @@ def lateness(fault: Fault) -> float:
 
     The result is infinite for a pause or a clogged link that has no end tick.
     """
-    effect, until = effect_of(fault), vars(fault).get("until")
+    effect = effect_of(fault)
+    until = vars(fault).get("until")
     if isinstance(fault, SpeedFault) and fault.pace:
         return fault.pace - 1
     if effect.clogged or isinstance(fault, SpeedFault):
@@ -60,7 +61,8 @@ def total_lateness(fault: Fault, others: Iterable[Fault]) -> float:
 def _affects_message(fault: Fault, kind: str, source: int, target: int) -> bool:
     if isinstance(fault, SpeedFault):
         return fault.peer in (source, target)
-    links, fault_kind = vars(fault).get("links"), vars(fault).get("message")
+    links = vars(fault).get("links")
+    fault_kind = vars(fault).get("message")
     return fault_kind in (None, kind) and (links is None or links.connects(source, target))
 
 

@@ -291,7 +291,8 @@ class Peers(NamedTuple):
 class NetworkFault(LastingFault):
     """A fault that affects messages. Subclasses describe how by implementing `effect`."""
 
-    on, may_miss = "network", True
+    on = "network"
+    may_miss = True
 
     def effect(self, peers: Peers) -> Effect:
         """Return what the fault does to messages in a cluster with the given peers."""

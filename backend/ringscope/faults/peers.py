@@ -58,8 +58,11 @@ class Fail(Fault):
 
     peer: Peer
 
-    title, demo, ended_by = "Crash", "crash", "RESTART {peer}"
-    deed, offer = "crashed", "Crash peer {peer}"
+    title = "Crash"
+    demo = "crash"
+    ended_by = "RESTART {peer}"
+    deed = "crashed"
+    offer = "Crash peer {peer}"
 
     def apply(self, cluster: FaultContext) -> str | None:
         reason = not_running_reason(cluster, self.peer)
@@ -78,8 +81,10 @@ class Kill(Fail):
     sockets, KILL is the same as FAIL.
     """
 
-    title, demo = "Kill", ""
-    deed, offer = "killed", "Kill peer {peer}"
+    title = "Kill"
+    demo = ""
+    deed = "killed"
+    offer = "Kill peer {peer}"
 
 
 def cuts_power(action: Action) -> bool:
@@ -97,7 +102,8 @@ class FailRandom(Crash):
     depends on which peer crashes, by trying other seeds.
     """
 
-    title, demo = "Crash at random", "singlefailure"
+    title = "Crash at random"
+    demo = "singlefailure"
     deed = "crashed a random peer"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
@@ -110,7 +116,8 @@ class FailHalf(Crash):
     whose replicas were all in that half: they are lost.
     """
 
-    title, demo = "Crash of half the group", "multifailure"
+    title = "Crash of half the group"
+    demo = "multifailure"
     deed = "crashed half of the group"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
@@ -128,7 +135,8 @@ class FailReplicas(Crash):
     count: Count
     key: Key
 
-    title, demo = "Crash of replicas", "read"
+    title = "Crash of replicas"
+    demo = "read"
     deed = "crashed {count} of the replicas of {key}"
 
     def button_label(self) -> str:
@@ -147,7 +155,8 @@ class FailBystander(Crash):
 
     key: Key
 
-    title, demo = "Crash of a bystander", "read"
+    title = "Crash of a bystander"
+    demo = "read"
     deed = "crashed a peer that is not a replica of {key}"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
@@ -164,7 +173,9 @@ class Restart(Fault):
     peer: Peer
     keep: Annotated[Flag, "The crashed peer keeps its stored data."] = False
 
-    title, demo, does = "Restart without disk", "amnesia", "starts"
+    title = "Restart without disk"
+    demo = "amnesia"
+    does = "starts"
     deed = "restarted"
     variants = (
         FaultVariant(
@@ -193,8 +204,12 @@ class Leave(Fault):
 
     peer: Peer
 
-    title, demo, ended_by, does = "Leave", "leave-and-join", "JOIN {peer}", "leaves"
-    deed, offer = "shut down", "Let peer {peer} leave"
+    title = "Leave"
+    demo = "leave-and-join"
+    ended_by = "JOIN {peer}"
+    does = "leaves"
+    deed = "shut down"
+    offer = "Let peer {peer} leave"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if self.peer not in cluster.live_members():
@@ -214,8 +229,12 @@ class Join(Fault):
 
     peer: Newcomer
 
-    title, demo, ended_by, does = "Join", "leave-and-join", "LEAVE {peer}", "starts"
-    deed, offer = "added", "Let peer {peer} join"
+    title = "Join"
+    demo = "leave-and-join"
+    ended_by = "LEAVE {peer}"
+    does = "starts"
+    deed = "added"
+    offer = "Let peer {peer} join"
 
     def apply(self, cluster: FaultContext) -> str | None:
         return cluster.start_or_join(self.peer)
@@ -233,8 +252,12 @@ class Forget(Fault):
 
     peer: Peer
 
-    title, demo, ended_by, does = "Forget a peer", "gone-for-good", "RESTART {peer}", "ends"
-    deed, undone = "gave up on", "given up on"
+    title = "Forget a peer"
+    demo = "gone-for-good"
+    ended_by = "RESTART {peer}"
+    does = "ends"
+    deed = "gave up on"
+    undone = "given up on"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if not 1 <= self.peer <= cluster.size or cluster.state_of(self.peer) != "failed":
@@ -254,9 +277,13 @@ class Pause(SpeedFault):
 
     until: Until = None
 
-    title, demo, does = "Pause", "paused-peer", "stops"
-    deed, offer = "paused", "Pause peer {peer}"
-    says, ended = "peer {peer} is paused, and its incoming messages wait", "Peer {peer} resumes."
+    title = "Pause"
+    demo = "paused-peer"
+    does = "stops"
+    deed = "paused"
+    offer = "Pause peer {peer}"
+    says = "peer {peer} is paused, and its incoming messages wait"
+    ended = "Peer {peer} resumes."
 
 
 class Slow(SpeedFault):
@@ -271,7 +298,9 @@ class Slow(SpeedFault):
     ]
     until: Until = None
 
-    title, demo, does = "Slow peer", "slow-peer", "slows"
+    title = "Slow peer"
+    demo = "slow-peer"
+    does = "slows"
     deed = "slowed down"
     says = "peer {peer} takes a turn only every {every}"
     ended = "Peer {peer} is as fast as the others again."
@@ -293,8 +322,11 @@ class Resume(Fault):
 
     peer: Peer
 
-    title, demo, does = "Resume", "paused-peer", "ends"
-    deed, offer = "resumed", "Resume peer {peer}"
+    title = "Resume"
+    demo = "paused-peer"
+    does = "ends"
+    deed = "resumed"
+    offer = "Resume peer {peer}"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if cluster.active_faults.end(self._slows_peer):
@@ -326,9 +358,13 @@ class Skew(LastingFault):
     ]
     until: Until = None
 
-    title, demo, does, may_miss = "Wrong clock", "wrong-clock", "skews", True
+    title = "Wrong clock"
+    demo = "wrong-clock"
+    does = "skews"
+    may_miss = True
     deed = "set a wrong clock on"
-    says, ended = "the clock of peer {peer} is {by}", "The clock of peer {peer} is right again."
+    says = "the clock of peer {peer} is {by}"
+    ended = "The clock of peer {peer} is right again."
 
     @property
     def exclusion_key(self) -> Hashable:
@@ -345,7 +381,9 @@ class Churn(LastingFault):
     every: Ticks
     until: Until = None
 
-    title, demo, example = "Churn", "endless-churn", "CHURN EVERY 25"
+    title = "Churn"
+    demo = "endless-churn"
+    example = "CHURN EVERY 25"
     deed = "started the churn"
     says = "a member crashes every {every} and comes back, with empty memory, {every} later"
     ended = "The churn is over."

@@ -61,7 +61,9 @@ class FileStyle(NamedTuple):
     @classmethod
     def of(cls, lines: Iterable[str]) -> "FileStyle":
         """Infer the punctuation habits of a scenario file from its `lines`."""
-        created, asked, last_words = set(), set(), set()
+        created = set()
+        asked = set()
+        last_words = set()
         kinds = {kind.verb(): kind for kind in OPERATIONS.values()}
         operation = re.compile(rf"(?ai)\d\W{{1,40}}({'|'.join(kinds)})\s+(\S+)")
         for line in in_slices(lines):
@@ -223,7 +225,8 @@ def _respell_arguments(text: str, style: FileStyle) -> str:
 
     Each word before the keyword `VIA` is cleaned up in the same way as a store key.
     """
-    plain, end = "", 0
+    plain = ""
+    end = 0
     for word in in_slices(_WORD.finditer(text)):
         if word["comment"] or re.fullmatch(r"(?i)via([:=]\d*)?|//", word[0]):
             break

@@ -32,7 +32,8 @@ class StepCrash(LastingFault):
     """
 
     is_before: ClassVar[bool] = False
-    may_miss, deed = True, "prepared a crash of peer {peer}"
+    may_miss = True
+    deed = "prepared a crash of peer {peer}"
     ended = "The crash of peer {peer} is no longer planned."
 
     @property
@@ -88,7 +89,8 @@ class FailAfterSending(StepCrash):
     to: Receivers | None = None
     number: Number = 1
 
-    title, example = "Crash after a send", "FAIL AFTER SENDING vote FROM 3"
+    title = "Crash after a send"
+    example = "FAIL AFTER SENDING vote FROM 3"
     says = "peer {peer} is going to crash after sending its {number} '{message}' message{to}"
 
 
@@ -102,7 +104,8 @@ class FailBeforeSending(StepCrash):
     peer: Sender
     number: Number = 1
 
-    title, example = "Crash before a send", "FAIL BEFORE SENDING vote FROM 3"
+    title = "Crash before a send"
+    example = "FAIL BEFORE SENDING vote FROM 3"
     is_before = True
     says = "peer {peer} is going to crash before sending its {number} '{message}' message"
 
@@ -147,7 +150,9 @@ class Countdown:
     """
 
     def __init__(self, fault: StepCrash, on_strike: Callable[[StepCrash], None]) -> None:
-        self._fault, self._on_strike, self._sent = fault, on_strike, SendCount()
+        self._fault = fault
+        self._on_strike = on_strike
+        self._sent = SendCount()
 
     def __call__(self, peer: int, kind: str, targets: Sequence[int]) -> Sequence[int] | None:
         """Count one send of a message, and decide whether `peer` crashes at this send.
@@ -155,7 +160,8 @@ class Countdown:
         Returns None if the peer keeps running. If it crashes, returns the `targets` that still get
         the message.
         """
-        fault, to = self._fault, vars(self._fault).get("to")
+        fault = self._fault
+        to = vars(self._fault).get("to")
         self._sent.add(kind, targets)
         if self._sent.of(fault.kind, to) < vars(fault)["number"]:
             return None

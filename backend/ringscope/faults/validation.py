@@ -62,12 +62,14 @@ class TimelineValidator:
     def __init__(self, peers: int, start: Callable[[int], int], random_failures: bool) -> None:
         self.peers = peers
         self.random_failures = random_failures
-        self._first_peers, self._start = peers, start
+        self._first_peers = peers
+        self._start = start
         self._down: dict[int, tuple[Literal["failed", "left"], str]] = {}
         self._windows: dict[Hashable, _Window] = {}  # Each slot holds one fault at a time.
         # For each peer or verb, the highest number of a line that changed it.
         self._changed_by: dict[str, int] = {}
-        self._tick, self._origin = 0, ""
+        self._tick = 0
+        self._origin = ""
 
     def accept(
         self, action: Action, line: int, expect: Callable[["TimelineValidator"], None]

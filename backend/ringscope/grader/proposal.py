@@ -62,7 +62,8 @@ def propose_settings(
         default=FoundClass([]),
     )
     programs = list(filter(_is_program, found.submissions))
-    with_program, with_logs = _kinds_by_student(programs), _kinds_by_student(logs)
+    with_program = _kinds_by_student(programs)
+    with_logs = _kinds_by_student(logs)
     is_class = len(with_program) > 1 or log_class.inventory is not None
     if is_class:
         # Projects often contain logs, so logs prevail only if most of their owners have no program.

@@ -52,7 +52,8 @@ class BreachTracker:
             PeerStarted,
         ]
         self.handlers = dict.fromkeys(kinds, self.on_event)
-        self.assumed, self.most_crashed = assumed, 0
+        self.assumed = assumed
+        self.most_crashed = 0
         self.breaches: dict[str, Breach] = {}
         self._group = set(range(1, peers + 1))
         self._crashed: set[int] = set()
@@ -62,7 +63,8 @@ class BreachTracker:
 
     def on_event(self, event: AnyEvent) -> None:
         """Record if `event` is a fault that the user's code assumes cannot happen, like a crash."""
-        assumed, now = self.assumed, event.tick
+        assumed = self.assumed
+        now = event.tick
         match event:
             case FaultBegan(fault=LastingFault(may_miss=True)):
                 pass  # Until the fault takes effect, the run is the same as without it.

@@ -155,7 +155,8 @@ def compare(
         settings: The differing settings, as returned by `changed_settings`.
     """
     lines_a, lines_b = ([(action.tick, str(action)) for action in side.actions] for side in (a, b))
-    only_a, only_b = _multiset_difference(lines_a, lines_b), _multiset_difference(lines_b, lines_a)
+    only_a = _multiset_difference(lines_a, lines_b)
+    only_b = _multiset_difference(lines_b, lines_a)
     marks_a, marks_b = (
         [replace(mark, why="") for mark in side.history.marks if mark.tick < until]
         for side in (a, b)
@@ -202,7 +203,8 @@ def changed_settings(a: tuple[Scenario, int], b: tuple[Scenario, int]) -> list[S
 
 def divergence_ticks(a: Sequence[Action], b: Sequence[Action]) -> list[int]:
     """Return the ticks in which `a` and `b` have different actions. Both must be sorted by tick."""
-    by_tick_a, by_tick_b = _by_tick(a), _by_tick(b)
+    by_tick_a = _by_tick(a)
+    by_tick_b = _by_tick(b)
     ticks = sorted(by_tick_a.keys() | by_tick_b.keys())
     return [tick for tick in ticks if by_tick_a.get(tick) != by_tick_b.get(tick)]
 
@@ -239,7 +241,8 @@ def _as_shown(mark: Mark) -> Hashable:
 def _operations(
     a: Iterable[OperationView], b: Iterable[OperationView], until: int
 ) -> list[OperationDifference]:
-    by_name_a, by_name_b = _by_name(a, until), _by_name(b, until)
+    by_name_a = _by_name(a, until)
+    by_name_b = _by_name(b, until)
     names = sorted(by_name_a.keys() | by_name_b.keys())
     pairs = [(by_name_a.get(name), by_name_b.get(name)) for name in names]
     return [

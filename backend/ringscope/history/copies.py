@@ -25,7 +25,8 @@ class CopyTracker:
 
     def __init__(self, membership: MembershipMatrix, placement: Placement) -> None:
         self.held: dict[str, dict[int, CopyState]] = {}
-        self._membership, self._placement = membership, placement
+        self._membership = membership
+        self._placement = placement
         self._replicas = placement.replicas
         self._keys: dict[int, dict[str, None]] = defaultdict(dict)  # The keys of each peer.
         self._changed: dict[str, None] = {}
@@ -67,7 +68,8 @@ class CopyTracker:
         return self._replica_sets[key]
 
     def _walk_ring(self, key: str) -> tuple[int, ...]:
-        ring, found = self._ring, dict[int, None]()
+        ring = self._ring
+        found = dict[int, None]()
         first = bisect_left(ring, (self._placement.positions.of_key(key), 0))
         for index in range(first, first + len(ring)):
             found[ring[index % len(ring)][1]] = None
@@ -97,16 +99,19 @@ class CopyTracker:
     def changes(self) -> Collection[str]:
         """Return the keys whose copies or replica sets may have changed since the last call."""
         self._update_ring()
-        changed, self._changed = self._changed, {}
+        changed = self._changed
+        self._changed = {}
         return changed
 
     def _update_ring(self) -> None:
         if self._seen == self._membership.changes:
             return
         self._seen = self._membership.changes
-        before, self._members = self._members, self._membership.rings().members
+        before = self._members
+        self._members = self._membership.rings().members
         if self._members != before:
-            count, positions = self._placement.virtual_nodes, self._placement.positions
+            count = self._placement.virtual_nodes
+            positions = self._placement.positions
             self._ring = sorted(
                 (position, member + 1)
                 for member in self._members
@@ -116,11 +121,14 @@ class CopyTracker:
             self._changed |= dict.fromkeys(self.held)
 
     def _stored(self, event: CopyStored) -> None:
-        peer, key, copy = event.peer, event.key, (event.version, event.value is not None)
+        peer = event.peer
+        key = event.key
+        copy = (event.version, event.value is not None)
         before = self.held[key].get(peer) if self._holders.get(key) else None
         # Most writes replace one value by a newer one, which changes no count.
         if before and before[1] and copy[1] and before < copy:
-            self.held[key][peer], self._changed[key] = copy, None
+            self.held[key][peer] = copy
+            self._changed[key] = None
         else:
             self._replace(peer, key, copy)
             self._keys[peer][key] = None

@@ -170,12 +170,14 @@ class IncidentTracker:
     def _peer_failed(self, event: PeerFailed) -> None:
         self._begin("crashed", event.tick, event.peer)
         if error := self._errors.pop(event.peer, None):
-            self.all[-1].action, self.all[-1].error = None, error
+            self.all[-1].action = None
+            self.all[-1].error = error
             return
         if event.within:
             waiting = (crash for crash in self._active if isinstance(crash, StepCrash))
             line = next((crash for crash in waiting if crash.sender == event.peer), None)
-            self.all[-1].action, self.all[-1].within = line, event.within
+            self.all[-1].action = line
+            self.all[-1].within = event.within
             return
         # With the course's driver, a peer takes its turn before it crashes. The crash event then
         # comes after the action that caused it.

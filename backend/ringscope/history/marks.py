@@ -209,7 +209,8 @@ class MarkBuilder:
         if event.limit:
             if self._is_stopped:  # All peers report the same stop, so we mark only the first.
                 return
-            self._is_stopped, brief = True, event.brief
+            self._is_stopped = True
+            brief = event.brief
         self.marks.append(
             new_mark(
                 event.tick, "exception", event.peer, told=event.text, detail=event.handler,
@@ -266,7 +267,8 @@ class MarkBuilder:
     def _detected(
         self, event: MembersSuspected | MembersRemoved, index: int, kind: MarkKind
     ) -> None:
-        observer, member = int(event.observers[index]), int(event.members[index])
+        observer = int(event.observers[index])
+        member = int(event.members[index])
         why = _why_detected(event, index)
         self.marks.append(new_mark(event.tick, kind, member, by=observer, why=why))
 
@@ -290,7 +292,8 @@ class MarkBuilder:
         self._ended = self.marks[-1], fault
 
     def _fault(self, tick: int, kind: MarkKind, fault: LastingFault, words: str) -> None:
-        peer, told = getattr(fault, "peer", None), fault.format_sentence(words)
+        peer = getattr(fault, "peer", None)
+        told = fault.format_sentence(words)
         mark = new_mark(tick, kind, peer, told=told, detail=fault.verb(), why=f"incident={tick}")
         self.marks.append(replace(mark, lane="peer") if fault.on == "peers" else mark)
 
@@ -332,7 +335,8 @@ class MarkBuilder:
 
 def _why_detected(event: MembersSuspected | MembersRemoved, index: int) -> str:
     """Return the `/why` query string for the suspicion or removal at `index` in `event`."""
-    member, observer = event.members[index], event.observers[index]
+    member = event.members[index]
+    observer = event.observers[index]
     if isinstance(event, MembersRemoved):
         return why_removed(member, observer, event.tick)
     return f"suspect={member}&by={observer}&tick={event.tick + 1}"

@@ -141,7 +141,8 @@ class detection(Measure):
         self._last_removal: dict[int, int] = {}  # The ticks from each crash to its latest removal.
         self._removed: list[int] = []
         self._first_removed: list[int] = []
-        self._missed, self._has_lists = 0, False
+        self._missed = 0
+        self._has_lists = False
 
     def on_event(self, event: AnyEvent) -> None:
         """Track when crashed peers are suspected and removed."""
@@ -210,7 +211,8 @@ class false_alarms(Measure):
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
         self._membership = MembershipMatrix()
-        self._counts, self._has_lists = Counter[type](), False
+        self._counts = Counter[type]()
+        self._has_lists = False
         self._started: dict[int, float] = {}  # The tick of each peer's last restart.
 
     def on_event(self, event: AnyEvent) -> None:
@@ -222,7 +224,8 @@ class false_alarms(Measure):
         if isinstance(event, PeerStarted):
             self._started[event.peer] = event.tick if event.peer in self._started else -np.inf
         elif isinstance(event, MembersSuspected | MembersRemoved):
-            live, scenario = self._membership.live_members(), self.scenario
+            live = self._membership.live_members()
+            scenario = self.scenario
             silence = scenario.t_cleanup if isinstance(event, MembersRemoved) else scenario.t_fail
             self._counts[type(event)] += sum(
                 bool(live[peer - 1]) and event.tick - self._started[peer] > silence
@@ -461,7 +464,8 @@ class hops(Measure):
         self._has_lineage = self._has_lineage or any(event.transactions)
         for number, operation in enumerate(event.transactions):
             if operation in self._reached:
-                source, target = event.sources[number], event.targets[number]
+                source = event.sources[number]
+                target = event.targets[number]
                 length = self._reached[operation][source]
                 if source != target:
                     length += 1

@@ -217,7 +217,8 @@ def list_members(
         digests: For each observer, the XOR of the `weights` of its members. It is updated too.
     """
     for index in range(len(observers)):
-        observer, member = observers[index], members[index]
+        observer = observers[index]
+        member = members[index]
         if observer != member and listed[observer, member] != lists:
             listed[observer, member] = lists
             digests[observer] ^= weights[member]

@@ -224,7 +224,8 @@ class MessageTracker:
                 for position in _positions(event):
                     due.pop(position, None)
                     if held := self.in_flight.get(position):
-                        held.arrival, held.waits_since = None, held.waits_since or tick.number
+                        held.arrival = None
+                        held.waits_since = held.waits_since or tick.number
             elif type(event) is MessagesReleased:
                 due |= dict.fromkeys(_positions(event))
         for position in due:
@@ -334,7 +335,8 @@ class MessageSelection:
     def __init__(self, query: MessageQuery, rerun: Rerun) -> None:
         until = min(query.until, rerun.until)
         self.span = span = range(min(query.first, until), until)
-        self._query, self._operations = query, rerun.cache.operations
+        self._query = query
+        self._operations = rerun.cache.operations
         self._has_filter = query != MessageQuery(query.first, query.until, limit=query.limit)
         self._tracker = MessageTracker(self._select)
         self._messages: list[TracedMessage] = []
@@ -421,7 +423,8 @@ class MessageSelection:
             }
             found &= np.array([matches[kind] for kind in event.kinds], bool)
         if (query.peer, query.source, query.target) != (None, None, None):
-            sources, targets = np.array(event.sources), np.array(event.targets)
+            sources = np.array(event.sources)
+            targets = np.array(event.targets)
             if query.peer is not None:
                 found &= (sources == query.peer) | (targets == query.peer)
             if query.source is not None:

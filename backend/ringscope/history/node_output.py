@@ -64,7 +64,8 @@ class OutputTracker:
     def _mark(self, tick: int, peers: Sequence[int], sentence: str) -> None:
         if self._sentences < MAX_SENTENCES:
             peer = peers[0] if len(peers) == 1 else None
-            told, said = quote(peers, sentence), blank_unprintable(sentence)
+            told = quote(peers, sentence)
+            said = blank_unprintable(sentence)
             self._marks.append(
                 new_mark(tick, "said", peer, told=told, detail=said, count=len(peers))
             )

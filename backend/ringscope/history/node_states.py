@@ -161,7 +161,8 @@ class NodeStateTracker:
         return sorted(found, key=lambda change: change[:3])
 
     def _changes_of(self, name: str, peer: int) -> Iterator[StateChange]:
-        values, settled = self._values[name][peer], 0
+        values = self._values[name][peer]
+        settled = 0
         for index, (new, after) in enumerate(zip(values, [*values[1:], None], strict=True)):
             if new.started != values[settled].started:
                 settled = index

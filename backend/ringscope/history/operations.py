@@ -133,13 +133,16 @@ class OperationTracker:
     def _ended(self, event: OperationEnded) -> None:
         if operation := self.operations.get(event.transaction):
             value = operation.value if event.value is None else event.value
-            ended, outcome, logged = event.tick, event.outcome, event.logged
+            ended = event.tick
+            outcome = event.outcome
+            logged = event.logged
             self._update(
                 replace(operation, ended=ended, outcome=outcome, value=value, logged=logged)
             )
 
     def _replies_changed(self, event: _RepliesChanged) -> None:
-        operations, changed = self.operations, self.changed
+        operations = self.operations
+        changed = self.changed
         for transaction, replies, tallies in event.operations:
             if operation := operations.get(transaction):  # This inlines `_update`, for speed.
                 operations[transaction] = replace(operation, replies=replies, tallies=tallies)

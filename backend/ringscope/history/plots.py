@@ -13,7 +13,11 @@ from ringscope.history.run_history import History
 
 PlotlyFigure = dict[str, Any]
 
-BLUE, TEAL, AMBER, RED, GREY = "#3a86d4", "#12a08f", "#d18b00", "#d6493f", "#808890"
+BLUE = "#3a86d4"
+TEAL = "#12a08f"
+AMBER = "#d18b00"
+RED = "#d6493f"
+GREY = "#808890"
 _STYLE = {
     "paper_bgcolor": "rgba(0, 0, 0, 0)",
     "plot_bgcolor": "rgba(0, 0, 0, 0)",

@@ -158,7 +158,9 @@ class WaitTracker:
     def __init__(self, scenario: Scenario, presence: Presence | None = None) -> None:
         self._has_own_presence = presence is None
         self._presence = peers = presence or Presence(scenario)
-        self.roster, self.running, self.crashed = peers.roster, peers.running, peers.crashed
+        self.roster = peers.roster
+        self.running = peers.running
+        self.crashed = peers.crashed
         self._scenario = scenario
         self._reported: dict[int, WaitChanged] = {}
 

@@ -127,7 +127,8 @@ class CheckCounter:
 
     def __init__(self) -> None:
         self.counts: dict[str, _Counts] = {}
-        self.paused_runs, self.requests = 0, Requests.NONE
+        self.paused_runs = 0
+        self.requests = Requests.NONE
         self.has_decided_run = self.has_activity = False
 
     def add_run(self, checks: Iterable[RunCheck]) -> None:
@@ -241,7 +242,8 @@ def summarize_checks(
             sentences.append(_PAUSE_WARNING.format(count=f"{counter.paused_runs:,}"))
         if name == Invariant.name and unchanged:
             sentences.append(describe_unchanged(unchanged, " in any schedule"))
-        skipped, text = dict(counts.skipped.most_common()), " ".join(sentences)
+        skipped = dict(counts.skipped.most_common())
+        text = " ".join(sentences)
         checks.append(PropertyCheck(name, counts.checked, counts.violated, skipped, text))
     return checks
 

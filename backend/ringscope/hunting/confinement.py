@@ -39,7 +39,8 @@ from ringscope.scenario import Scenario
 from ringscope.tolerance.lost_state import max_lost_peers
 
 #: A forbidden network fault is replaced by at most `_CLOGS` clogs of at most `_CLOG_TICKS` ticks.
-_CLOGS, _CLOG_TICKS = 4, 20
+_CLOGS = 4
+_CLOG_TICKS = 20
 
 
 class Confinement:
@@ -63,13 +64,17 @@ class Confinement:
         limits_lost_state: bool = False,
         max_crashed: int | None = None,
     ) -> None:
-        self._scenario, self._assumed, self._randbelow = scenario, scenario.assumptions, randbelow
-        self.limits_lost_state, self._max_crashed = limits_lost_state, max_crashed
+        self._scenario = scenario
+        self._assumed = scenario.assumptions
+        self._randbelow = randbelow
+        self.limits_lost_state = limits_lost_state
+        self._max_crashed = max_crashed
         self._is_unrestricted = (
             not (self._assumed.declared or limits_lost_state) and max_crashed is None
         )
         self._ever_crashed: set[int] = set()
-        self._peers, self._ticks = scenario.peers, scenario.ticks
+        self._peers = scenario.peers
+        self._ticks = scenario.ticks
         self._group = set(range(1, scenario.peers + 1))
         self._crashed: set[int] = set()
         self._lasting: list[tuple[Fault, int | None]] = []  # Each fault with its end tick.
@@ -165,7 +170,8 @@ class Confinement:
         return None if overtakes or any(breached_by(fault, assumed)) else fault
 
     def _may_change_peers(self, fault: Fault) -> bool:
-        assumed, size = self._assumed, len(self._group)
+        assumed = self._assumed
+        size = len(self._group)
         match fault:
             case Fail():
                 is_within_limit = len(self._crashed | {fault.peer}) <= assumed.most_crashed(size)

@@ -51,7 +51,8 @@ def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
 
     Raises `ScenarioError` if a name is not a property of `scenario`.
     """
-    names, known = read_names("promise", promise), [prop.name for prop in properties_of(scenario)]
+    names = read_names("promise", promise)
+    known = [prop.name for prop in properties_of(scenario)]
     if unknown := [name for name in names if name not in known]:
         of = f" of {scenario.capabilities.name}" if scenario.node else ""
         raise ScenarioError(

@@ -33,9 +33,11 @@ from ringscope.time_limit import OutOfTimeError, until
 from ringscope.tolerance.violation import Violation
 
 #: The number of schedules that all needs of a finding share, and the minimum for each need.
-SCHEDULES, LEAST_SCHEDULES = 30, 10
+SCHEDULES = 30
+LEAST_SCHEDULES = 10
 #: The limits on the number of seeds and on the total ticks for `without_faults`.
-FAULTLESS_SEEDS, FAULTLESS_TICKS = 100, 6_000
+FAULTLESS_SEEDS = 100
+FAULTLESS_TICKS = 6_000
 
 
 def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | None:
@@ -78,7 +80,8 @@ def tried_needs(
         plan: The generator of test scenarios that found the run.
         promise: The properties that must hold even under extreme faults.
     """
-    declared, cost = found.scenario.capabilities.assumptions, profile_of(found.scenario).run_cost
+    declared = found.scenario.capabilities.assumptions
+    cost = profile_of(found.scenario).run_cost
     if dropped := [need for need in needs if need.is_dropped]:
         groups = [(declared, dropped)]
     else:
@@ -86,7 +89,8 @@ def tried_needs(
     result = []
     for assumed, group in groups:
         count = max(1, max(LEAST_SCHEDULES, SCHEDULES // len(groups)) // cost)
-        tried, is_refuted = 0, False
+        tried = 0
+        is_refuted = False
         # If we have to stop early, the finding reports the schedules tried so far.
         with suppress(ScenarioError, OutOfTimeError), until(deadline):
             is_refuted = _is_same_kind(_confined(found, assumed, promise), found.broken)
@@ -123,7 +127,8 @@ def _delay_instead_of_loss(action: Action, ticks: int) -> Action:
     if isinstance(action, Cut):
         return Delay(action.tick, (ticks, ticks), action.links, action.until)
     if isinstance(action, DropMessage):
-        kind, number = action.message, action.number
+        kind = action.message
+        number = action.number
         return DelayMessage(action.tick, kind, (ticks, ticks), number, action.links)
     return action
 

@@ -45,7 +45,8 @@ def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action
     leave.
     """
     capabilities = scenario.capabilities
-    needs_disk, has_lists = capabilities.relies_on_disk, capabilities.has_member_lists
+    needs_disk = capabilities.relies_on_disk
+    has_lists = capabilities.has_member_lists
     size = scenario.peers
     for action in actions:
         if isinstance(action, Join | Leave) and not has_lists:

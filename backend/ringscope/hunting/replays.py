@@ -33,9 +33,12 @@ class Replays:
     def __init__(
         self, cluster: Cluster, watch: Watch, dice: Dice, triggers: Triggers, share: int
     ) -> None:
-        self._cluster, self._watch, self._dice = cluster, watch, dice
+        self._cluster = cluster
+        self._watch = watch
+        self._dice = dice
         self._kinds = _draw_kinds(dice, triggers, share)
-        assumed, network = cluster.scenario.assumptions, cluster.network
+        assumed = cluster.scenario.assumptions
+        network = cluster.network
         allows_replays = assumed.duplication and assumed.reordering and assumed.delay is None
         is_active = self._kinds and allows_replays
         self._network = network if is_active and isinstance(network, SmallNet) else None
@@ -58,7 +61,8 @@ class Replays:
 
     def send_to(self, peers: Collection[int]) -> None:
         """Deliver recorded messages to `peers` again in the next tick, one per sender and kind."""
-        dice, network = self._dice, self._network
+        dice = self._dice
+        network = self._network
         if network is None or not peers:
             return
         for peer in sorted(set(peers)):

@@ -42,7 +42,8 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     Shrinking has removed unnecessary faults, so the violation at `tick` seems to need these kinds.
     A kind is left out if it stays within a bound that the node declares, such as a maximum delay.
     """
-    size, declared = scenario.peers, scenario.capabilities.assumptions
+    size = scenario.peers
+    declared = scenario.capabilities.assumptions
     perfect = Assumptions(
         loss=False, duplication=False, delay=0, crashes=0, restarts=False, skew=0, peers=size,
         partial_steps=False,
@@ -110,7 +111,8 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
     """
     if not needs:
         return
-    name, declared = scenario.capabilities.name, scenario.capabilities.assumptions
+    name = scenario.capabilities.name
+    declared = scenario.capabilities.assumptions
     text = f"This violation needs {join_words([need.noun for need in needs])}"
     if needs[0].is_dropped:
         assumed = join_words([declared.describe(need.name) for need in needs])

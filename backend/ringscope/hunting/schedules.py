@@ -414,7 +414,9 @@ def _random_faults(faults: str, randbelow: RandBelow, at: GenerationContext) -> 
     A fault such as a restart comes with the crash that it needs. The class "mixed" gets up to five
     faults, which may overlap.
     """
-    known, now, peers = examples(faults), at.tick, at.peers
+    known = examples(faults)
+    now = at.tick
+    peers = at.peers
     if not known:
         return
     most = 5 if faults == MIXED else 3
@@ -452,13 +454,15 @@ def _clients(
     """
     changes = [tick for fault in disturbances for tick in _change_ticks(fault, scenario)]
     coordinators = _draw_coordinators(disturbances, at.peers, randbelow)
-    done, last = 0, scenario.ticks - 10
+    done = 0
+    last = scenario.ticks - 10
     for key in at.keys:
         if done < count:
             done += 1
             yield Create(at.tick, key, f"v{done}", coordinators[0])
     while done < count:
-        tick, key = at.tick + randbelow(last - at.tick), at.keys[randbelow(len(at.keys))]
+        tick = at.tick + randbelow(last - at.tick)
+        key = at.keys[randbelow(len(at.keys))]
         if changes and randbelow(3):
             near_change = changes[randbelow(len(changes))] + randbelow(10) - 4
             tick = min(max(near_change, at.tick), last)
@@ -555,7 +559,8 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     def schedule(self, number: int) -> Schedule:
         """Return test scenario `number`. Each peer gets the fault before the next tick is tried."""
         later, which = divmod(number, len(self._variants))
-        tick, fault = self.first + later, self._variants[which]
+        tick = self.first + later
+        fault = self._variants[which]
         over = tick + self.lasting
         actions: list[Action] = [fault.at(tick)]
         if prerequisite := prerequisite_fault(fault):
@@ -601,7 +606,8 @@ def check_assumptions(plan: SchedulePlan) -> None:
     """
     if not isinstance(plan, RandomSchedules | ExhaustiveSchedules):
         return
-    scenario, assumed = plan.scenario, plan.scenario.assumptions
+    scenario = plan.scenario
+    assumed = plan.scenario.assumptions
 
     def refuse(name: str, but: str) -> ScenarioError:
         text = f"{scenario.capabilities.name} assumes that {assumed.describe(name)}, but {but}"
@@ -630,10 +636,12 @@ def _check_step_crashes(plan: RandomSchedules | ExhaustiveSchedules) -> None:
     """
     validator = plan.scenario.validator()
     if isinstance(plan, ExhaustiveSchedules):
-        faults, kinds = [example(plan.fault)], validator.message_kinds
+        faults = [example(plan.fault)]
+        kinds = validator.message_kinds
     else:  # The message kinds are drawn at random later, so they need no check.
         named = (name for name in plan.faults if name not in _NAMED_CLASSES)
-        faults, kinds = [fault for name in named for fault in examples(name)], None
+        faults = [fault for name in named for fault in examples(name)]
+        kinds = None
     for fault in faults:
         if isinstance(fault, StepCrash) and (problem := fault.problem(validator.has_steps, kinds)):
             raise ScenarioError(problem)

@@ -109,7 +109,9 @@ class Findings(Generator[Finding, None, None]):
     def __init__(
         self, searching: Generator[SearchProgress, None, None], plan: SchedulePlan | None = None
     ) -> None:
-        self._searching, self._progress, self._yielded = searching, SearchProgress(), 0
+        self._searching = searching
+        self._progress = SearchProgress()
+        self._yielded = 0
         self._tested = ""
         if plan is not None:
             scenario = getattr(plan, "scenario", None) or plan.schedule(0).scenario
@@ -119,7 +121,8 @@ class Findings(Generator[Finding, None, None]):
 
     def __repr__(self) -> str:
         """Describe what the search has found so far, without continuing it."""
-        tried, found = self._progress.schedules.total(), self._progress.findings
+        tried = self._progress.schedules.total()
+        found = self._progress.findings
         if not tried:
             return "This search has not tried a schedule yet. To run it, use list() or a for loop."
         violating = sum(map(len, self._progress.broken.values()))
@@ -308,7 +311,10 @@ def _searching(
 
     This generator is separate from `search`, so that `search` can reject bad arguments at once.
     """
-    begun, shrinking, progress, reached = now(), 0.0, SearchProgress(), Reached()
+    begun = now()
+    shrinking = 0.0
+    progress = SearchProgress()
+    reached = Reached()
     job = job._replace(deadline=begun + seconds)
     kinds: set[object] = set()
     if profile_of(job.sample).is_unknown_code:
@@ -329,9 +335,11 @@ def _searching(
                 wanted = findings if now() < job.deadline else min(findings, 1)
                 if len(progress.findings) >= wanted:
                     break
-                progress.shrinking, since = True, now()
+                progress.shrinking = True
+                since = now()
                 finding = yield from _examine(job, violated, progress, executor)
-                progress.shrinking, progress.smallest = False, None
+                progress.shrinking = False
+                progress.smallest = None
                 shrinking += now() - since
                 kind = _kind_of(finding)
                 if kind not in kinds:
@@ -362,7 +370,8 @@ def _record_batch(
     if not batch.faults:
         return []
     # The deadline can cut a batch short, so we renumber the states to close the gap.
-    gap, states = batch.first - job.first - progress.schedules.total(), batch.reached.states
+    gap = batch.first - job.first - progress.schedules.total()
+    states = batch.reached.states
     states.update({state: number - gap for state, number in states.items()})
     progress.schedules.update(batch.faults)
     reached.add(batch.reached)
@@ -397,7 +406,8 @@ def _examine(
     state = ShrinkState(violated.scenario, violated.seed, violated.broken, job.judge)
     try:
         for state in _shrinking(job, state, violated, executor):  # noqa: B020
-            progress.lines, progress.variants = len(state.actions), state.runs
+            progress.lines = len(state.actions)
+            progress.variants = state.runs
             progress.smallest = partial(_cut_short, job, violated, state)
             yield progress
         finding = _call(executor, _finish, job, violated, state)
@@ -492,7 +502,10 @@ class _NotRepeatedError(Exception):
 
 def _run_batch(job: _Job, numbers: range) -> _Batch:
     """Run the schedules with these `numbers`, stopping early at the deadline or on an error."""
-    plan, faults, found, reached = job.plan, list[str](), list[Violated](), Reached()
+    plan = job.plan
+    faults = list[str]()
+    found = list[Violated]()
+    reached = Reached()
     batch = _Batch(numbers[0], faults, found, reached)
     with profile_of(job.sample).probing(), job.within(), suppress(OutOfTimeError):
         for number in numbers:

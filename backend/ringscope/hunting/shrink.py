@@ -50,7 +50,8 @@ FindViolation = Callable[[Scenario, int], Violation | None]
 
 #: The budget for one finding: no new round starts after `ENOUGH_RUNS`, and no run after
 #: `MOST_RUNS`.
-ENOUGH_RUNS, MOST_RUNS = 400, 1500
+ENOUGH_RUNS = 400
+MOST_RUNS = 1500
 #: How many lines a finding may gain when a random message fault is replaced by specific ones.
 MORE_LINES = 4
 #: The smallest group for a "never answered" violation. With fewer peers, even correct code may
@@ -80,7 +81,9 @@ class ShrinkState:
     def __init__(
         self, scenario: Scenario, seed: int, broken: Violation, judge: FindViolation
     ) -> None:
-        self.scenario, self.seed, self.broken = scenario, seed, broken
+        self.scenario = scenario
+        self.seed = seed
+        self.broken = broken
         self.runs = 0
         self._judge = judge
         self.steps: list[Callable[[ShrinkState], None]] = [_begin]
@@ -98,7 +101,8 @@ class ShrinkState:
         """
         state = copy(self)  # Another thread may still be taking a step.
         # The copy gets its own cache, so that it cannot affect further shrinking.
-        state.steps, state._judged = [], {}
+        state.steps = []
+        state._judged = {}
         state.try_change()
         return state
 
@@ -152,7 +156,9 @@ class ShrinkState:
             return False
         if find_errors(scenario.text, scenario.name):
             return False  # For example, a line names a peer whose JOIN was removed.
-        self.scenario, self.seed, self.broken = scenario, seed, broken
+        self.scenario = scenario
+        self.seed = seed
+        self.broken = broken
         return True
 
 
@@ -340,7 +346,8 @@ def _leave_out_among(
 def _merge_faults(state: ShrinkState) -> None:
     """Try to replace equal faults by one, if each begins no later than the one before ends."""
     # Three lines would be reported as three causes, so this step runs even if the budget is spent.
-    runs, state.runs = state.runs, 0
+    runs = state.runs
+    state.runs = 0
     while any(map(state.try_change, _merged_timelines(state.actions))):
         pass
     state.runs += runs
@@ -349,7 +356,8 @@ def _merge_faults(state: ShrinkState) -> None:
 def _merged_timelines(actions: Sequence[Action]) -> Iterator[list[Action]]:
     lasting = [index for index, action in enumerate(actions) if "until" in vars(action)]
     for first, second in combinations(lasting, 2):
-        earlier, later = actions[first], actions[second]
+        earlier = actions[first]
+        later = actions[second]
         earlier_end = vars(earlier)["until"]
         later_end = vars(later)["until"]
         is_adjacent = earlier_end is None or later.tick <= earlier_end
@@ -364,7 +372,8 @@ def _single_out(state: ShrinkState) -> None:
     for fault in [action for action in state.actions if isinstance(action, MessageFault)]:
         if fault not in state.actions or "chance" not in vars(fault):
             continue
-        trial, singles = copy(state), _single_message_faults(state, fault)
+        trial = copy(state)
+        singles = _single_message_faults(state, fault)
         if _replace(trial, state.actions.index(fault), singles):
             _leave_out_among(trial, set(singles).__contains__, MORE_LINES + 1)
             if len(trial.actions) <= len(state.actions) + MORE_LINES:

@@ -26,7 +26,8 @@ from ringscope.simulation.cluster import Cluster
 
 #: The percentage of schedules with crashes within a step. If messages may be lost anyway, a partial
 #: broadcast is nothing new, and these crashes only test the order of sends and disk writes.
-_SHARE_IF_RELIABLE, _SHARE_IF_LOSSY = 50, 15
+_SHARE_IF_RELIABLE = 50
+_SHARE_IF_LOSSY = 15
 
 
 def draws_step_crashes(scenario: Scenario, dice: Dice) -> bool:
@@ -62,7 +63,9 @@ class RandomCrashPoint:
         kinds: Sequence[str],
         admit: Callable[[StepCrash, int], bool],
     ) -> None:
-        self._cluster, self._dice, self._admit = cluster, dice, admit
+        self._cluster = cluster
+        self._dice = dice
+        self._admit = admit
         self._kinds = list(kinds)
         if cluster.capabilities.has_clients:
             self._kinds.append(REPLY)
@@ -71,7 +74,9 @@ class RandomCrashPoint:
         self._is_chain = dice.chance(40)
         crash_counts = (6,) if self._is_chain else (1, 2, 3, 6)
         self._left = dice.choose(crash_counts) if self._kinds else 0
-        self._tick, self._sent = -1, dict[int, SendCount]()  # Each peer's sends in that tick.
+        # Each peer's sends in that tick.
+        self._tick = -1
+        self._sent = dict[int, SendCount]()
         self._kind: str | None = None  # The message kind to wait for, or None for any kind.
         self._victims: Sequence[int] = ()  # The peers that may crash next. Empty means all.
         self._since = 0  # The first tick in which they can have received the last victim's message.
@@ -93,11 +98,15 @@ class RandomCrashPoint:
 
         `told` are the peers that got a message from the last crashed peer. They often crash next.
         """
-        dice, size = self._dice, self._cluster.size
+        dice = self._dice
+        size = self._cluster.size
         if told and (self._is_chain or dice.chance(40)):
-            self._kind, self._victims, most = None, told, dice.choose((1, 1, size))
+            self._kind = None
+            self._victims = told
+            most = dice.choose((1, 1, size))
         else:
-            self._kind, self._victims = dice.choose(self._kinds), ()
+            self._kind = dice.choose(self._kinds)
+            self._victims = ()
             most = dice.choose((1, size, size, size * size, 4 * size * size))
         self._skipped = dice.randbelow(most)
         self._since = self._tick + 1 if self._victims else self._tick
@@ -109,7 +118,8 @@ class RandomCrashPoint:
         """
         now = self._cluster.tick
         if now != self._tick:
-            self._tick, self._sent = now, defaultdict(SendCount)
+            self._tick = now
+            self._sent = defaultdict(SendCount)
         self._sent[peer].add(kind, targets)
         is_victim = now >= self._since and (not self._victims or peer in self._victims)
         if not is_victim or self._kind not in (None, kind):
@@ -117,7 +127,8 @@ class RandomCrashPoint:
         if self._skipped:
             self._skipped -= 1
             return None
-        dice, crash = self._dice, self._draw_crash(peer, kind, targets)
+        dice = self._dice
+        crash = self._draw_crash(peer, kind, targets)
         down_ticks = dice.choose((1, 1, 1, 2, dice.ticks(10), dice.ticks(30)))
         if not self._admit(crash, now + down_ticks):
             return None
@@ -133,7 +144,9 @@ class RandomCrashPoint:
 
     def _draw_crash(self, peer: int, kind: str, targets: Sequence[int]) -> StepCrash:
         """Return a fault that crashes `peer` before, after or in the middle of this send."""
-        dice, now, sent = self._dice, self._tick, self._sent[peer]
+        dice = self._dice
+        now = self._tick
+        sent = self._sent[peer]
         if kind == REPLY:
             return FailAfterReply(now, peer, sent.of(kind, None))
         if dice.chance(40 if self._victims else 15):
@@ -154,7 +167,8 @@ def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> S
     The scenario is run with `seed` to choose the crashes, which all happen before tick `calm`.
     """
     cluster = Cluster(scenario, seed=seed, trace=False, is_lean=True)
-    confinement, lines = Confinement(scenario, dice.randbelow), list[Action]()
+    confinement = Confinement(scenario, dice.randbelow)
+    lines = list[Action]()
     restarts: dict[int, list[Restart]] = defaultdict(list)  # by tick
 
     def admit(fault: StepCrash, back: int) -> bool:

@@ -51,7 +51,8 @@ def survey(scenario: Scenario) -> Survey:
     user's node may be written for one size. So we use a smaller group only if a fault-free trial
     run passes with it, or if the node declares that it supports that size.
     """
-    may_resize, smaller = has_only_demo_lines(scenario), _smaller_sizes(scenario)
+    may_resize = has_only_demo_lines(scenario)
+    smaller = _smaller_sizes(scenario)
     profile = profile_of(scenario)
     if not profile.is_unknown_code:
         sizes = [*smaller[:1] * 3, *smaller[1:] * 3, scenario.peers] if may_resize else []
@@ -150,9 +151,11 @@ class _Trial:
     """
 
     def __init__(self, scenario: Scenario, peers: int, isolated: int = 0) -> None:
-        self._scenario, self._peers = scenario, peers
+        self._scenario = scenario
+        self._peers = peers
         self._settled = scenario.start_tick(peers) + recovery_ticks(scenario) + 1
-        self._reached, self._idle = Reached(), set[str]()
+        self._reached = Reached()
+        self._idle = set[str]()
         self._regrouping: Sequence[str] = ()
         # For each trigger, the peers that showed it, with one set for each tick in which any did.
         self._shown: dict[Trigger, list[set[int]]] = defaultdict(list)
@@ -164,7 +167,8 @@ class _Trial:
         self.goes_well = first_violation(bare, 1, (), self._play) is None
 
     def _play(self, cluster: Cluster, observers: EventDispatcher) -> None:
-        watcher, timeout = CoverageWatcher(cluster, self._reached), self._scenario.operation_timeout
+        watcher = CoverageWatcher(cluster, self._reached)
+        timeout = self._scenario.operation_timeout
         dice = Dice(RandomStream(1, "trial").randbelow)
         clients = Clients(self._scenario, cluster, [], dice, 4 * self._peers)
         while not cluster.finished:

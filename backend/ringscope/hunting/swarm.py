@@ -200,7 +200,9 @@ class Swarm:
         `cluster` must be a new cluster for `self.scenario`.
         """
         watcher = watcher or CoverageWatcher(cluster, Reached())
-        dice, faults_end, tactic = self._dice, self._faults_end, self._tactic
+        dice = self._dice
+        faults_end = self._faults_end
+        tactic = self._tactic
         play(cluster, observers, self._first)
         confinement = Confinement(
             self.scenario,
@@ -277,11 +279,15 @@ class Swarm:
 
     def _message_faults(self) -> Iterator[Action]:
         """Yield background faults that delay, drop or duplicate certain kinds of messages."""
-        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._faults_end
+        dice = self._dice
+        weather = self._tactic.weather
+        now = self._first
+        until = self._faults_end
         kinds = profile_of(self._original).message_kinds()
         for kind in dice.sample(kinds, weather.stuck):
             if dice.chance(50):
-                chance, by = dice.choose((0.7, 0.9, 1.0)), (1, dice.ticks(15, 30))
+                chance = dice.choose((0.7, 0.9, 1.0))
+                by = (1, dice.ticks(15, 30))
                 yield DelayMessages(now, kind, by, chance, self._links(), until)
             else:
                 majority = sorted(dice.sample(range(1, self._peers + 1), self._peers // 2 + 1))
@@ -292,7 +298,8 @@ class Swarm:
             if dice.chance(weather.lost):
                 yield DropMessages(now, kind, self._chance(), self._links(), until)
             if dice.chance(weather.twice):
-                after, chance = dice.choose(((0, 0), dice.span())), dice.choose((0.3, 0.5, 1.0))
+                after = dice.choose(((0, 0), dice.span()))
+                chance = dice.choose((0.3, 0.5, 1.0))
                 yield DuplicateMessages(now, kind, after, chance, None, until)
         for kind in dice.sample(self._triggers.rare, weather.snags):
             if dice.chance(65):
@@ -301,7 +308,10 @@ class Swarm:
                 yield DropMessages(now, kind, 0.5, None, until)
 
     def _other_faults(self) -> Iterator[Action]:
-        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._faults_end
+        dice = self._dice
+        weather = self._tactic.weather
+        now = self._first
+        until = self._faults_end
         if weather.jitter:
             yield Delay(now, (0, weather.jitter), None, until)
         # Without reordering, the lowest-numbered peers always form the quorum.
@@ -313,7 +323,8 @@ class Swarm:
             others = [peer for peer in range(1, self._peers + 1) if peer != self._pivot]
             here = tuple(sorted(dice.sample(others, len(others) // 2)))
             there = tuple(peer for peer in others if peer not in here)
-            link, ticks = LinkSet(here, there, both=True), dice.ticks(8, 16)
+            link = LinkSet(here, there, both=True)
+            ticks = dice.ticks(8, 16)
             yield dice.choose((Cut(now, link, until), Delay(now, (ticks, ticks), link, until)))
         if dice.chance(10):
             by = dice.choose((1, -1)) * dice.ticks(5, 20, 50)

@@ -24,7 +24,9 @@ from ringscope.hunting.values import Dice
 
 #: The percentage of tactics that are composed at random: at the start of a search, and later for
 #: protocols with and without a leader.
-_FIRST_SHARE, _LED_SHARE, _UNLED_SHARE = 30, 80, 45
+_FIRST_SHARE = 30
+_LED_SHARE = 80
+_UNLED_SHARE = 45
 _ALONE = Target(company="alone")
 
 
@@ -42,7 +44,8 @@ def _stragglers(dice: Dice, triggers: Triggers) -> Tactic:
 
     It may also isolate or reboot a leader.
     """
-    stuck, leaders = dice.choose((0, 0, 1, 1, 2)), triggers.prominent
+    stuck = dice.choose((0, 0, 1, 1, 2))
+    leaders = triggers.prominent
     fault: FaultName = dice.choose(("isolate", "reboot"))
     start_triggers = dice.sample(leaders, 1 if dice.chance(60) else 0)
     start = Start(start_triggers, 100, dice.ticks(20, 40), dice.ticks(8))
@@ -65,16 +68,19 @@ def _depose_leaders(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a plan of faults that cuts off or stops new leaders, while clients still use them."""
     weather = Weather(late=dice.choose((0, 0, 0, 30)), twice=dice.choose((0, 0, 0, 100)))
     fault: FaultName = dice.choose((*("isolate",) * 5, "stall", "cut", "pause", "crash"))
-    becomes_leader, target = [dice.choose(triggers.prominent)], _target_of(fault)
+    becomes_leader = [dice.choose(triggers.prominent)]
+    target = _target_of(fault)
     if dice.chance(45):  # This variant has only one or two faults, but more client load.
         start = Start(becomes_leader, 100, dice.ticks(12, 30), dice.ticks(8))
         phase = Phase(start, target, fault, End(dice.ticks(80)), Sides(dice.choose((0, 2))))
-        most, load = dice.choose((1, 2)), dice.choose((1, 2, 3))
+        most = dice.choose((1, 2))
+        load = dice.choose((1, 2, 3))
         return Tactic(dice.ticks(55, 70), [phase], weather, most, load, checks=100)
     start = Start(becomes_leader, 100, dice.ticks(3, 12, 12), dice.ticks(8))
     end = End(dice.ticks(80), "trigger" if dice.chance(35) else "next")
     phase = Phase(start, target, fault, end, Sides(dice.choose((1, 1, 2, 4))))
-    load, checks = dice.choose((0, 0, 1)), dice.choose((0, 50))
+    load = dice.choose((0, 0, 1))
+    checks = dice.choose((0, 50))
     return Tactic(dice.ticks(70, 130), [phase], weather, load=load, checks=checks)
 
 
@@ -181,7 +187,8 @@ def _isolate_witnesses(dice: Dice, triggers: Triggers) -> Tactic:
     The targets are drawn from the coordinator and the peers whose messages it has just received.
     """
     start = Start([Trigger("answer")], dice.choose((20, 50)) if triggers.prominent else 100)
-    end, twice = End(dice.ticks(50 if triggers.prominent else 4), "next"), dice.choose((0, 100))
+    end = End(dice.ticks(50 if triggers.prominent else 4), "next")
+    twice = dice.choose((0, 100))
     return Tactic(
         dice.ticks(50, 70) if triggers.prominent else dice.ticks(30, 50),
         [Phase(start, Target(company="witnesses"), "isolate", end)],

@@ -47,7 +47,8 @@ class Dice:
     def __init__(self, randbelow: RandBelow, stretches: Sequence[int] = (1,)) -> None:
         self.randbelow = randbelow
         self._scale = self.choose(stretches)
-        self.ending, self.lull = 14 * self._scale, 6 * self._scale
+        self.ending = 14 * self._scale
+        self.lull = 6 * self._scale
 
     def choose(self, items: Sequence[T]) -> T:
         """Return a random element of `items`."""
@@ -169,7 +170,9 @@ def _(param: FlagType, randbelow: RandBelow, at: GenerationContext) -> bool:
 def _(param: LinksType, randbelow: RandBelow, at: GenerationContext) -> LinkSet:
     if at.peers == 1:
         return LinkSet(None, None)
-    source, target, both = 1 + randbelow(at.peers), 1 + randbelow(at.peers), randbelow(2) == 1
+    source = 1 + randbelow(at.peers)
+    target = 1 + randbelow(at.peers)
+    both = randbelow(2) == 1
     if source == target:
         return LinkSet((source,), None, both, "targets")
     return LinkSet((source,), (target,), both)

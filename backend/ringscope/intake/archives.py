@@ -47,7 +47,9 @@ _UNSUPPORTED_FORMATS = ("a rar", "a 7z", "a zstd")
 #: The allowed compression methods. With others, `zipfile` unpacks a whole block at once, however
 #: large it becomes.
 _METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
-_ENCRYPTED, _UTF8_NAME, _UNICODE_PATH = 0x1, 0x800, 0x7075
+_ENCRYPTED = 0x1
+_UTF8_NAME = 0x800
+_UNICODE_PATH = 0x7075
 #: The member name that is given to the content of a compressed file, such as `dbg.log.gz`.
 _CONTENT = "."
 _BLOCK_BYTES = 1 << 16
@@ -87,7 +89,9 @@ class Allowance:
 
         Raises `IntakeError`, and leaves the totals unchanged, if this would exceed a limit.
         """
-        limits, members, size = self.limits, self._members + members, self._unpacked + size
+        limits = self.limits
+        members = self._members + members
+        size = self._unpacked + size
         if members > limits.members:
             raise IntakeError(
                 f"it has {members:,} files and folders, but the limit is {limits.members:,}"
@@ -99,7 +103,8 @@ class Allowance:
                 f"it grows from {self._packed:,} to {size:,} bytes when unpacked, so it may be a "
                 "zip bomb (an archive made to fill the disk)"
             )
-        self._members, self._unpacked = members, size
+        self._members = members
+        self._unpacked = size
 
 
 class _Archive(NamedTuple):
@@ -175,7 +180,8 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
     for index, (entry, name) in enumerate(zip(entries, names, strict=True)):
         if escapes_folder(name):
             raise IntakeError(f"the path {_quote(name)} in the archive points outside the archive")
-        path, is_folder = clean_path(name), name.endswith(("/", "\\"))
+        path = clean_path(name)
+        is_folder = name.endswith(("/", "\\"))
         if not is_hidden(path) and (path or (len(entries) == 1 and not is_folder)):
             _check_entry(entry, name)
             is_executable = bool(entry.external_attr >> 16 & stat.S_IXUSR)
@@ -287,7 +293,8 @@ def _report_damage_as(problem: str) -> Iterator[None]:
 
 class _MemberStream(RawIOBase):
     def __init__(self, stream: IO[bytes], problem: str) -> None:
-        self._stream, self._problem = stream, problem
+        self._stream = stream
+        self._problem = problem
 
     def readable(self) -> bool:
         return True
@@ -310,7 +317,8 @@ class _ClosedBetweenReads(RawIOBase):
     """
 
     def __init__(self, file: DiskFile) -> None:
-        self._file, self._position = file, 0
+        self._file = file
+        self._position = 0
 
     def readable(self) -> bool:
         return True

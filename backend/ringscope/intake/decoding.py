@@ -106,7 +106,8 @@ def read_lines(path: Path) -> Iterator[str]:
     Logs a warning at the end if the encoding had to be guessed. May raise `OSError`.
     """
     with path.open("rb") as file:
-        wide, notes = wide_encoding(file.peek(8)), set[str]()
+        wide = wide_encoding(file.peek(8))
+        notes = set[str]()
         with TextIOWrapper(file, wide or "latin-1", "replace") as lines:
             for line in lines:
                 if wide or line.isascii():

@@ -58,7 +58,8 @@ def restore_log(text: str) -> NotedText:
     """
     if _is_plain(text):
         return NotedText(text)
-    log, removed = text.replace("\r\n", "\n"), []
+    log = text.replace("\r\n", "\n")
+    removed = []
     for description, clean in _STEPS:
         if (cleaned := clean(log)) != log:
             log = cleaned

@@ -103,7 +103,8 @@ def _refuse_copy(head: bytes, limit: str) -> None:
 
 def _find_run_starts(text: str) -> list[int]:
     """Return the index in `text` at which each run starts, which is where the tick returns to 0."""
-    starts, searched = [0], 0
+    starts = [0]
+    searched = 0
     for first in _FIRST_RECORD.finditer(text):
         if _LATER_RECORD.search(text, searched, first.start()):
             above = _FIRST_LINE.search(text, max(0, first.start() - 10), first.start())

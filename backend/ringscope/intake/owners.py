@@ -79,8 +79,11 @@ class Owners:
         origin: Path,
         roster: RosterIndex,
     ) -> None:
-        self._tree, self._work, self._fits = tree, work, can_be_one_students
-        self._origin, self._roster = origin, roster
+        self._tree = tree
+        self._work = work
+        self._fits = can_be_one_students
+        self._origin = origin
+        self._roster = roster
         self._label = without_extension(origin.resolve().name)
         self._above_students = {
             ancestor for path in tree.students for ancestor in upwards(parent_of(path))
@@ -211,7 +214,8 @@ class Owners:
 
     def _is_enrolled(self, folder: str) -> bool:
         """Return whether a folder is named after one student, perhaps as in `kv-store-ann`."""
-        name, others = self._name(folder), len(self._find_other_students(folder))
+        name = self._name(folder)
+        others = len(self._find_other_students(folder))
         if folder in self._above_students:
             return False
         if len(self._roster.find_by_name(name)) == 1:

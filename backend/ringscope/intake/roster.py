@@ -46,7 +46,8 @@ _NON_STUDENT_ROWS = ("studenttest", "teststudent", "total", "average")
 _ASSIGNMENT = lazy_pattern(r"\(\d+\)$")
 #: Patterns for Moodle's participant id in any language, such as `Participant 12`, and its full
 #: marks.
-_PARTICIPANT, _FULL_MARKS = re.compile(r"([^\W\d][^\d@]*)\d+"), re.compile(r"\d+[.,]\d\d+")
+_PARTICIPANT = re.compile(r"([^\W\d][^\d@]*)\d+")
+_FULL_MARKS = re.compile(r"\d+[.,]\d\d+")
 #: The address in an email recipient such as `Ann Lee <ann@example.edu>`.
 _ADDRESSEE = lazy_pattern(r"[<(\[](?:mailto:)?([^\s<>()\[\]@]+@[^\s<>()\[\]@]+)[>)\]]")
 #: The answer in Moodle's column "Grade can be changed" for a locked grade, in common languages.

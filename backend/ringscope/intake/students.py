@@ -205,7 +205,8 @@ def _plan_moves(
 
 
 def _move_into(folder: str, entries: Mapping[str, Entry]) -> dict[str, str]:
-    moves, times = {}, Counter(entry.name for entry in entries.values())
+    moves = {}
+    times = Counter(entry.name for entry in entries.values())
     for path, entry in entries.items():
         name = entry.name if entry.name and times[entry.name] == 1 else basename(path)
         moves[path] = folder if path == folder else f"{folder}/{name}"

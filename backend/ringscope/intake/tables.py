@@ -46,13 +46,17 @@ def rows_of(text: str, headings: Collection[str]) -> list[Row]:
     `headings` must be normalised by `plain_key`. May raise `csv.Error`.
     """
     text = re.sub(r'\A(\s*)"?sep=.(?:"|\b|(?=\s))', r"\1", text)
-    best, start, delimiter = (-1, -1), 0, ","
+    best = (-1, -1)
+    start = 0
+    delimiter = ","
     for number, line in enumerate(islice(StringIO(text, newline=""), _TITLE_LINES)):
         for sign in _DELIMITERS:
             cells = list(filter(str.strip, next(csv.reader([line], delimiter=sign), ())))
             known = len({plain_key(cell) for cell in cells}.intersection(headings))
             if cells and (score := (known, len(cells))) > best:
-                best, start, delimiter = score, number, sign
+                best = score
+                start = number
+                delimiter = sign
     # This is a plain list, in which a line with two cells is a name with a comma.
     if best < (0, 3):
         start = 0

@@ -148,7 +148,8 @@ def open_tree(path: Path, limits: ZipLimits | None = None, only: Collection[str]
         IntakeError: If `path` is missing, too large, a pipe or device, or an unusable archive.
         OSError: If `path` is a file that cannot be read. An unreadable folder counts as empty.
     """
-    tree, limits = FileTree(), limits or ZipLimits()
+    tree = FileTree()
+    limits = limits or ZipLimits()
     if path.is_dir():
         _add_folder(tree, path, only)
         for name, file in _archives(tree.files):
@@ -208,10 +209,8 @@ def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) ->
 def _add_folder(tree: FileTree, root: Path, only: Collection[str]) -> None:
     for folder, subfolders, names in os.walk(root):
         if only and Path(folder) == root:
-            subfolders[:], names = (
-                set(subfolders).intersection(only),
-                list(set(names).intersection(only)),
-            )
+            subfolders[:] = set(subfolders).intersection(only)
+            names = list(set(names).intersection(only))
         subfolders[:] = sorted(name for name in subfolders if not is_hidden(name))
         here = Path(folder).relative_to(root)
         tree.folders.update((here / name).as_posix() for name in subfolders)

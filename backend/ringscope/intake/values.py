@@ -55,7 +55,9 @@ class UnreadableError(ValueError):
 
     def __init__(self, expected: str, text: str, *meant: object) -> None:
         super().__init__(expected, text, *meant)
-        self.expected, self.text, self.meant = expected, text, meant
+        self.expected = expected
+        self.text = text
+        self.meant = meant
 
     @property
     def advice(self) -> str:
@@ -116,7 +118,8 @@ def suggest(text: str, known: Iterable[str], synonyms: Mapping[str, str] | None 
     The keys of `synonyms` must be normalised by `folded`. A short word with a different first
     letter is not treated as a typo, so `PUT` does not suggest `CUT`.
     """
-    word, names = folded(text[:80]), {folded(name): name for name in known}
+    word = folded(text[:80])
+    names = {folded(name): name for name in known}
     if synonyms and word in synonyms:
         return synonyms[word]
     from difflib import get_close_matches
@@ -202,7 +205,8 @@ def read_number(text: str) -> float:
 
 def read_probability(text: str) -> float:
     """Parse a probability from 0 to 1, such as `0.1`, `0,1`, `10 %` or `1/10`."""
-    word, number = _clean_word(text).removesuffix("."), -1.0
+    word = _clean_word(text).removesuffix(".")
+    number = -1.0
     share = re.sub(r" ?(%|per ?cent)$", "", word, flags=re.IGNORECASE)
     if _DECIMAL.fullmatch(share) and len(share) <= _MAX_NUMBER_CHARS:
         from decimal import Decimal
@@ -226,7 +230,8 @@ def read_range(text: str, low: int = 0, high: int | None = None) -> tuple[int, i
 
     A single number is returned as both ends. The ends must lie between `low` and `high`.
     """
-    expected, word = f"a number or a range such as 1-20{_bounds(low, high, ',')}", _clean_word(text)
+    expected = f"a number or a range such as 1-20{_bounds(low, high, ',')}"
+    word = _clean_word(text)
     if listed := re.fullmatch(r"([1-9]\d{0,2}),([1-9]\d\d)", word):
         raise UnreadableError(expected, text, word.replace(",", ""), " and ".join(listed.groups()))
     try:
@@ -268,7 +273,8 @@ def read_list(text: str) -> list[str]:
     if thousands := re.search(r"(?<![\d.])(\d{1,3}),(0\d\d)\b", word):
         if ", " in word:
             return word.split(", ")
-        as_one, as_two = "".join(thousands.groups()), f"{thousands[1]} and {int(thousands[2])}"
+        as_one = "".join(thousands.groups())
+        as_two = f"{thousands[1]} and {int(thousands[2])}"
         raise UnreadableError("a list such as 1,2,3", thousands[0], as_one, as_two)
     return [part.strip() for part in word.split(",")]
 

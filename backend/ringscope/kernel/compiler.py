@@ -24,7 +24,9 @@ from numba.np.numpy_support import as_dtype
 from ringscope.kernel.arrays import borrowed
 
 #: The bits of a numpy array's `flags` field.
-_IN_C_ORDER, _ALIGNED, _WRITEABLE = 0x1, 0x100, 0x400
+_IN_C_ORDER = 0x1
+_ALIGNED = 0x100
+_WRITEABLE = 0x400
 
 
 def outer(function: Callable[..., Any]) -> Any:
@@ -55,7 +57,8 @@ def write_extension(
         from numba import pycc
 
         module: Any = pycc.CC(file.name.partition(".")[0], __name__)
-        module.output_dir, module.output_file = str(file.parent), file.name
+        module.output_dir = str(file.parent)
+        module.output_file = file.name
         module.target_cpu = processor
         for name, signature, function in exports:
             module.export(name, f"({signature},)")(function)
@@ -81,7 +84,10 @@ def _unbox_checked(kind: Any, array: Any, c: Any) -> Any:
     pycc does not check array types, and a check in Python would take longer than a whole tick. The
     offsets are those of `PyTypeObject`, `PyArrayObject_fields` and `PyArray_Descr` in numpy 2.
     """
-    builder, byte, word, text = c.builder, ir.IntType(8), ir.IntType(32), cgutils.voidptr_t
+    builder = c.builder
+    byte = ir.IntType(8)
+    word = ir.IntType(32)
+    text = cgutils.voidptr_t
 
     def field(owner: Any, offset: int, of_type: Any) -> Any:
         address = cgutils.pointer_add(
@@ -101,7 +107,8 @@ def _unbox_checked(kind: Any, array: Any, c: Any) -> Any:
         c.context.insert_const_string(builder.module, "numpy.ndarray"),
     )
     with builder.if_then(equals(builder.call(strcmp, names), 0)):
-        cell, dtype = field(array, 40, text), as_dtype(kind.dtype)
+        cell = field(array, 40, text)
+        dtype = as_dtype(kind.dtype)
         flags = _ALIGNED | _WRITEABLE | (_IN_C_ORDER if kind.layout == "C" else 0)
         checks = (
             equals(field(array, 8, word), kind.ndim),

@@ -53,7 +53,9 @@ class _Folder(UserProvidedCacheLocator):
     """Makes numba cache a kernel in a folder named after its digest, ignoring source timestamps."""
 
     def __init__(self, function: Callable[..., Any], file: str) -> None:
-        self._py_file, self._lineno, self._cache_path = file, 0, str(_folder_of(function))
+        self._py_file = file
+        self._lineno = 0
+        self._cache_path = str(_folder_of(function))
 
     @classmethod
     def from_function(cls, py_func: Callable[..., Any], py_file: str) -> "_Folder":

@@ -19,7 +19,9 @@ class _Progress(Listener):
     has_spoken = False
 
     def __init__(self, kernels: Set[str]) -> None:
-        self._total, self._waiting, self._width = len(kernels), set(kernels), 0
+        self._total = len(kernels)
+        self._waiting = set(kernels)
+        self._width = 0
 
     def on_start(self, event: Any) -> None:
         name = f"{event.data['module']}.{event.data['qualname']}"

@@ -277,7 +277,8 @@ def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Reco
     node written for release 0.8 may use these names for something else.
     """
     plain = {key: value for key, value in members.items() if not hasattr(value, "__get__")}
-    tolerates, ticks = plain.get("tolerates", 0), plain.get("recovers_within")
+    tolerates = plain.get("tolerates", 0)
+    ticks = plain.get("recovers_within")
 
     def ignore(key: str, expected: str) -> None:
         notes.append(

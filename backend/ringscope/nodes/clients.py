@@ -54,12 +54,14 @@ class NodeClients:
         workload: DeclaredWorkload | None = None,
     ) -> None:
         self.late: dict[int, ClientCall] = {}
-        self._waiting, self._workload = waiting, workload
+        self._waiting = waiting
+        self._workload = workload
         self.pending: dict[int, ClientCall] = {}
         self.recent: dict[int, ClientCall] = {}
         self.writes: dict[tuple[str, str | None], ClientCall] = {}
         self.count = 0
-        self._timeout, self._emit = timeout, emit
+        self._timeout = timeout
+        self._emit = emit
 
     def start(self, started: OperationStarted, value: str | None) -> ClientCall:
         """Record a new operation and emit its `started` event."""
@@ -75,7 +77,8 @@ class NodeClients:
     def end(self, now: int, transaction: int, outcome: Outcome, read: str | None = None) -> None:
         """Emit the outcome of an operation. Do nothing if the operation has already ended."""
         if call := self.pending.pop(transaction, None):
-            op, answers = call.started, call.answers.values()
+            op = call.started
+            answers = call.answers.values()
             value = call.value if op.writes and not op.request else read
             self._emit(
                 OperationEnded(

@@ -49,11 +49,15 @@ class CrashedRunner:
 
     def __init__(self, node: Node, cut: Cut) -> None:
         self.remains = copy_at_crash(node)
-        self._node, self._cut, self._runner = node, cut, node._runner
+        self._node = node
+        self._cut = cut
+        self._runner = node._runner
         # The first kind of message that the crash prevented, and the peers that missed it.
         self._unsent = cut.kind if cut.untold else ""
         self._untold = set(cut.untold)
-        self._stdout, sys.stdout, node._runner = sys.stdout, None, self
+        self._stdout = sys.stdout
+        sys.stdout = None
+        node._runner = self
 
     def end(self, handler: str) -> Interruption:
         """Return a record of what `handler` sent, and which sends and writes the crash prevented.
@@ -73,7 +77,8 @@ class CrashedRunner:
         )
 
     def _unwritten(self) -> list[str]:
-        old, new = self.remains.disk, self._node.disk
+        old = self.remains.disk
+        new = self._node.disk
         if not (isinstance(old, dict) and isinstance(new, dict)):
             return []
         return [
@@ -87,7 +92,8 @@ class CrashedRunner:
 
         The targets of the first lost kind of message are saved, to show the user who missed it.
         """
-        name, targets = kind_name(kind, self._runner.code.members), list(targets_of(to))
+        name = kind_name(kind, self._runner.code.members)
+        targets = list(targets_of(to))
         if targets and not self._unsent:
             self._unsent = name
         if name == self._unsent:

@@ -71,7 +71,9 @@ class CheckedLayout:
     """
 
     def __init__(self, layout: RingLayout, code: _Code) -> None:
-        self._layout, self._code, self.size = layout, code, layout.size
+        self._layout = layout
+        self._code = code
+        self.size = layout.size
         self.has_virtual_nodes = False
         with suppress(TypeError, ValueError):
             signature(layout.peer).bind(1, 0)

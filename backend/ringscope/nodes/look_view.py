@@ -8,7 +8,8 @@ from ringscope.nodes.look import Color
 
 #: The largest group that gets looks at all, and the largest that also gets timers, arrows and
 #: cells.
-MAX_PEERS, MAX_DETAILED = 200, 16
+MAX_PEERS = 200
+MAX_DETAILED = 16
 #: The maximum number of cells in a row. A list shows its last entries, and a dict its first.
 MAX_CELLS = 24
 

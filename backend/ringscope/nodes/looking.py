@@ -25,8 +25,11 @@ from ringscope.nodes.runner import NodeRunner, _Call
 from ringscope.nodes.values import as_text, describe_error, short_text
 from ringscope.phrasing import blank_unprintable, join_words
 
-_MAX_LINES, _LINE_WIDTH, _CELL_WIDTH = 3, 24, 12
-_MAX_TIMERS, _MAX_LISTS = 8, 4
+_MAX_LINES = 3
+_LINE_WIDTH = 24
+_CELL_WIDTH = 12
+_MAX_TIMERS = 8
+_MAX_LISTS = 4
 #: The shortest timer, in ticks, that gets an arc by default. A shorter one would only flicker.
 _SHORTEST_ARC = 5
 #: The colours that numbers map to. The others have a meaning, or look too much like one that has.
@@ -107,7 +110,8 @@ def _copy_for_drawing(node: Node, idle_ticks: int) -> Node:
     Even reading a `defaultdict` can change it. Without the copy, watching a run could alter the
     run.
     """
-    clone, copies = object.__new__(type(node)), dict[int, Any]()
+    clone = object.__new__(type(node))
+    copies = dict[int, Any]()
     for name in ("id", "peers", "members", "store", "disk"):
         if hasattr(node, name):
             object.__setattr__(clone, name, _copied(getattr(node, name), copies))
@@ -215,12 +219,15 @@ def _row(title: str, cells: Any, first: int = 1) -> RowView:
 
 def _cell(column: str | int, value: Any) -> CellView:
     if isinstance(value, Cell):
-        text, hint = short_text(value.text), "" if value.hint is None else short_text(value.hint)
-        color, hollow = _color(value.color), bool(value.hollow)
+        text = short_text(value.text)
+        hint = "" if value.hint is None else short_text(value.hint)
+        color = _color(value.color)
+        hollow = bool(value.hollow)
         return CellView(column, _clip(text, _CELL_WIDTH), color, hollow, blank_unprintable(hint))
     # The first element of an entry such as (term, command) is the most informative.
     head = value[0] if isinstance(value, tuple) and value else value
-    whole, text = blank_unprintable(short_text(value)), _clip(short_text(head), _CELL_WIDTH)
+    whole = blank_unprintable(short_text(value))
+    text = _clip(short_text(head), _CELL_WIDTH)
     color = _color(head) if head is not value and type(head) is int else None
     return CellView(column, text, color, hint="" if whole == text else whole)
 

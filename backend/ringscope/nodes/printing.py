@@ -31,7 +31,8 @@ class _Tee:
     """A stream that forwards its output to `out`, if given, and keeps the beginning in `text`."""
 
     def __init__(self, out: Any) -> None:
-        self._out, self.text = out, ""
+        self._out = out
+        self.text = ""
 
     def write(self, text: str) -> int:
         if len(self.text) <= MAX_CHARACTERS:

@@ -140,13 +140,18 @@ class NodeRunner:
     may_say_goodbye = True
 
     def __init__(self, host: NodeEnvironment, peer: int) -> None:
-        self._host, self._peer, self._code = host, peer, host.code
+        self._host = host
+        self._peer = peer
+        self._code = host.code
         self._keeps_members = host.features.keeps_members
         self._store = StoreWatcher(peer, host.clients, host.emit)
         self._attributes = AttributeWatcher()
         self._sets: dict[str, SetText] = defaultdict(SetText)  # Keyed by attribute name.
         self.node = node = object.__new__(self._own_class())
-        node._runner, node.id, node.store, node.disk = self, peer, self._store.store, {}
+        node._runner = self
+        node.id = peer
+        node.store = self._store.store
+        node.disk = {}
         self.is_running = False
         self._ring: Ring | None = None
         self._tick = self._handler("tick")
@@ -161,7 +166,8 @@ class NodeRunner:
         self._now = self._transaction = 0
         self._current: Callable[..., object] | None = None
         self._envelope: Envelope[NodeMessage] | None = None
-        self._crash_points, self._has_started = host.crash_points, False
+        self._crash_points = host.crash_points
+        self._has_started = False
         # The outbox index of the current handler's first message. Only set during
         # `_call_interruptibly`.
         self._first_sent: int | None = None
@@ -289,8 +295,10 @@ class NodeRunner:
 
         Returns the next tick in which the peer needs a turn even if no message arrives, or `NEVER`.
         """
-        host, node = self._host, self.node
-        self._now, node.now = now, host.clock(self._peer)
+        host = self._host
+        node = self.node
+        self._now = now
+        node.now = host.clock(self._peer)
         if allowance := host.allowance:
             if host.failures.stop:
                 return NEVER
@@ -344,7 +352,8 @@ class NodeRunner:
         instance. Doing that for all values would change the hashes of stored runs. Runs from the
         oldest releases get no subclass.
         """
-        cls, state = self._host.node_class, self._code.class_state
+        cls = self._host.node_class
+        state = self._code.class_state
         if state and self._host.features.are_observed:
             cls = type(cls)(cls.__name__, (cls,), deepcopy(state))  # type: ignore[misc]
         return cls
@@ -359,7 +368,9 @@ class NodeRunner:
             self._requests.append(_Call(0, transaction, handler, arguments))
 
     def _start_or_update(self, ring: Ring | None) -> None:
-        node, old, self._ring = self.node, self._ring, ring
+        node = self.node
+        old = self._ring
+        self._ring = ring
         if not self._keeps_members:
             node.members = _ReadOnlyMembers(sorted(ring.members) if ring else [self._peer])
         if not self.is_running:
@@ -368,7 +379,8 @@ class NodeRunner:
             self._call(0, handler)
 
     def _start(self) -> None:
-        node, self.is_running = self.node, True
+        node = self.node
+        self.is_running = True
         node.peers = list(self._host.peers)
         node.random = Random(f"{self._host.seed}/{self._peer}/{self._now}")
         if self._keeps_members and "members" not in self._code.members:
@@ -391,7 +403,8 @@ class NodeRunner:
         self._envelope = None
 
     def _serve(self) -> None:
-        requests, self._requests = self._requests, []
+        requests = self._requests
+        self._requests = []
         for call in requests:
             self._call(call.transaction, call.handler, call.arguments)
 
@@ -416,7 +429,8 @@ class NodeRunner:
             transaction = 0  # Otherwise a repeating timer would belong to the operation forever.
         if handler is not self._current and host.called is not None:
             host.called.add(getattr(handler, "__func__", None))
-        self._transaction, self._current = transaction, handler
+        self._transaction = transaction
+        self._current = handler
         if self._crash_points:
             result = self._call_interruptibly(partial(handler, *arguments, **(fields or {})))
         else:
@@ -440,7 +454,8 @@ class NodeRunner:
         finally:
             self._first_sent = None
             if crashed := self._crashed:
-                self.node, name = crashed.remains, getattr(self._current, "__name__", "a timer")
+                self.node = crashed.remains
+                name = getattr(self._current, "__name__", "a timer")
                 remains = self.node if self._has_started else None
                 self._host.on_interruption(self._peer, crashed.end(name), remains)
         if self._crashed:
@@ -453,7 +468,8 @@ class NodeRunner:
         The send consists of the last `count` messages in the outbox. For a reply to a client,
         `kind` is "" and `count` is 0.
         """
-        outbox, point = self._outbox, self._crash_points.get(self._peer)
+        outbox = self._outbox
+        point = self._crash_points.get(self._peer)
         if point is None or self._first_sent is None:
             return
         start = len(outbox) - count
@@ -496,7 +512,8 @@ class NodeRunner:
 
     def _report_store(self) -> None:
         if self.node.store is not self._store.store:
-            content, self.node.store = self.node.store, self._store.store
+            content = self.node.store
+            self.node.store = self._store.store
             self._store.replace(content)
             # The user's dict may also be on the disk or in an attribute. Those must remain aliases
             # of `store`.
@@ -515,7 +532,8 @@ class NodeRunner:
             self._outbox.clear()
 
     def _fail(self, error: BaseException) -> None:
-        self.is_running, handled = False, ""
+        self.is_running = False
+        handled = ""
         if self._envelope is not None:
             sender, _, message = self._envelope
             handled = f"{message.text()} from peer {sender}"
@@ -523,7 +541,8 @@ class NodeRunner:
             request = call.started.request or f"a {call.started.kind} of {call.started.key}"
             handled = f"operation {self._transaction}, {request}"
         file, line = self._code.locate(error, self._current)
-        name, text = getattr(self._current, "__name__", "start"), describe_error(error)
+        name = getattr(self._current, "__name__", "start")
+        text = describe_error(error)
         self._host.on_error(
             NodeFailed(self._now, self._peer, file, line, name, handled, text), is_from_guard(error)
         )
@@ -536,7 +555,9 @@ class NodeRunner:
             kind = kind_name(kind, self._code.members)
         if f"on_{kind}" not in self._code.members:
             raise ValueError(self._describe_unknown_kind(kind))
-        key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
+        key = fields.get("key")
+        peers = self._host.peers
+        outbox = self._outbox
         keys = (key,) if type(key) is str else ()
         message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
         # This is the usual case.
@@ -606,7 +627,8 @@ class NodeRunner:
         """Implement `Node.cancel`: remove the timer, and report a call that is used wrongly."""
         if self._timers.pop(_timer_key(method, arguments), None) is not None:
             return
-        function, report = getattr(method, "__func__", None), self._code._doubt
+        function = getattr(method, "__func__", None)
+        report = self._code._doubt
         # For example, `self.cancel(self.pending)` while `pending` is still None.
         if not callable(method):
             advice = "pass the same method as to after(), as in self.cancel(self.retry)"

@@ -67,7 +67,9 @@ class StoreWatcher:
     def __init__(self, peer: int, clients: NodeClients, emit: Emit) -> None:
         self.store = WatchedStore()
         self.copies: dict[str, Copy] = {}
-        self._peer, self._clients, self._emit = peer, clients, emit
+        self._peer = peer
+        self._clients = clients
+        self._emit = emit
 
     def replace(self, content: Any) -> None:
         """Copy `content`, which the node has assigned to `self.store`, into the watched store."""
@@ -81,7 +83,8 @@ class StoreWatcher:
 
         `transaction` is the client operation that the node was handling, or 0 if there was none.
         """
-        touched, self.store.touched = self.store.touched, {}
+        touched = self.store.touched
+        self.store.touched = {}
         for used, is_written in touched.items():
             key = as_text(used)
             old = self.copies[key].value if key in self.copies else None
@@ -127,7 +130,8 @@ class StoreWatcher:
 
     def _answer(self, now: int, call: ClientCall, ok: bool, value: str | None) -> None:
         if call.answers.get(self._peer) not in (True, ok):
-            call.answers[self._peer], op = ok, call.started
+            call.answers[self._peer] = ok
+            op = call.started
             self._emit(ReplicaAnswered(now, op.transaction, op.kind, op.key, value, self._peer, ok))
 
     def _change(

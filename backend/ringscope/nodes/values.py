@@ -73,7 +73,8 @@ def is_plain_container(value: object) -> bool:
 
 def _joined(parts: Iterable[str], room: int) -> str:
     """Join `parts` with commas, and stop as soon as the text is longer than `room`."""
-    taken, length = [], -len(", ")
+    taken = []
+    length = -len(", ")
     for part in parts:
         taken.append(part)
         length += len(", ") + len(part)
@@ -117,7 +118,9 @@ class SetText:
         """Return the shortened text of the set's current contents."""
         added = value - self._known
         if len(value) - len(added) < len(self._known):
-            self._known, self._first, added = set(), set(), value
+            self._known = set()
+            self._first = set()
+            added = value
         if not all(map(_is_constant, added)):
             return short_text(value)
         if added:
@@ -144,7 +147,10 @@ class NodeMessage:
     __slots__ = ("body", "keys", "kind", "transaction")
 
     def __init__(self, kind: str, keys: tuple[str, ...], transaction: int, body: bytes) -> None:
-        self.kind, self.keys, self.transaction, self.body = kind, keys, transaction, body
+        self.kind = kind
+        self.keys = keys
+        self.transaction = transaction
+        self.body = body
 
     def state_for_hash(self) -> object:
         """Return the message's content, for the hash with which two runs are compared."""

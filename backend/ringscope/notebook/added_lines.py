@@ -22,7 +22,8 @@ class AddedLines:
     """
 
     def __init__(self, scenario: Scenario, label: str = "") -> None:
-        self._scenario, self._label = scenario, label
+        self._scenario = scenario
+        self._label = label
         self._lines = with_final_newline(normalize_text(scenario.text)).split("\n")[:-1]
 
     def relocate_action_error(self, error: ScenarioError) -> None:

@@ -97,7 +97,8 @@ def serve(
     run = _start_run(server, loaded, paused=waits or not plays) if loaded else None
     cell = _Cell(server, run, plays_when_seen=waits)
     dashboard = Dashboard(cell.url_of(run))
-    dashboard._cell, dashboard._height = cell, height
+    dashboard._cell = cell
+    dashboard._height = height
     return dashboard
 
 
@@ -129,7 +130,8 @@ def _send_code(server: ServerProcess, code: NodeCode, *, may_be_old: bool) -> No
 
 
 def _start_run(server: ServerProcess, scenario: Scenario, *, paused: bool) -> str:
-    client, text = Client(server.port), with_final_newline(scenario.text)
+    client = Client(server.port)
+    text = with_final_newline(scenario.text)
     if scenario.code:
         text = with_value(text, "NODE", scenario.code.reference)
     if scenario.rules != NEWEST_RULES:
@@ -148,8 +150,10 @@ class _Cell:
     """The server's record of the run that a dashboard's page shows. See `serving.cells`."""
 
     def __init__(self, server: ServerProcess, run: str | None, *, plays_when_seen: bool) -> None:
-        self.id, self.first_run = uuid4().hex, run
-        self.client, self._root = Client(server.port), server.url
+        self.id = uuid4().hex
+        self.first_run = run
+        self.client = Client(server.port)
+        self._root = server.url
         self._path = f"/notebook/cells/{self.id}"
         self.client.post(self._path, run=run, plays_when_seen=plays_when_seen)
         self.output = LiveOutput(self.client, self.id)
@@ -291,7 +295,8 @@ class Dashboard:
             raise ScenarioError(
                 "the page shows the replay of a log, which cannot be simulated; open a run there"
             )
-        scenario, last = parse_scenario(info["conf"], info["name"]), self._last_run
+        scenario = parse_scenario(info["conf"], info["name"])
+        last = self._last_run
         # A `Run` caches its results, so we keep it for as long as nothing changes.
         if not last or (last.scenario.name, last.scenario.text) != (scenario.name, scenario.text):
             last = self._last_run = Run(scenario)
@@ -311,7 +316,8 @@ class Dashboard:
         Args:
             ticks: The number of ticks to compute. The run stops earlier if it reaches its end.
         """
-        ticks, cell = _check_positive("ticks", ticks), self._get_cell()
+        ticks = _check_positive("ticks", ticks)
+        cell = self._get_cell()
         info = cell.send("pause")
         if info["state"] == "finished":
             info = cell.continue_run(info)

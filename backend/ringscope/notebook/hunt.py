@@ -87,7 +87,8 @@ def hunt(
         }
         with preparing(seconds) as seconds_left:
             scenario = allowing(load(default_source if plan is None else plan, **given), allow)
-        plan, seconds = RandomSchedules(scenario, seed, faults, operations), seconds_left()
+        plan = RandomSchedules(scenario, seed, faults, operations)
+        seconds = seconds_left()
     elif node is not None:
         raise brief(
             ValueError(

@@ -38,7 +38,8 @@ class ProgressLine:
         self._display = None
 
     def _write(self, text: str) -> None:
-        width, self._text = len(self._text), text
+        width = len(self._text)
+        self._text = text
         if self._display is not None:
             # `clear_output` would also remove what the user's cell has printed.
             self._display.update({"text/plain": text}, raw=True)

@@ -14,11 +14,15 @@ from ringscope.phrasing import blank_unprintable, pluralize, verb
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 
 #: The picture's width, and the radii of the circles that the peers and keys lie on, in pixels.
-SIDE, PEERS, KEYS = 360, 160, 124
+SIDE = 360
+PEERS = 160
+KEYS = 124
 #: The smallest radius, in pixels, at which a peer's disc shows its number.
 _MIN_NUMBERED_RADIUS = 9
 #: The maximum number of characters in a caption line, a line in the centre, and a peer's label.
-_CAPTION_CHARS, _CENTRE_CHARS, _LABEL_CHARS = 54, 26, 12
+_CAPTION_CHARS = 54
+_CENTRE_CHARS = 26
+_LABEL_CHARS = 12
 #: Labels are drawn only if there are at most this many peers.
 _MAX_LABELLED_PEERS = 9
 _MAX_NAMED_FAULTS = 4
@@ -41,7 +45,8 @@ class SvgPicture:
     """A picture that notebooks display. `svg` is its SVG source, and `title` describes it."""
 
     def __init__(self, title: str, svg: str) -> None:
-        self.title, self.svg = title, svg
+        self.title = title
+        self.svg = svg
 
     def __repr__(self) -> str:
         """Return a description for consoles that cannot display the picture."""
@@ -116,7 +121,8 @@ def spread_angles(wanted: Sequence[float], gap: float) -> list[float]:
     The order of the angles is kept. `gap` is reduced if the circle is too small for it. The number
     of passes is limited, so a large cluster of angles may stay closer.
     """
-    angles, gap = list(wanted), min(gap, 0.95 * _TURN / max(1, len(wanted)))
+    angles = list(wanted)
+    gap = min(gap, 0.95 * _TURN / max(1, len(wanted)))
     order = sorted(range(len(angles)), key=angles.__getitem__)
     for _ in range(100):
         moved = False
@@ -235,9 +241,11 @@ def _reply_line(state: str, source: float, target: float) -> str:
     ink, share, sign = _REPLY_LOOKS[state]
     turn = (target - source + pi) % _TURN - pi
     if not turn:  # The coordinator's reply to itself is a loop.
-        source, turn = source - 0.07, 0.14
+        source = source - 0.07
+        turn = 0.14
     # Longer lines run further inside, so that lines to the same coordinator stay apart.
-    depth, steps = 26 + 9 * abs(turn), 40
+    depth = 26 + 9 * abs(turn)
+    steps = 40
     points = [
         _at(source + turn * i / steps, PEERS - 16 - depth * abs(sin(pi * i / steps)) ** 0.6)
         for i in range(round(share * steps) + 1)

@@ -216,7 +216,8 @@ class Run:
 
     def __repr__(self) -> str:
         """Summarize the run, with its verdict, its unsuccessful operations and its properties."""
-        scenario, history = self.scenario, self.history
+        scenario = self.scenario
+        history = self.history
         unsuccessful = sum(operation.outcome != "success" for operation in history.operations)
         properties = _describe_properties(
             summarize_properties(history.properties), has_users_code=bool(scenario.code)
@@ -663,13 +664,15 @@ class RunSnapshot:
     """
 
     def __init__(self, run: Run, snapshot: Snapshot) -> None:
-        self.run, self.snapshot = run, snapshot
+        self.run = run
+        self.snapshot = snapshot
 
     def __repr__(self) -> str:
         """Summarize the number of peers in each state and the number of keys."""
         states = [peer.state for peer in self.snapshot.peers]
         counts = ", ".join(f"{states.count(state)} {state}" for state in dict.fromkeys(states))
-        name, keys = self.run.scenario.name, self.snapshot.key_count
+        name = self.run.scenario.name
+        keys = self.snapshot.key_count
         peers = f"{len(states)} peers ({counts})"
         return f"{name} after {self.snapshot.tick} ticks: {peers}, {keys} keys"
 

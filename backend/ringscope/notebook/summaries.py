@@ -94,7 +94,8 @@ def summarize_grading(grades: Sequence[ScenarioGrade], *, is_provisional: bool =
     seeds = len(grades[0].outcomes)
     if seeds > 1:
         paragraphs.append(f"Each scenario counts with the worst of its {seeds:,} seeds.")
-    columns, rows = ("Scenario", "Points", "Result", "Reason"), list(map(_scenario_row, grades))
+    columns = ("Scenario", "Points", "Result", "Reason")
+    rows = list(map(_scenario_row, grades))
     # Every scenario has the same check for an obstacle to submission, so we give its reason once.
     paragraphs += dict.fromkeys(_describe_loss(c) for c in checks if c.id.endswith(HAND_IN))
     headline = _describe_total(checks)
@@ -131,7 +132,8 @@ def summarize_property_results(
     properties: Sequence[PropertySummary], exempt: Sequence[str]
 ) -> Summary:
     """Summarize `properties`. The peers are not to blame for violating those named in `exempt`."""
-    rows, others = [], Counter[str]()
+    rows = []
+    others = Counter[str]()
     for summary in properties:
         status = "never exercised" if summary.is_unchecked and summary.unchanged else summary.status
         reason = summary.text_with_count

@@ -46,7 +46,8 @@ BATCH = 20
 _MIN_BATCHES = 16
 #: `map_on_demand` first times runs in this process for `_TRIAL_SECONDS` CPU seconds. It starts
 #: workers only if the remaining runs would take more than `_MIN_PARALLEL_SECONDS` CPU seconds.
-_TRIAL_SECONDS, _MIN_PARALLEL_SECONDS = 0.3, 1.5
+_TRIAL_SECONDS = 0.3
+_MIN_PARALLEL_SECONDS = 1.5
 DEFAULT_SEEDS = range(1, 101)
 
 
@@ -113,7 +114,8 @@ class SweepStopped(KeyboardInterrupt):
     """Raised by `sweep_rows` on Ctrl-C, with the `columns` and `rows` of the finished runs."""
 
     def __init__(self, columns: list[str], rows: list[list[object]]) -> None:
-        self.columns, self.rows = columns, rows
+        self.columns = columns
+        self.rows = rows
 
 
 def _read_measure(given: object) -> type[Measure]:
@@ -350,7 +352,8 @@ def grade(
     check_executor(executor)
     given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
-    columns, rows = ("scenario", "seed", *CHECKS, "subject"), list[tuple[object, ...]]()
+    columns = ("scenario", "seed", *CHECKS, "subject")
+    rows = list[tuple[object, ...]]()
     graded: list[GradedRun] = []
     try:
         loaded = scenarios_to_grade(list(map(load, given)))

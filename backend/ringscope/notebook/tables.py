@@ -42,7 +42,8 @@ class _SummarizedTable(Table):
 
     def __init__(self, original: Table, summarize: "Callable[[], Summary]") -> None:
         super().__init__({name: list(column) for name, column in original.items()})
-        self._original, self._summarize = original, summarize
+        self._original = original
+        self._summarize = summarize
 
     def __reduce__(self) -> tuple[object, ...]:
         return Table, (dict(self),)
@@ -62,7 +63,8 @@ def with_summary(plain: Any, summarize: "Callable[[], Summary]") -> Any:
 
     @cache
     def with_footnote() -> "Summary":
-        rows, columns = pluralize(len(plain), "row"), join_words(plain.columns)
+        rows = pluralize(len(plain), "row")
+        columns = join_words(plain.columns)
         footnote = f"As data: {rows} with the columns {columns}." if len(plain) else ""
         return summarize()._replace(footnote=footnote)
 

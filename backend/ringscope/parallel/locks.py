@@ -17,7 +17,8 @@ def once(compute: Callable[[], Result]) -> Callable[[], Result]:
     Concurrent callers wait for the first call, so one thread can compute a value in advance for
     another. `cached_property` would compute it twice.
     """
-    lock, cached = Lock(), cache(compute)
+    lock = Lock()
+    cached = cache(compute)
 
     def result() -> Result:
         with lock:

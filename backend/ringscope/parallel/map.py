@@ -36,7 +36,8 @@ def map_parallel(
     if executor is None:
         yield from map(work, items)
         return
-    run_batch, remaining = same_release(partial(_map_batch, work)), iter(items)
+    run_batch = same_release(partial(_map_batch, work))
+    remaining = iter(items)
     batches = iter(lambda: list(islice(remaining, batch)), [])
     futures = (executor.submit(run_batch, chunk) for chunk in batches)
     pending = deque(futures if max_ahead is None else islice(futures, max(1, max_ahead // 4)))

@@ -50,7 +50,8 @@ class Ranges(msgspec.Struct, frozen=True, gc=False):
         return NOWHERE if self.bounds == other.bounds else self & other._complement()
 
     def __and__(self, other: Ranges) -> Ranges:
-        few, many = self.bounds, other.bounds
+        few = self.bounds
+        many = other.bounds
         if not (few and many):
             return NOWHERE
         if few == many:
@@ -61,7 +62,8 @@ class Ranges(msgspec.Struct, frozen=True, gc=False):
         rest = iter(few)
         for start in rest:
             end = next(rest)
-            first, last = bisect_right(many, start), bisect_left(many, end)
+            first = bisect_right(many, start)
+            last = bisect_left(many, end)
             if first % 2:
                 bounds.append(start)
             bounds += many[first:last]

@@ -170,20 +170,24 @@ class Ring:
             return NOWHERE
         if not other.members:
             return self.ranges(peer)
-        positions, found = other._positions, []
+        positions = other._positions
+        found = []
         for first, end, replicas in self._arcs(peer):
             index = bisect_left(positions, first)
             while first < end:
                 until = min(end, positions[index] + 1) if index < len(positions) else end
                 if other.sets[index % len(positions)] != replicas:
                     found.append((first, until))
-                first, index = until, index + 1
+                first = until
+                index = index + 1
         return Ranges.of(found)
 
     def _arcs(self, peer: int) -> list[tuple[int, int, ReplicaSet]]:
         """Return the key ranges that `peer` is a replica of, as sorted (start, end, replicas)."""
         if peer not in self._arcs_of:
-            positions, sets, indexes = self._positions, self.sets, set[int]()
+            positions = self._positions
+            sets = self.sets
+            indexes = set[int]()
             own_positions = self._of_peer(peer, self._placement.virtual_nodes) if sets else ()
             for position in own_positions:
                 index = bisect_left(positions, position) % len(sets)
@@ -211,7 +215,8 @@ class Ring:
 
     def _owned_range(self, position: int) -> int:
         end = bisect_left(self._positions, position)
-        peer, index = self.sets[end][0], end - 1
+        peer = self.sets[end][0]
+        index = end - 1
         while self.sets[index][0] != peer and peer in self.sets[index]:
             index -= 1
         return (position - self._positions[index]) % FULL_CIRCLE or FULL_CIRCLE
@@ -245,7 +250,8 @@ class _ReplicaSets(dict[str, ReplicaSet]):
     def __init__(
         self, positions: list[int], sets: list[ReplicaSet], of_key: Callable[[str], int]
     ) -> None:
-        self._positions, self._of_key = positions, of_key
+        self._positions = positions
+        self._of_key = of_key
         self._sets = [*sets, sets[0]]  # Keys after the last position wrap around to the first.
 
     def __missing__(self, key: str) -> ReplicaSet:

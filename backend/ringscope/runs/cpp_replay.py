@@ -34,7 +34,8 @@ class Recording:
 
     def __init__(self, inputs: RunInputs, tick: int | None, message: str | None = None) -> None:
         self.crashes: list[NodeFailed] = []
-        self._inputs, self._tapes = inputs, list[list[bytes]]()
+        self._inputs = inputs
+        self._tapes = list[list[bytes]]()
         self._calls: list[CppCall] = []
         # The index of each tick's tape. A process that ends is replaced by one with a new tape.
         self._tape_of: dict[int, int] = {}
@@ -50,10 +51,13 @@ class Recording:
                 raise QueryError(
                     "this run has no C++ code to debug; pass your C++ folder, or add --node"
                 )
-            self._host, host.launch = host, Launch(tapes=self._tapes)
-            host.watched, host.watcher = range(inputs.ticks), self._calls.append
+            self._host = host
+            host.launch = Launch(tapes=self._tapes)
+            host.watched = range(inputs.ticks)
+            host.watcher = self._calls.append
             while not cluster.finished:
-                now, cluster.trace = cluster.tick, cluster.tick == sent
+                now = cluster.tick
+                cluster.trace = cluster.tick == sent
                 kept = len(self._calls)
                 computed = ComputedTick(cluster, now, cluster.step())
                 self._tape_of[now] = len(self._tapes) - 1
@@ -136,7 +140,8 @@ class Recording:
                 if line := self._line_after_taking(call.name):
                     return Stop(call.tick, call.peer, line, call.place)
                 return Stop(call.tick, call.peer, _method(call.name))
-        sender, frames = self._calls[0], self._host.code.lines.of(content.stack)
+        sender = self._calls[0]
+        frames = self._host.code.lines.of(content.stack)
         if not frames:
             return Stop(sender.tick, sender.peer, _method(sender.name), None)
         where = f"{basename(frames[0].file)}:{frames[0].line}"

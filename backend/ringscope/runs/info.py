@@ -116,7 +116,10 @@ class ActionInfo(msgspec.Struct, frozen=True, gc=False):
 
 def action_info(action: Action) -> ActionInfo:
     """Describe `action` in structured form for clients of the API."""
-    tick, text, peers, words = action.tick, action.text, peers_of(action), deed_of(action)
+    tick = action.tick
+    text = action.text
+    peers = peers_of(action)
+    words = deed_of(action)
     # All requests of a workload have the same class, so the verb must come from the line.
     if not isinstance(action, Fault):
         return ActionInfo(tick, text.split()[0], peers, words, "", text, None, is_fault=False)
@@ -233,7 +236,10 @@ def run_info(
             premises += list_premises(inputs.scenario)
             premises += list_operation_premises(inputs.scenario, inputs.seed)
     except ScenarioError:  # The error is reported when the run is opened.
-        settings, run_id, conf, node = ScenarioSettings(), "", "", None
+        settings = ScenarioSettings()
+        run_id = ""
+        conf = ""
+        node = None
         injected, faults, tested_key, notes, premises = (), (), None, (), []
         subject = None
     return RunInfo(
@@ -285,7 +291,8 @@ def _node_info(scenario: Scenario) -> NodeInfo | None:
         return None
     from ringscope.scenario.with_node import can_be_graded  # This imports all code for nodes.
 
-    workload, features = scenario.workload, features_under(code, scenario.rules)
+    workload = scenario.workload
+    features = features_under(code, scenario.rules)
     lists: Literal["node", "protocol"] | None = None
     if scenario.membership != "NODE":
         lists = "protocol"

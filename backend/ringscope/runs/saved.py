@@ -190,11 +190,13 @@ class _Recorder:
     """Computes a run once, and records the `pictures`, `grades` and `messages` for `SavedRun`."""
 
     def __init__(self, inputs: RunInputs, run: str, rerun: Rerun) -> None:
-        self._rerun, self._injected = rerun, bool(inputs.lines)
+        self._rerun = rerun
+        self._injected = bool(inputs.lines)
         self._events: list[AnyEvent] = []  # The events of the current tick.
         self.engine = RunEngine(inputs, run, also=[self])
         self.engine.report_prints()
-        self._snapshot, self._key_views = self.engine.cluster.snapshot(), KeyViewCache()
+        self._snapshot = self.engine.cluster.snapshot()
+        self._key_views = KeyViewCache()
         self.pictures = [_fields(self._snapshot)]
         self.grades = [self.engine.grade(0, self._injected)]
         self.messages: MessageWindow | None = None
@@ -204,10 +206,13 @@ class _Recorder:
 
     def ticks(self) -> Iterator[ComputedTick]:
         """Compute, record and yield each tick. Raises `SaveError` if a tick fails."""
-        rerun, cluster, sent = self._rerun, self.engine.cluster, 0
+        rerun = self._rerun
+        cluster = self.engine.cluster
+        sent = 0
         messages = MessageSelection(MessageQuery(0, rerun.until, limit=MAX_SAVED_MESSAGES), rerun)
         for number in range(rerun.until):
-            cluster.trace, self._events = sent <= MAX_SAVED_MESSAGES, []
+            cluster.trace = sent <= MAX_SAVED_MESSAGES
+            self._events = []
             if error := self.engine.advance(number + 1):
                 raise SaveError(f"The run cannot be saved: {error}.")
             tick = ComputedTick(cluster, number, self._events)
@@ -257,7 +262,8 @@ def difference(before: Snapshot, after: Snapshot) -> dict[str, Any]:
     """
     changed: dict[str, Any] = {}
     for field in Snapshot.__struct_fields__:
-        old, new = getattr(before, field), getattr(after, field)
+        old = getattr(before, field)
+        new = getattr(after, field)
         if old != new:
             changed[field] = _elements(old, new) if field in _LISTS else new
     return changed
@@ -306,7 +312,8 @@ def saved_page(saved: SavedRun, static: Path = STATIC_DIR) -> str:
 
     Raises `SaveError` if the directory `static` does not contain the built frontend.
     """
-    script, style = _read_built(static, "page.js"), _read_built(static, "page.css")
+    script = _read_built(static, "page.js")
+    style = _read_built(static, "page.css")
     # The script and the style must not contain their closing tag, or an HTML comment that hides it.
     script = script.replace("<!--", r"\x3C!--").replace("</script", r"\x3C/script")
     return _PAGE.format(

@@ -51,7 +51,8 @@ def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:
     For a user's node, the column `errors` counts its exceptions and invariant violations.
     """
     before = _class_state(measures)
-    observers, errors = [measure(run.scenario) for measure in measures], NodeErrors()
+    observers = [measure(run.scenario) for measure in measures]
+    errors = NodeErrors()
     with deferred_gc():
         run.play([*observers, errors], trace=any(observer.needs_messages for observer in observers))
     for name, value in _class_state(measures).items():

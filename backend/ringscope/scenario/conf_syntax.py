@@ -149,9 +149,11 @@ def parse_entries(
     text = normalize_text(text)
     first_lines: dict[str, int] = {}
     course_style = True
-    position, line = 0, 1
+    position = 0
+    line = 1
     while True:
-        before, position = position, _skip_gap(text, position)
+        before = position
+        position = _skip_gap(text, position)
         line += text.count("\n", before, position)
         if position == len(text):
             return
@@ -160,7 +162,8 @@ def parse_entries(
             yield ConfEntry(None, timeline[0].rstrip(), line, *timeline.span(), position)
             position = timeline.end()
         elif (key := _KEY.match(text, position)) and (not settings or key[1] in settings):
-            name, value = key[1], _value(text, key, known)
+            name = key[1]
+            value = _value(text, key, known)
             end = value.end() if value else key.end()
             if name in first_lines:
                 complaints.add(_given_twice(name, first_lines[name]), line)

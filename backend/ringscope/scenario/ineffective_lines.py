@@ -78,7 +78,8 @@ class IdleWords(NamedTuple):
         return self.note_settings(chosen) + about_lines
 
     def _describe_action(self, action: Action, is_noted: bool) -> str:
-        offered, replicas = self.offered, self.settings.replicas
+        offered = self.offered
+        replicas = self.settings.replicas
         if isinstance(action, Restart) and action.keep and "KEEP" in offered.unread:
             return f"KEEP has no effect, because {offered.name} {offered.unread['KEEP']}"
         if isinstance(action, ClientOperation) and not offered.handles(action.kind):
@@ -113,7 +114,8 @@ class IdleWords(NamedTuple):
         """
         if name in self.offered.constants or name not in SETTINGS:
             return True
-        field, offered = SETTINGS[name].field, self.offered
+        field = SETTINGS[name].field
+        offered = self.offered
         usual = [getattr(ScenarioSettings, field), dict(offered.default_settings).get(name)]
         if name.endswith("_QUORUM"):
             usual.append(self.settings.replicas // 2 + 1)

@@ -85,14 +85,16 @@ def load_run(
         from ringscope.scenario.with_node import node_code, scenario_of
 
         scenario = scenario_of(node_code(path))
-        name, conf = scenario.name, scenario.text
+        name = scenario.name
+        conf = scenario.text
     elif kind == "recording":
         try:
             name, conf = recorded_run(read_lines(path))
         except ScenarioError as error:
             raise error.with_location(str(path)) from None
     else:
-        name, conf = path.stem, read_conf(path)
+        name = path.stem
+        conf = read_conf(path)
     source = path.name or str(path)
     if node is not None:
         from ringscope.scenario.with_node import node_code, parse_with_node

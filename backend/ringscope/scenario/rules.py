@@ -57,7 +57,8 @@ RULES: dict[int, str] = {
         "coordinate the test's operations."
     ),
 }
-OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
+OLDEST_RULES = min(RULES)
+NEWEST_RULES = max(RULES)
 #: From these rules on, a key's old replicas hand over their copies before the new replicas answer.
 HAND_OVER = 7
 #: From these rules on, a peer's member list is saved for its next start.

@@ -130,7 +130,8 @@ class Scenario(ScenarioSettings):
         A setting of None is reset to its default. The text is updated to match. Raises
         `ScenarioError` for an invalid value, and `TypeError` for an unknown setting.
         """
-        text, known = self.text, {key.field: key.name for key in self.settings.values()}
+        text = self.text
+        known = {key.field: key.name for key in self.settings.values()}
         for field_name, value in values.items():
             if field_name not in known:
                 raise _unknown_setting(field_name, known)
@@ -200,7 +201,8 @@ class Scenario(ScenarioSettings):
         first = text.count("\n") + 1
         placed = list(zip(self.timeline, self.lines, strict=True))
         placed += ((action, line) for line, action in enumerate(actions, first))
-        cluster, fitting = self.validator(), []
+        cluster = self.validator()
+        fitting = []
         for action, line in sorted(placed, key=lambda pair: pair[0].tick):
             try:
                 validate(cluster, action, line)
@@ -260,7 +262,8 @@ class Scenario(ScenarioSettings):
     @property
     def message_kinds(self) -> Sequence[str] | None:
         """The kinds of messages that can be sent, including membership ones, or None if unknown."""
-        kinds, gossip = self.capabilities.messages, self.capabilities.gossip
+        kinds = self.capabilities.messages
+        gossip = self.capabilities.gossip
         if kinds is None:
             return None
         if self.membership != "NODE":
@@ -316,8 +319,10 @@ class Scenario(ScenarioSettings):
         return validator
 
     # These names from release 0.6 are kept for compatibility.
-    extended, expected = with_actions, validator
-    delay, has_schedule = schedule_delay, has_course_schedule
+    extended = with_actions
+    expected = validator
+    delay = schedule_delay
+    has_schedule = has_course_schedule
 
     def check_code(self) -> None:
         """Raise `ScenarioError` if the scenario needs code that the user's node does not have.
@@ -332,7 +337,8 @@ class Scenario(ScenarioSettings):
 
     def _errors(self, source: str) -> list[ScenarioError]:
         """Parse the text into the fields, and return the errors sorted by line."""
-        complaints, typed = ErrorCollector(source, keep=True), self.text
+        complaints = ErrorCollector(source, keep=True)
+        typed = self.text
         with suppress(ScenarioError):  # This is raised after `MAX_ERRORS` errors.
             self._read(complaints)
         assumed = [note for _, note in sorted(complaints.notes.items())]

@@ -110,7 +110,8 @@ def respell(
     for note in wrappers:
         complaints.note(note)
     lines = normalize_text(text).split("\n")
-    speller, plain = _Speller(lines, complaints, settings), []
+    speller = _Speller(lines, complaints, settings)
+    plain = []
     for number, line in enumerate(lines, 1):
         plain.append(f"# {line}")
         with complaints.at_line(number):
@@ -133,7 +134,8 @@ class _Speller:
     def __init__(
         self, lines: list[str], complaints: ErrorCollector, settings: Mapping[str, Setting]
     ) -> None:
-        self._known, self._keys = settings, _keys(tuple(settings))
+        self._known = settings
+        self._keys = _keys(tuple(settings))
         # A node's constant may have replaced such a setting.
         self._later = {name for name in LATER_KEYS if settings.get(name) is SETTINGS[name]}
         self.has_begun = False

@@ -29,7 +29,9 @@ def as_stored(text: str) -> str:
     with suppress(ScenarioError):
         if respell(text, ErrorCollector("")) == text:
             return text
-    plain, lines, end = normalize_text(text), [], 0
+    plain = normalize_text(text)
+    lines = []
+    end = 0
     try:
         for entry in parse_entries(plain, ErrorCollector(""), SETTINGS):
             lines += _comments(plain[end : entry.key_start])

@@ -95,7 +95,9 @@ class Lectures:
     """
 
     def __init__(self, storage: LectureStorage, limits: ServerLimits, runtime: Runtime) -> None:
-        self._storage, self._limits, self._runtime = storage, limits, runtime
+        self._storage = storage
+        self._limits = limits
+        self._runtime = runtime
         self._changed: defaultdict[str, Condition] = defaultdict(Condition)  # by lecture code
         # For each lecture code, the time of each phone's last request.
         self._seen: defaultdict[str, dict[str, float]] = defaultdict(dict)
@@ -134,7 +136,8 @@ class Lectures:
             lecture.polls[lecture.shown].revealed |= poll.revealed
         elif lecture.shown is not None and not lecture.polls[lecture.shown].revealed:
             lecture.shown = None
-        lecture.over, lecture.title = over, title or lecture.title
+        lecture.over = over
+        lecture.title = title or lecture.title
         if lecture != self._find(code):
             lecture.version += 1
             with self._changed[lecture.code]:
@@ -161,7 +164,8 @@ class Lectures:
         Raises `ProblemError` if the question is closed, the choice does not exist, or too many
         phones have voted.
         """
-        lecture, max_phones = self._find(code), self._limits.phones
+        lecture = self._find(code)
+        max_phones = self._limits.phones
         if poll != lecture.shown or lecture.polls[poll].revealed:
             raise conflict("this question is closed, so the answer was not counted", "ended")
         if choice >= (choices := len(lecture.polls[poll].question.choices)):

@@ -13,7 +13,8 @@ import msgspec
 LogFormat = Literal["text", "json"]
 LogLevel = Literal["warning", "info"]
 
-_FORMAT_VARIABLE, _LEVEL_VARIABLE = "RINGSCOPE_LOG_FORMAT", "RINGSCOPE_LOG_LEVEL"
+_FORMAT_VARIABLE = "RINGSCOPE_LOG_FORMAT"
+_LEVEL_VARIABLE = "RINGSCOPE_LOG_LEVEL"
 
 
 class _JsonFormatter(logging.Formatter):

@@ -98,7 +98,10 @@ class ActiveFaults:
     def __init__(
         self, cluster: FaultContext, network: EmulNet, seed: int, emit: Callable[[AnyEvent], None]
     ):
-        self._cluster, self._network, self._seed, self._emit = cluster, network, seed, emit
+        self._cluster = cluster
+        self._network = network
+        self._seed = seed
+        self._emit = emit
         self._faults: list[_ActiveFault] = []
         self._restarts: list[tuple[int, int]] = []  # The scheduled restarts, as (tick, peer).
         self._begun: dict[str, int] = {}
@@ -158,7 +161,8 @@ class ActiveFaults:
 
         Returns None on success, or a message for the user that says why the fault cannot begin.
         """
-        now, line = self._cluster.tick, str(fault)
+        now = self._cluster.tick
+        line = str(fault)
         if fault.end_tick is not None and fault.end_tick <= now:
             return (
                 f"Tick {fault.end_tick} has already passed; a fault that begins now must end at a "
@@ -308,7 +312,8 @@ class ActiveFaults:
         return tuple(self._view(begun, now) for begun in self._faults)
 
     def _view(self, begun: _ActiveFault, now: int) -> FaultView:
-        fault, effect = begun.fault, begun.effect
+        fault = begun.fault
+        effect = begun.effect
         alone = find_selective_heal(fault, [active.fault for active in self._faults])
         return FaultView(
             line=str(fault),
@@ -347,7 +352,8 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
         here, there = link_masks(effect.links, peers)
         if not here.any() or not there.any():
             return []
-        first, second = _peers_of_side(here, there), _peers_of_side(there, here)
+        first = _peers_of_side(here, there)
+        second = _peers_of_side(there, here)
         groups = [LinkGroup(first, second)]
         if effect.links is not None and effect.links.both:
             groups.append(LinkGroup(second, first))

@@ -112,7 +112,8 @@ class Cluster:
         self.network: EmulNet = new_network(scenario)
         self._crashed_late: tuple[int, Sequence[int]] = -1, ()
         self._first_client_tick = scenario.first_client_tick
-        self.message_kinds, self.has_steps = scenario.message_kinds, scenario.capabilities.has_steps
+        self.message_kinds = scenario.message_kinds
+        self.has_steps = scenario.capabilities.has_steps
         self.down_states: list[PeerState] = []  # Per peer; only valid while the peer is down.
         self.since: list[int] = []  # Per peer, the tick in which its state last changed.
         self._wake_ups: dict[int, set[int]] = defaultdict(set)  # The peers to wake up, by tick.
@@ -131,7 +132,9 @@ class Cluster:
         ports = Ports(self.network.post, self.events.append, *fault_ports)
         host: Host[Any] = new_host(scenario, self.seed, ports)
         self._host = host
-        self.capabilities, self.group, self.disks = host.capabilities, host.group, host.disks
+        self.capabilities = host.capabilities
+        self.group = host.group
+        self.disks = host.disks
         self.nodes: Sequence[HostedNode] = host.nodes
         self._grow_lists()
         due: dict[int, list[tuple[Action, bool]]] = defaultdict(list)
@@ -230,8 +233,11 @@ class Cluster:
         self._apply_actions(self.tick)
         resting = self.active_faults.resting(self.tick)
         turns = self._membership_turns(resting, until)
-        first, network, end_tick = self.tick, self.network, self._host.end_tick
-        changes, is_counted = turns.changes, self.trace or self.counted == "membership"
+        first = self.tick
+        network = self.network
+        end_tick = self._host.end_tick
+        changes = turns.changes
+        is_counted = self.trace or self.counted == "membership"
         strikes = self.active_faults.strikes
         first_event = 0  # The index of the first event that `_replies` has not seen.
         for now, (sent, received, lost) in enumerate(turns.counts, first):
@@ -593,7 +599,9 @@ class Cluster:
         Later ticks are included while nothing else can affect the member lists. `resting` marks the
         peers that skip their turn because they are paused or slowed.
         """
-        network, group, now = self.network, self.group, self.tick
+        network = self.network
+        group = self.group
+        now = self.tick
         if own_turns := self._host.own_membership_turns(now, network, resting, self.trace):
             return own_turns
         if not group.has_protocol:
@@ -605,7 +613,8 @@ class Cluster:
                 self.events += hold_events(now, "membership", arrival)
             turns = group.turn_with_arrivals(now, arrival.delivered, network.membership.held)
         else:
-            in_flight, until = network.membership.in_flight, self._undisturbed_until(until)
+            in_flight = network.membership.in_flight
+            until = self._undisturbed_until(until)
             # In a batch, the member lists run ahead of the store turns. Each store turn must still
             # see the rings as they were in its own tick.
             needs_rings = until > now + 1 and self._host.follows_rings
@@ -703,7 +712,8 @@ class Cluster:
             else:
                 by_target[target] = [envelope]
         inboxes: dict[int, Inbox] = {}
-        received, state = len(arriving), self.group.state.item
+        received = len(arriving)
+        state = self.group.state.item
         for peer in sorted({*due, *by_target}):
             if state(peer - 1) != DOWN or peer in self._host.exited_peers:
                 inboxes[peer] = by_target.get(peer, ())

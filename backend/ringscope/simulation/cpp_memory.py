@@ -36,7 +36,8 @@ _MAX_RECORDS = 50_000
 #: The number of scrambled runs. One is not enough: a variable that holds part of an old address is
 #: negative in only about half of them.
 _SCRAMBLED_RUNS = 3
-_PLAIN, _SCRAMBLED = Launch(), Launch(is_scrambled=True)
+_PLAIN = Launch()
+_SCRAMBLED = Launch(is_scrambled=True)
 #: Maps the start of a valgrind report to a description of what the reported line does.
 _ERRORS = {
     "Conditional jump": "uses a value that was never set",
@@ -102,7 +103,8 @@ def _examine(scenario: Scenario) -> str:
 
 
 def _compare(scenario: Scenario) -> str:
-    code, plain = _code(scenario), _collect_records(scenario, _PLAIN)
+    code = _code(scenario)
+    plain = _collect_records(scenario, _PLAIN)
     for _ in range(_SCRAMBLED_RUNS):
         difference = _difference(code, plain, _collect_records(scenario, _SCRAMBLED))
         if difference:
@@ -146,7 +148,9 @@ def _collect_records(
     with deferred_gc(), closing(RunInputs.of(scenario).cluster()) as cluster:
         host = cluster.hosting
         assert isinstance(host, CppHost)
-        host.launch, host.watched, host.watcher = launch, range(until), watch
+        host.launch = launch
+        host.watched = range(until)
+        host.watcher = watch
         while cluster.tick < until and not crashes and len(records) < _MAX_RECORDS:
             if any(isinstance(event, NodeFailed) and event.limit for event in cluster.step()):
                 raise _RunawayError

@@ -58,7 +58,8 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
 
         If `seed` is None, the scenario's seed is used.
         """
-        seed, actions = scenario.seed if seed is None else seed, tuple(actions)
+        seed = scenario.seed if seed is None else seed
+        actions = tuple(actions)
         inputs = cls(scenario.name, scenario.text, seed, tuple(map(str, actions)), scenario.rules)
         vars(inputs).update(scenario=scenario, actions=actions)  # This avoids parsing them again.
         return inputs

@@ -73,10 +73,13 @@ from ringscope.scenario.rules import ONE_SEARCH, SAVED_MEMBERS
 MEMBERSHIP = 0
 #: Indexes into the first axis of `Layers`. `REPORT` holds the reports of even ticks, and ``REPORT +
 #: 1`` those of odd ticks.
-HEARTBEAT, LAST_SEEN, REPORT = 0, 1, 2
+HEARTBEAT = 0
+LAST_SEEN = 1
+REPORT = 2
 #: The columns of `PeerTable` that follow those of `LocalView.own`: the number of messages that the
 #: peer received in the last tick, and whether it skips its turn.
-RECEIVED, RESTS = 4, 5
+RECEIVED = 4
+RESTS = 5
 #: Rows are padded to a multiple of this many cells, so that vectorised loops have no remainder.
 LANES = 64
 
@@ -144,14 +147,20 @@ def run_ticks(
     size = len(peers)
     first = now
     facts[0] = earlier_facts = 0
-    rows, peers, senders = borrowed(rows), borrowed(peers), borrowed(senders)
-    carried, config = borrowed(reports), lists.MembershipConfig(*rules)
+    rows = borrowed(rows)
+    peers = borrowed(peers)
+    senders = borrowed(senders)
+    carried = borrowed(reports)
+    config = lists.MembershipConfig(*rules)
     while True:
         starts, messages = by_target(arriving, size)
-        reports_now, reports_before = rows[REPORT + now % 2], rows[REPORT + (now + 1) % 2]
+        reports_now = rows[REPORT + now % 2]
+        reports_before = rows[REPORT + (now + 1) % 2]
         outbox[0] = received = 0
         for number in range(size):
-            status, report, before = peers[number], reports_now[number], reports_before[number]
+            status = peers[number]
+            report = reports_now[number]
+            before = reports_before[number]
             status[RECEIVED] = 0
             if status[STATE] == DOWN:
                 continue
@@ -180,15 +189,21 @@ def run_ticks(
             status[LAST_TURN] = now
         sent = outbox[1 : outbox[0] + 1]
         count = counts[now - first]
-        count[0], count[1], count[2], count[3] = len(sent), received, 0, facts[0]
+        count[0] = len(sent)
+        count[1] = received
+        count[2] = 0
+        count[3] = facts[0]
         if now + 1 >= until or (alert and lists_changed(facts[earlier_facts + 1 : facts[0] + 1])):
             return now, outbox, facts
-        arriving, carried = sent, reports_now
+        arriving = sent
+        carried = reports_now
         if len(effects):
             fates = np.empty(len(sent), np.int8)
             arriving = drop_messages(sent, now, MEMBERSHIP, effects, ends, fates)
-            count[0], count[2] = len(arriving), len(sent) - len(arriving)
-        now, earlier_facts = now + 1, facts[0]
+            count[0] = len(arriving)
+            count[2] = len(sent) - len(arriving)
+        now = now + 1
+        earlier_facts = facts[0]
 
 
 @kernel
@@ -280,7 +295,8 @@ def membership_events(first: int, facts: Codes, counts: Codes) -> dict[int, list
     one event of each kind.
     """
     changes: dict[int, list[MembershipEvent]] = {}
-    observers, members = np.empty(len(facts), np.int64), np.empty(len(facts), np.int64)
+    observers = np.empty(len(facts), np.int64)
+    members = np.empty(len(facts), np.int64)
     starts = np.zeros(KINDS * len(counts) + 1, np.int64)
     by_kind(facts, counts[:, 3], observers, members, starts)
     for index in (starts[1:] > starts[:-1]).nonzero()[0].tolist():
@@ -393,7 +409,8 @@ class MemberLists:
         self._make_views()
 
     def _make_views(self) -> None:
-        rows, size = self._rows, self.size
+        rows = self._rows
+        size = self.size
         self.heartbeat = rows[HEARTBEAT, :, :size]
         self.last_seen = rows[LAST_SEEN, :, :size]
         self.state = self._peers[:, STATE]
@@ -431,7 +448,8 @@ class MemberLists:
         self.last_seen[peer, 0] = REMOVED
         self.heartbeat[peer, peer] = now - 1  # Its first turn adds one.
         self.last_seen[peer, peer] = now
-        self._peers[peer, SINCE], self._peers[peer, SEEKS] = now, search
+        self._peers[peer, SINCE] = now
+        self._peers[peer, SEEKS] = search
         self.last_turn[peer] = now - 1
         self.state[peer] = MEMBER if founder else JOINING
         self.invalidate_ring(peer)
@@ -523,7 +541,8 @@ class MemberLists:
             self._outbox, self._facts, counts,
         )  # fmt: skip
         self._facts = facts
-        ticks, found = last - now + 1, facts.item(0)
+        ticks = last - now + 1
+        found = facts.item(0)
         changes = membership_events(now, facts[1 : found + 1], counts[:ticks]) if found else {}
         return TickResults(counts[:ticks, :3].tolist(), changes)
 
@@ -654,8 +673,11 @@ def with_delayed(
 
     Returns the inbox's messages, lists and senders, and then the new `written` and `rows`.
     """
-    peers, kept = len(reports), len(written)
-    carried, senders, messages = reports, np.arange(peers), arriving[CODE].copy()
+    peers = len(reports)
+    kept = len(written)
+    carried = reports
+    senders = np.arange(peers)
+    messages = arriving[CODE].copy()
     if index_delayed(messages, arriving[SENT], last, written, peers):
         carried = np.concatenate((reports, rows))
         senders = np.append(senders, written & PEER_MASK)

@@ -50,8 +50,10 @@ class _Followed:
     """
 
     def __init__(self, started: OperationStarted) -> None:
-        self.transaction, self.coordinator = started.transaction, started.coordinator
-        self.replicas, self.quorum = tuple(started.replicas), started.quorum
+        self.transaction = started.transaction
+        self.coordinator = started.coordinator
+        self.replicas = tuple(started.replicas)
+        self.quorum = started.quorum
         self.started = started.tick
         self.ended: OperationEnded | None = None
         self.is_write = False
@@ -60,7 +62,8 @@ class _Followed:
         self.states: dict[int, ReplyState] = dict.fromkeys(self.replicas, "unsent")
         self.first_replies: dict[int, Hop] = {}
         self.tallies: tuple[ReplyTally, ...] = ()
-        self._first_replicas, self._first_quorum = self.replicas, self.quorum
+        self._first_replicas = self.replicas
+        self._first_quorum = self.quorum
         self._last_tally = tuple(self.states.values()), False, self.replicas, self.quorum
 
     def take_replies(self, now: int, inboxes: _Inboxes) -> None:
@@ -73,9 +76,12 @@ class _Followed:
 
     def deliver(self, now: int, received: set[int], in_network: set[int]) -> None:
         """Add a tally if tick `now` has changed a state. The sets hold the `id` of envelopes."""
-        states, ended = self.states, self.ended
+        states = self.states
+        ended = self.ended
         is_open = ended is None or ended.tick == now
-        replies, self.underway, arrivals = self.underway, [], []
+        replies = self.underway
+        self.underway = []
+        arrivals = []
         for reply in replies:
             replica = reply[0]
             if id(reply) in received:
@@ -107,11 +113,14 @@ class _FollowedInStore(_Followed):
 
     def __init__(self, started: OperationStarted, pending: PendingOperation) -> None:
         super().__init__(started)
-        self._pending, self._proposal = pending, pending.goal
-        self._version, self.is_write = pending.request.version, pending.goal is not None
+        self._pending = pending
+        self._proposal = pending.goal
+        self._version = pending.request.version
+        self.is_write = pending.goal is not None
 
     def take_replies(self, now: int, inboxes: _Inboxes) -> None:
-        proposal, request = self._pending.goal, self._pending.request
+        proposal = self._pending.goal
+        request = self._pending.request
         current = proposal, request.version, request.replicas
         if current != (self._proposal, self._version, self.replicas):
             self._proposal, self._version, self.replicas = current
@@ -150,7 +159,9 @@ class _FollowedInStore(_Followed):
         return False
 
     def count(self, arrivals: Sequence[Envelope[Any]]) -> None:
-        states, held, self.quorum = self.states, self._pending.held, self._pending.quorum
+        states = self.states
+        held = self._pending.held
+        self.quorum = self._pending.quorum
         if not (arrivals or held):
             return
         for replica, state in states.items():
@@ -189,7 +200,8 @@ class _FollowedInCode(_Followed):
         self._earlier_states: dict[int, ReplyState] = {}
 
     def take_replies(self, now: int, inboxes: _Inboxes) -> None:
-        requests, coordinator = self._requests, self.coordinator
+        requests = self._requests
+        coordinator = self.coordinator
         for replica in list(self._awaited):
             received = ((got.transaction, got.kind) for _, _, got in inboxes.get(replica, ()))
             if (self.transaction, self._awaited[replica]) in received:
@@ -227,11 +239,13 @@ class _FollowedInCode(_Followed):
             reply[0] == replica and reply in inboxes.get(reply[1], ()) for reply in self.underway
         )
         self._earlier_states[replica] = "arrived" if has_just_arrived else self.states[replica]
-        self.states[replica], self._awaited[replica] = "unsent", kind
+        self.states[replica] = "unsent"
+        self._awaited[replica] = kind
         self.underway = [reply for reply in self.underway if reply[0] != replica]
 
     def count(self, arrivals: Sequence[Envelope[Any]]) -> None:
-        states, earlier = self.states, self._earlier_states
+        states = self.states
+        earlier = self._earlier_states
         for source, _, _ in arrivals:
             states[source] = "arrived"
         for peer in self.answered_locally:
@@ -254,7 +268,8 @@ class ReplyWatcher:
 
     def __init__(self, network: EmulNet, nodes: Sequence[HostedNode]) -> None:
         self.inboxes: tuple[int, _Inboxes] = -1, {}
-        self._network, self._nodes = network, nodes
+        self._network = network
+        self._nodes = nodes
         self._followed: dict[int, _Followed] = {}
         self.active: dict[int, _Followed] = {}
         self._last_start = -1
@@ -262,7 +277,8 @@ class ReplyWatcher:
     def end_tick(self, now: int, events: Iterable[AnyEvent]) -> list[AnyEvent]:
         """Take the `events` of tick `now`, and return further events about its replies."""
         self._read_events(events)
-        followed, active = self._followed, self.active
+        followed = self._followed
+        active = self.active
         if followed:
             for envelope in self._network.store_sent:
                 transaction = envelope[2].transaction
@@ -278,7 +294,8 @@ class ReplyWatcher:
         in_network = set(map(id, self._in_network(now)))
         changed = []
         for transaction, operation in list(active.items()):
-            replies, tallies = operation.first_replies, operation.tallies
+            replies = operation.first_replies
+            tallies = operation.tallies
             known = len(replies)
             operation.take_replies(now, inboxes)
             operation.sent.clear()
@@ -292,7 +309,8 @@ class ReplyWatcher:
 
     def _in_network(self, now: int) -> list[Envelope[Any]]:
         """Return the store messages that may still arrive after tick `now`."""
-        network, held = self._network, self._network.store.held
+        network = self._network
+        held = self._network.store.held
         if not held.size:
             return network.store_in_flight
         by_tick = {**network.envelopes, now: network.store_sent}
@@ -319,7 +337,8 @@ class ReplyWatcher:
                         operation.first_replies.setdefault(source, Hop(event.tick, source, target))
 
     def _follow(self, started: OperationStarted) -> None:
-        followed, transaction = self._followed, started.transaction
+        followed = self._followed
+        transaction = started.transaction
         if started.tick != self._last_start:
             self._last_start = started.tick
             for old in list(followed.values()):

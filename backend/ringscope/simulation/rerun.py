@@ -124,7 +124,8 @@ class RerunCache:
         """
         if self._last is not None and self._last.tick > tick:
             self._drop_cluster()
-        last, self._last = self._last, None
+        last = self._last
+        self._last = None
         if self._checkpoints is None:
             return last
         best = self._checkpoints.latest_until(tick)
@@ -216,7 +217,8 @@ class Rerun:
 
     def ticks_with_timeout(self, ticks: int) -> Iterator[ComputedTick]:
         """Yield all ticks of a variant of the run in which `OPERATION_TIMEOUT` is `ticks`."""
-        original, scenario = self.new_cluster(), self.scenario.with_(operation_timeout=ticks)
+        original = self.new_cluster()
+        scenario = self.scenario.with_(operation_timeout=ticks)
         return self._other_ticks(Cluster(scenario, seed=original.seed, actions=original.injected()))
 
     def ticks_with(self, others: Mapping[Action, Action]) -> Iterator[ComputedTick]:

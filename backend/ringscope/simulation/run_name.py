@@ -105,7 +105,8 @@ class RunName:
         return node_code(cast(Code, self.node or self.source))
 
     def _with_node(self) -> Scenario:
-        source, is_by_name = self.source, _is_example_name(self.node)
+        source = self.source
+        is_by_name = _is_example_name(self.node)
         if isinstance(source, Named):
             if _is_example_name(source) and not self.node:
                 return self._scenario_of_example()
@@ -136,7 +137,8 @@ class RunName:
         from ringscope.nodes.loading.versions import find_versions
         from ringscope.scenario.with_node import scenario_of
 
-        code, versions = self._code, find_versions(self._code)
+        code = self._code
+        versions = find_versions(self._code)
         rules = SETTINGS["RULES"].read(str(self.rules or NEWEST_RULES))
         if versions and rules < NEWEST_RULES:
             code = find_node(versions.since(rules)[0])

@@ -170,10 +170,12 @@ def take_snapshot(
     `peers` has the state of each peer, and the tick in which that state began. `ages` says whether
     to include the matrix of heartbeat ages.
     """
-    group, cache = host.group, key_cache or KeyViewCache()
+    group = host.group
+    cache = key_cache or KeyViewCache()
     keys = cache.views(host, KEYS_SHOWN)
     now = tick - 1
-    block, of_peer = _block(group.size), group.placement.positions.of_peer
+    block = _block(group.size)
+    of_peer = group.placement.positions.of_peer
     known_by, suspected_by, square = _read_lists(group, now, block, ages)
     views = [
         PeerView(
@@ -233,8 +235,11 @@ def _read_lists(
     3. The matrix of heartbeat ages, or None if `with_ages` is False. Each cell covers `block`
        observers and `block` members.
     """
-    known_by, suspected_by = np.zeros(group.size, np.int64), np.zeros(group.size, np.int64)
-    down, rows, squares = group.state == DOWN, block * max(1, _ROWS_PER_CHUNK // block), []
+    known_by = np.zeros(group.size, np.int64)
+    suspected_by = np.zeros(group.size, np.int64)
+    down = group.state == DOWN
+    rows = block * max(1, _ROWS_PER_CHUNK // block)
+    squares = []
     behind = now - group.last_turn
     behind[down] = 0
     latest = max(now, 0)  # A filler for entries that must not be the oldest in their block.
@@ -382,7 +387,9 @@ class KeyViewCache:
             self._views = {}
         by_value = not host.capabilities.has_versions
         self._keys = self._keys or sorted(self.newest)
-        known, ring, positions = self._views.get, self._ring, group.placement.positions
+        known = self._views.get
+        ring = self._ring
+        positions = group.placement.positions
         keys = self._keys[:most]
         return [known(key) or self._view(key, ring, positions, by_value) for key in keys]
 
@@ -390,7 +397,8 @@ class KeyViewCache:
         """Update the cached copies from `nodes`, and return the keys whose copies have changed."""
         changed: dict[str, None] = {}
         for peer, node in enumerate(nodes, start=1):
-            before, copies = self._seen.get(peer, {}), node.copies
+            before = self._seen.get(peer, {})
+            copies = node.copies
             if copies == before:
                 continue
             # Comparing by identity in `map` is much faster than a loop over all keys.
@@ -412,7 +420,9 @@ class KeyViewCache:
         return list(changed)
 
     def _view(self, key: str, ring: Ring, positions: Positions, by_value: bool) -> KeyView:
-        newest, fresh, stale = self.newest[key], list[int](), list[int]()
+        newest = self.newest[key]
+        fresh = list[int]()
+        stale = list[int]()
         for peer, copy in sorted(self._holders[key].items()):
             is_newest = copy.value == newest.value if by_value else copy == newest
             if is_newest:

@@ -25,7 +25,8 @@ class Strikes:
 
     def __init__(self, network: EmulNet, emit: Callable[[AnyEvent], None]) -> None:
         self.awaited: dict[LastingFault, MessageTest] = {}
-        self._network, self._emit = network, emit
+        self._network = network
+        self._emit = emit
         self._struck: set[LastingFault] = set()
 
     def expect(self, fault: LastingFault, key: int, effect: Effect, peers: Column) -> None:

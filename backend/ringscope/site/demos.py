@@ -12,7 +12,8 @@ from ringscope.server.storage.stored_run import new_run
 
 def start_demo(server: Services, name: str) -> Session:
     """Return the demo run of the scenario `name`, creating it if it is missing or outdated."""
-    run, inputs = f"demo-{name}", server.library.run_inputs(server.library.find(name).text, name)
+    run = f"demo-{name}"
+    inputs = server.library.run_inputs(server.library.find(name).text, name)
     if stored := server.storage.run(run):
         if stored.inputs == inputs:
             return server.runs.find(run)

@@ -55,7 +55,8 @@ def all_kernels() -> Iterator[Any]:
     """
     package = Path(__file__).parents[1]
     for path in sorted(package.rglob("*.py")):
-        source, parts = path.read_text("utf-8"), path.relative_to(package).with_suffix("").parts
+        source = path.read_text("utf-8")
+        parts = path.relative_to(package).with_suffix("").parts
         if parts[0] != "benchmarks":
             for definition in source.split("\n@kernel\ndef ")[1:]:
                 module = import_module(".".join(("ringscope", *parts)))
@@ -87,7 +88,8 @@ class _Translator:
     """Translates one Python function to JavaScript. Variables get a "$" to avoid reserved words."""
 
     def __init__(self, function: Any, names: dict[Any, str]) -> None:
-        self._function, self._names = function, names
+        self._function = function
+        self._names = names
         self._locals: tuple[str, ...] = function.__code__.co_varnames
 
     def function(self) -> str:
@@ -95,7 +97,8 @@ class _Translator:
         assert isinstance(tree, ast.FunctionDef)
         if tree.args.defaults:
             raise self._unknown(tree.args)
-        variables, count = [f"${name}" for name in self._locals], len(tree.args.args)
+        variables = [f"${name}" for name in self._locals]
+        count = len(tree.args.args)
         return (
             f"function {self._names[self._function]}({', '.join(variables[:count])}) {{\n"
             f"let {', '.join(['value', *variables[count:]])};\n{self._block(tree.body)}}}"
@@ -105,7 +108,8 @@ class _Translator:
         return "".join(f"{self._statement(statement)}\n" for statement in statements)
 
     def _statement(self, node: ast.stmt) -> str:
-        value, block = self._value, self._block
+        value = self._value
+        block = self._block
         match node:
             case ast.Expr(ast.Constant()):
                 return ""
@@ -205,7 +209,8 @@ class _Translator:
             return json.dumps(found)
         if isinstance(found, type) and (fields := ", ".join(getattr(found, "_fields", ()))):
             return f"(({fields}) => ({{{fields}}}))"
-        known, found = _FUNCTIONS | self._names, getattr(found, "py_func", found)
+        known = _FUNCTIONS | self._names
+        found = getattr(found, "py_func", found)
         if callable(found) and found in known:
             return known[found]
         raise self._unknown(node)

@@ -16,7 +16,8 @@ _GRACE_SECONDS = 5
 _POLL_SECONDS = 0.1
 #: The Windows exit codes for exceeding the time limit (ERROR_NOT_ENOUGH_QUOTA, as a job object
 #: uses) and the memory limit (ERROR_COMMITMENT_LIMIT).
-_EXIT_OUT_OF_TIME, _EXIT_OUT_OF_MEMORY = 1816, 1455
+_EXIT_OUT_OF_TIME = 1816
+_EXIT_OUT_OF_MEMORY = 1455
 #: The connection limit on Windows, where eventlet uses `select`, which fails beyond 512 sockets. A
 #: socket that is both read and written counts twice, and the workers need some sockets too.
 _WINDOWS_CONNECTIONS = 200

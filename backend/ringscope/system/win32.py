@@ -15,8 +15,11 @@ _kernel = ctypes.WinDLL("kernel32", use_last_error=True)
 _kernel.CreateJobObjectW.restype = _kernel.OpenProcess.restype = HANDLE
 
 _THIS_PROCESS = _WAIT_FOR_CALLBACKS = HANDLE(-1)
-_SYNCHRONIZE, _FOR_EVER = 0x100000, DWORD(0xFFFFFFFF)
-_EXTENDED_LIMITS, _LIMIT_TIME, _LIMIT_MEMORY = 9, 0x2, 0x100
+_SYNCHRONIZE = 0x100000
+_FOR_EVER = DWORD(0xFFFFFFFF)
+_EXTENDED_LIMITS = 9
+_LIMIT_TIME = 0x2
+_LIMIT_MEMORY = 0x100
 _TICKS_PER_SECOND = 10_000_000
 
 
@@ -123,7 +126,8 @@ def signalling(number: int, milliseconds: int) -> Iterator[None]:
     A system timer calls `PyErr_SetInterruptEx`, which does not need the interpreter lock. A Python
     thread would have to wait for that lock, which a regular expression holds while it matches.
     """
-    timer, interrupt = HANDLE(), ctypes.pythonapi.PyErr_SetInterruptEx
+    timer = HANDLE()
+    interrupt = ctypes.pythonapi.PyErr_SetInterruptEx
     every = milliseconds, milliseconds
     _checked(
         _kernel.CreateTimerQueueTimer(byref(timer), None, interrupt, c_void_p(number), *every, 0)

@@ -61,7 +61,8 @@ def find_required_replicas(record: RunRecord, tick: int) -> PropertySummary | No
 
     Returns None otherwise, and if the peers show no copies.
     """
-    scenario, copies = record.scenario, record.copies_before(tick)
+    scenario = record.scenario
+    copies = record.copies_before(tick)
     if not (copies.has_keys and follows_assignment(record)):
         return None
     if "replicas" in (scenario.capabilities.properties or ()):

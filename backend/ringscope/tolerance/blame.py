@@ -189,7 +189,8 @@ def _check_again(
     Both sequences must have the same length.
     """
     monitor, observers = new_monitor(scenario)
-    trackers, properties = EventDispatcher(observers[:-1]), EventDispatcher([monitor])
+    trackers = EventDispatcher(observers[:-1])
+    properties = EventDispatcher([monitor])
     for event, seen in zip(events, shown, strict=True):
         trackers.dispatch([event])
         properties.dispatch([seen])
@@ -214,7 +215,8 @@ class _DirtyReads:
                 self._on_event(event)
 
     def _on_event(self, event: OperationStarted | OperationEnded) -> None:
-        kind, write = OPERATIONS[event.kind], (event.key, event.value)
+        kind = OPERATIONS[event.kind]
+        write = (event.key, event.value)
         if isinstance(event, OperationStarted):
             if kind.stores:
                 self._writes[write] = self._writes.get(write, 0) + 1

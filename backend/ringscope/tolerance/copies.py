@@ -77,7 +77,8 @@ class CopyWatcher:
         rings = self._membership.rings()
         if self._has_lists and rings.numbers.count(rings.expected) < len(rings.numbers):
             self._wrong_ring_ticks.add(tick)
-        keys, self._used = [*self._copies.changes(), *self._used], []
+        keys = [*self._copies.changes(), *self._used]
+        self._used = []
         if not keys:
             return
         for key in keys:

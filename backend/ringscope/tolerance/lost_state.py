@@ -38,8 +38,10 @@ def find_excess_loss(scenario: Scenario, events: Iterable[AnyEvent]) -> int | No
     A peer loses its state if it crashes and uses no disk, or if it restarts without its disk. A
     peer that leaves has time to hand its state over, so it only makes the group smaller.
     """
-    group, is_diskless = set(range(1, scenario.peers + 1)), crash_loses_state(scenario)
-    crashed, lost = set[int](), set[int]()
+    group = set(range(1, scenario.peers + 1))
+    is_diskless = crash_loses_state(scenario)
+    crashed = set[int]()
+    lost = set[int]()
     for event in [event for event in events if type(event) in _CHANGES_OF_PEERS]:
         match event:
             case PeerFailed(peer=peer) if is_diskless:

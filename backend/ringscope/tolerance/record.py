@@ -65,7 +65,8 @@ class RunRecord:
     """
 
     def __init__(self, scenario: Scenario, *, is_course_test: bool) -> None:
-        self.scenario, self.is_course_test = scenario, is_course_test
+        self.scenario = scenario
+        self.is_course_test = is_course_test
         self.events: list[AnyEvent] = []
         self._full_at: int | None = None  # The tick in which `MAX_EVENTS` was exceeded.
         self.outline: list[AnyEvent] = []

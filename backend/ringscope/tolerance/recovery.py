@@ -43,7 +43,8 @@ def list_doubts(
     record: RunRecord, properties: Sequence[PropertySummary], tick: int
 ) -> Iterator[Doubt]:
     """Yield the reasons why the run proves too little after `tick` ticks, the main one first."""
-    scenario, faults = record.scenario, record.faults_before(tick)
+    scenario = record.scenario
+    faults = record.faults_before(tick)
     by_name = {summary.name: summary for summary in properties}
     if outside := by_name.get("assumptions"):
         yield Doubt(as_clause(outside.text), outside.name)

@@ -43,7 +43,8 @@ class RunBlame:
     """Finds the violations of a recorded run, each with its exemption if it has one."""
 
     def __init__(self, record: RunRecord) -> None:
-        self._record, self._scenario = record, record.scenario
+        self._record = record
+        self._scenario = record.scenario
         self._follows_assignment = follows_assignment(record)
         self._latest: dict[str, _Examined] = {}  # by property
         self._first_violations: dict[str, Violation | None] = {}
@@ -79,7 +80,8 @@ class RunBlame:
         return bool(first and first.excuse)
 
     def _find_first(self, summary: PropertySummary) -> Violation | None:
-        name, first = summary.name, summary.violated_at
+        name = summary.name
+        first = summary.violated_at
         if first is None or name not in RECOVERING_PROPERTIES:
             return None
         if name not in self._first_violations:
@@ -141,7 +143,8 @@ class RunBlame:
         return self._first_invented is not None and self._first_invented.tick < tick
 
     def _examine(self, violation: Violation, tick: int) -> Iterator[Violation]:
-        run, copies = self._evidence(tick), self._record.copies_before(tick)
+        run = self._evidence(tick)
+        copies = self._record.copies_before(tick)
         if violation.property == "replicas" and copies.has_keys and self._follows_assignment:
             return examine_missing_copies(violation, run, copies)
         found = with_hidden_violations(violation, run, self._excuses_for(violation, run))
@@ -155,7 +158,8 @@ class RunBlame:
         The test crashes more peers than a Python node tolerates by default, but a store has to
         survive that. So lost state counts only if an added fault has crashed a holder of the key.
         """
-        names, record = excuses_of(self._scenario), self._record
+        names = excuses_of(self._scenario)
+        record = self._record
         if LOST_STATE not in names or not self._follows_assignment:
             return names
         copies = (event for event in run.events if type(event) is CopyStored)

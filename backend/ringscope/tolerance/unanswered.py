@@ -89,7 +89,8 @@ class _Causes(NamedTuple):
     counts: Callable[[Incident], bool]
 
     def find_direct_limit(self) -> Limit | None:
-        started, coordinator = self.started, self.started.coordinator
+        started = self.started
+        coordinator = self.started.coordinator
         if self._was_down(coordinator):
             return Limit("coordinator-down", f"its coordinator, peer {coordinator}, went down")
         obstacles = [
@@ -131,7 +132,9 @@ class _Causes(NamedTuple):
         )
 
     def find_recovery_limit(self) -> Limit | None:
-        started, faults, scenario = self.started, self.faults, self.faults.scenario
+        started = self.started
+        faults = self.faults
+        scenario = self.faults.scenario
         running = len(faults.presence.running)
         if running < started.quorum and any(map(self._was_down, faults.presence.down)):
             clause = f"it needs {started.quorum} replicas, but the group had shrunk to {running}"
@@ -156,7 +159,8 @@ class _Causes(NamedTuple):
         return Limit("recovery-time", clause) if self._has_recent_fault(ticks) else None
 
     def _was_down(self, peer: int) -> bool:
-        first, last = self.started.tick, self.ended.tick
+        first = self.started.tick
+        last = self.ended.tick
         absence = self.faults.incidents.last(peer, last, *ABSENCES)
         return absence is not None and absence.is_active(first, last) and self.counts(absence)
 

@@ -48,7 +48,8 @@ def as_clause(text: str) -> str:
 
 def describe_active_fault(incident: Incident) -> str:
     """Say that a lasting fault keeps the peers from recovering, and when or how it ends."""
-    name, until = name_faults([incident]), getattr(incident.fault, "until", None)
+    name = name_faults([incident])
+    until = getattr(incident.fault, "until", None)
     if until is None:
         return f"the {name} is still active. End it to see whether the peers recover."
     return f"the {name} lasts until tick {until}."

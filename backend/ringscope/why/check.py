@@ -63,7 +63,8 @@ Advise: TypeAlias = Callable[[RunInputs, str], Sequence[Cause]]
 #: The most actions that are searched for a cause. More would need too many reruns.
 _MAX_ACTIONS = 40
 #: The most log lines or crashes, and the most defects, that an explanation lists.
-_MAX_LISTED, _MAX_DEFECTS = 4, 2
+_MAX_LISTED = 4
+_MAX_DEFECTS = 2
 #: The properties that state that the member lists are correct.
 _LIST_PROPERTIES = ("completeness", "accuracy")
 
@@ -75,9 +76,11 @@ class _GradedRun:
     """
 
     def __init__(self, rerun: Rerun, is_final: bool) -> None:
-        self.rerun, self._is_final = rerun, is_final
+        self.rerun = rerun
+        self._is_final = is_final
         self.events = [event for span in rerun.spans() for event in span.events]
-        self.incidents, self.operations = IncidentTracker(), OperationTracker()
+        self.incidents = IncidentTracker()
+        self.operations = OperationTracker()
         self.pairs = PairTracker(self.incidents)
         EventDispatcher([self.incidents, self.operations, self.pairs]).dispatch(self.events)
         self.checks = self._graded(self.events)
@@ -97,9 +100,11 @@ class _GradedRun:
 
     def with_provisional_result(self, check: Check) -> Check:
         """Return the undecided `check` as its row in the dashboard shows it."""
-        scenario, until = self.rerun.scenario, self.rerun.until
+        scenario = self.rerun.scenario
+        until = self.rerun.until
         log = DebugLog(store=scenario.crud_test is not None)
-        live, history = LiveChecks(scenario, log), HistoryBuilder(scenario.placement)
+        live = LiveChecks(scenario, log)
+        history = HistoryBuilder(scenario.placement)
         EventDispatcher([log, history, *live.observers]).dispatch(self.events)
         results = evaluate_rules(scenario, log.lines)
         sections = sections_after(scenario, results, until)
@@ -107,7 +112,8 @@ class _GradedRun:
         return next(shown for shown in (*mp1.checks, *mp2.checks) if shown.id == check.id)
 
     def _graded(self, events: Sequence[AnyEvent]) -> dict[str, Check]:
-        scenario, until = self.rerun.scenario, self.rerun.until
+        scenario = self.rerun.scenario
+        until = self.rerun.until
         log = DebugLog(store=scenario.crud_test is not None)
         EventDispatcher([log]).dispatch(events)
         tick = None if self._is_final or until >= scenario.ticks else until
@@ -342,7 +348,8 @@ def _operation_chain(run: _GradedRun, operation: OperationView, has_causes: bool
         )
         return _Chain([behind], without_roots(steps), (), operation)
     outcome = outcome_of(traced, Causes([], []))
-    detail, steps = outcome.summary(), without_roots(outcome.between())
+    detail = outcome.summary()
+    steps = without_roots(outcome.between())
     summary = OperationBehind(
         detail.tick, detail.peers, operation.transaction, started.asked, detail
     )

@@ -171,7 +171,8 @@ class _HeartbeatDetection(FoundDetection):
         blocked newer heartbeats. Faults that blocked the observer's own gossip count too, because
         other peers then remove the observer and stop gossiping to it.
         """
-        incidents, tick = self._incidents, self._tick
+        incidents = self._incidents
+        tick = self._tick
         down = incidents.last(self._member, tick, "crashed", "left")
         near = [down] if down is not None and down.began > self._reached else []
         near += [
@@ -196,7 +197,8 @@ class _HeartbeatDetection(FoundDetection):
 
         `part` is the role of the step in the explanation, such as "root".
         """
-        observer, member = self._observer, self._member
+        observer = self._observer
+        member = self._member
         tick = min(self._last_heartbeat_tick + 1, self._tick)
         about = ((observer,), observer, member)
         fates = partial(self._incidents.fates, until=self._tick)
@@ -217,7 +219,8 @@ class _HeartbeatDetection(FoundDetection):
         Either the peers that had one mostly suspected or had removed its receiver, or it was
         chance.
         """
-        observer, heartbeats = self._observer, self._heartbeats
+        observer = self._observer
+        heartbeats = self._heartbeats
         chances = [
             (peer, tick)
             for tick in range(self._last_heartbeat_tick, self._tick)

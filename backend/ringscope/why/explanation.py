@@ -27,7 +27,8 @@ _SIGNS = {"root": "*", "cause": " ", "missing": "x", "effect": ">"}
 #: Essential steps may exceed this limit.
 SCREEN_WORDS = 150
 #: Priorities for printing when not everything fits: of steps by their sign, and of notes.
-_WEIGHTS, _NOTE_WEIGHT = {"*": 6, ">": 5, "?": 3, "x": 2, " ": 1}, 4
+_WEIGHTS = {"*": 6, ">": 5, "?": 3, "x": 2, " ": 1}
+_NOTE_WEIGHT = 4
 
 
 class MessageRef(msgspec.Struct, frozen=True):
@@ -174,7 +175,8 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     def _repr_html_(self) -> str:
         from html import escape
 
-        headline, draw = self.headline or self.answer, vars(self).get("draw")
+        headline = self.headline or self.answer
+        draw = vars(self).get("draw")
         exact = f"<p>{escape(self.answer)}</p>" if self.answer != headline else ""
         steps = [step for step in self.steps if step.importance != "detail"]
         # Without these classes, Jupyter takes what is between two dollar signs for a formula.

@@ -26,7 +26,8 @@ class HeartbeatHistory:
 
     def on_tick(self, tick: ComputedTick) -> None:
         """Record the heartbeats that peers know after `tick`, and the heartbeats sent in it."""
-        group, column = tick.cluster.group, self.member - 1
+        group = tick.cluster.group
+        column = self.member - 1
         exists = self.member <= group.size  # The member may join only later.
         self._known.append(group.heartbeat[:, column].copy() if exists else _NO_PEERS)
         self._reported.append(group.reports(tick.number)[:, column].copy() if exists else _NO_PEERS)
@@ -93,7 +94,8 @@ class HeartbeatHistory:
                 in_time, key=lambda carrier: (carrier.arrival, -carrier.tick, -carrier.number)
             )
             route.append(latest)
-            peer, tick = latest.source, latest.tick
+            peer = latest.source
+            tick = latest.tick
         return route[::-1]
 
 

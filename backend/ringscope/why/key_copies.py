@@ -29,7 +29,9 @@ from ringscope.why.nodes.handler_steps import call_steps
 from ringscope.why.nodes.story import story_ticks
 
 #: The most steps about changes of copies, about missing messages, and about handler calls.
-_CHANGES, _MISSING, _CALLS = 5, 2, 2
+_CHANGES = 5
+_MISSING = 2
+_CALLS = 2
 
 
 class WhyKey(msgspec.Struct, frozen=True, tag=True):
@@ -185,7 +187,9 @@ class KeyCopies:
         def select(event: MessagesSent) -> list[int]:
             return [number for number, keys in enumerate(event.keys) if self._key in keys]
 
-        tracker, sent, received = MessageTracker(select), [], set()
+        tracker = MessageTracker(select)
+        sent = []
+        received = set()
         for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
             messages = tracker.on_tick(tick)
             sent += messages.sent

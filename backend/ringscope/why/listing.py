@@ -30,7 +30,8 @@ from ringscope.why.nodes.node_detection import last_update_step
 from ringscope.why.nodes.story import place_of, story_ticks
 
 #: The most list changes that get a step, and the most handler calls in a join attempt's chain.
-_CHANGES, _TRAIL = 4, 4
+_CHANGES = 4
+_TRAIL = 4
 #: A peer's attempt to join is traced for this many ticks after its start.
 _JOINING_TICKS = 20
 
@@ -53,7 +54,8 @@ class WhyListed(msgspec.Struct, frozen=True, tag=True):
         """
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         listing = Listing(rerun, self.observer, self.member, until - 1)
-        state, roots = listing.state, listing.roots()
+        state = listing.state
+        roots = listing.roots()
         lists = "list" if state.is_listed else "not list"
         question = f"Why does peer {self.observer} {lists} peer {self.member}?"
         steps = in_order(incident_steps(roots), listing.between())
@@ -92,7 +94,10 @@ class Listing:
             raise QueryError("the peers of this run have no member lists")
         if observer == member:
             raise QueryError("choose two different peers")
-        self._rerun, self._observer, self._member, self._last = rerun, observer, member, last
+        self._rerun = rerun
+        self._observer = observer
+        self._member = member
+        self._last = last
         self._incidents = CauseTracker()
         changes = []
         for tick in rerun.ticks(last + 1):
@@ -146,7 +151,8 @@ class Listing:
     def _is_so_without(self, actions: Actions) -> bool:
         for tick in self._rerun.spans_without(actions, self._last, self._last + 1):
             if tick.number == self._last:
-                cluster, pair = tick.cluster, (self._observer - 1, self._member - 1)
+                cluster = tick.cluster
+                pair = (self._observer - 1, self._member - 1)
                 if max(pair) >= cluster.size or cluster.state_of(self._observer) == "failed":
                     break
                 return bool(cluster.group.last_seen[pair] >= 0) == self.state.is_listed
@@ -252,7 +258,8 @@ class Listing:
     @cached_property
     def _missing(self) -> MissingMessages:
         """The messages of an attempt to join that did not arrive."""
-        ticks, peer = self._joining, self._newcomer
+        ticks = self._joining
+        peer = self._newcomer
         if self._handlers or not ticks:
             sent = [
                 message
@@ -269,7 +276,9 @@ class Listing:
             links = zip(event.sources, event.targets, strict=True)
             return [number for number, link in enumerate(links) if peer in link]
 
-        tracker, tracked, received = MessageTracker(select), [], set()
+        tracker = MessageTracker(select)
+        tracked = []
+        received = set()
         for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
             messages = tracker.on_tick(tick)
             tracked += messages.sent

@@ -102,7 +102,8 @@ class _Delivery:
             raise QueryError(str(error)) from None
         scenario = rerun.scenario
         self._incidents = CauseTracker()
-        self._rerun, self._until = rerun, rerun.until
+        self._rerun = rerun
+        self._until = rerun.until
         self._kinds = {kind.name: kind for kind in PROTOCOLS[scenario.membership].kinds}
         self._operations = rerun.cache.operations
         self._sent: Row = np.empty(0, np.int64)
@@ -239,7 +240,8 @@ class _Delivery:
 
     def _react(self, message: TracedMessage, tick: ComputedTick) -> Iterator[AnyFact]:
         """Yield facts on how the built-in store reacted to a message that arrived in `tick`."""
-        peer, content = message.target, self._content
+        peer = message.target
+        content = self._content
         if message.transaction == 0:
             for how, other in self._react_to_hand_over(message, tick):
                 yield TargetReacted(tick.number, (peer,), message.id, how, other)
@@ -279,7 +281,8 @@ class _Delivery:
         Each item is a code for the reaction and a number, which is 0 if the code needs none. For
         example, `("passed-on", 3)` means that the receiver forwarded the message to peer 3.
         """
-        peer, node = message.target, tick.cluster.store_node(message.target)
+        peer = message.target
+        node = tick.cluster.store_node(message.target)
         sent = tick.cluster.network.store_sent
         back = {content.kind for *ends, content in sent if ends == [peer, message.source]}
         match self._content:
@@ -358,7 +361,8 @@ class _Delivery:
 
     def _store_changes(self) -> Iterator[AnyFact]:
         """Yield facts on what the receiver did with a message of the built-in store."""
-        message, target = self._message, self._message.target
+        message = self._message
+        target = self._message.target
         content = self._content
         carried = set(content.copies) if isinstance(content, COPY_MESSAGE_TYPES) else set()
         if isinstance(content, WriteRequest):

@@ -20,7 +20,8 @@ class MissingMessages:
     """
 
     def __init__(self, messages: Iterable[TracedMessage], causes: CauseTracker, until: int) -> None:
-        self._causes, self._until = causes, until
+        self._causes = causes
+        self._until = until
         self.incidents: list[Incident] = []
         self._by_fate: dict[MessagesMissed, list[TracedMessage]] = defaultdict(list)
         for message in sorted(messages, key=lambda message: message.tick):

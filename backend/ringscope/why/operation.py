@@ -20,7 +20,8 @@ from ringscope.why.traced_operation import TracedOperation, TracedRun
 
 #: The work budget, in ticks, for the reruns that explain many operations at once (a second or two).
 #: A story has few scenes and needs their causes, so it gets `_SHARED_RUNS` whole runs in addition.
-_SHARED_WORK, _SHARED_RUNS = 30_000, 8
+_SHARED_WORK = 30_000
+_SHARED_RUNS = 8
 #: Computing a tick of users' nodes costs about as much as this many ticks of the built-in store.
 _NODE_SLOWDOWN = 4
 
@@ -79,8 +80,10 @@ def _answer_all(
 
 
 def _explanation(traced: TracedOperation) -> Explanation:
-    started, ended = traced.started, traced.ended
-    number, key = started.transaction, started.key
+    started = traced.started
+    ended = traced.ended
+    number = started.transaction
+    key = started.key
     operation = f"operation {number} ({started.asked} through peer {started.coordinator})"
     if ended is None:
         fact, steps = running_operation(traced)

@@ -103,7 +103,8 @@ def _trace_lineages(
     from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 
     watched = operation_ticks(wanted, timeout)
-    handlers, operations = HandlerTracker(watched), OperationTracker()
+    handlers = HandlerTracker(watched)
+    operations = OperationTracker()
     for tick in handlers.ticks(rerun, max(watched) + 1):
         for event in tick.events:
             operations.on_event(event)

@@ -29,7 +29,8 @@ def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
 
     Returns an empty string if `lines` is empty, or if no `.conf` file can express the run.
     """
-    scenario, text = inputs.scenario, inputs.conf
+    scenario = inputs.scenario
+    text = inputs.conf
     actions = [*scenario.timeline, *inputs.actions]
     if not set(lines) <= set(map(str, actions)):
         test = course_timeline(scenario, inputs.seed)

@@ -78,12 +78,16 @@ class ExplainedOutcome(ABC):
     def __init__(
         self, traced: TracedOperation, found: Causes | None = None, is_stuck: bool = False
     ) -> None:
-        ended, run = traced.ended, traced.run
+        ended = traced.ended
+        run = traced.run
         assert ended is not None
-        self._traced, self._ended, self._run = traced, ended, run
+        self._traced = traced
+        self._ended = ended
+        self._run = run
         self._id = run.calls.ids[ended.transaction]
         wrong = run.calls.checked_answers(ended.key).wrong if run.is_linearizable else {}
-        self.wrong, self.is_stuck = wrong.get(ended.transaction), is_stuck
+        self.wrong = wrong.get(ended.transaction)
+        self.is_stuck = is_stuck
         self._given = None
         if found is not None:
             self._given = found._replace(roots=run.incidents.find_equivalents(found.roots))
@@ -114,7 +118,8 @@ class ExplainedOutcome(ABC):
 
     def summary(self) -> OutcomeFact:
         """Return the one fact that best says what decided the operation's outcome."""
-        ended, wrong = self._ended, self.wrong
+        ended = self._ended
+        wrong = self.wrong
         if ended.outcome == "lost":
             return CoordinatorLost(ended.tick, (ended.coordinator,), ended.transaction)
         if wrong is None:
@@ -158,7 +163,8 @@ class ExplainedOutcome(ABC):
 
     def effect(self) -> ClientGot:
         """Return the fact that states which result the client got."""
-        ended, started = self._ended, self._traced.started
+        ended = self._ended
+        started = self._traced.started
         got = shown_result(started, ended.outcome, ended.value) if self.wrong else ""
         about = ended.transaction, ended.outcome, got
         return ClientGot(ended.tick, (ended.coordinator,), *about, logged=ended.logged)
@@ -195,8 +201,10 @@ class ExplainedOutcome(ABC):
             return self._given
         if self._is_plain:
             return Causes([], [])
-        first, last = self._started, self._ended.tick
-        near, every = self._suspects(), self._traced.incidents.until(last)
+        first = self._started
+        last = self._ended.tick
+        near = self._suspects()
+        every = self._traced.incidents.until(last)
         # Most refusals are not caused by a fault, and the full search costs one rerun per action.
         # So if the work budget is limited, try the cheap search first.
         happens = cache(self._is_as_bad_without)
@@ -254,7 +262,8 @@ class ExplainedOutcome(ABC):
         return self._is_as_bad(calls, silence_is_better=not all_have_impact(actions, "starts"))
 
     def _is_as_bad(self, calls: CallTracker, silence_is_better: bool = False) -> bool:
-        other, ended = calls.find(self._id), self._ended
+        other = calls.find(self._id)
+        ended = self._ended
         if other is None:
             return True
         if self.wrong:
@@ -331,7 +340,8 @@ class ExplainedOutcome(ABC):
         They are found by rerunning with the disks kept (`KEEP`) in the last few restarts. Both
         lists are empty if that does not help, or if no crash is to blame.
         """
-        last, capabilities = self._ended.tick, self._run.rerun.scenario.capabilities
+        last = self._ended.tick
+        capabilities = self._run.rerun.scenario.capabilities
         is_by_crash = any(incident.kind == "crashed" for incident in self._faults)
         is_good = self._ended.outcome == "success" and not self.wrong
         restarts = list(filter(lost_disk, self._traced.incidents.until(last)))
@@ -383,7 +393,8 @@ class ExplainedOutcome(ABC):
 
     def _without_faults(self) -> Iterator[AnyFact]:
         """Describe how the operation ends in a rerun without the faults blamed for its outcome."""
-        other, ended = self.causes.otherwise, self._ended
+        other = self.causes.otherwise
+        ended = self._ended
         if other is None or other.outcome is None or other.ended is None:
             return
         about = other.ended, (), lines_of(self._faults), ended.transaction, other.outcome

@@ -16,7 +16,9 @@ from ringscope.why.explanation import Explanation, ExplanationStep, new_step
 from ringscope.why.facts.programs import PeerPrinted, SystemObserved
 
 #: The most steps that show printed output, the most lines per step, and the most observations.
-_STEPS, _LINES, _OBSERVATIONS = 4, 2, 3
+_STEPS = 4
+_LINES = 2
+_OBSERVATIONS = 3
 
 
 def with_output(explanation: Explanation, rerun: Rerun) -> Explanation:

@@ -99,11 +99,14 @@ class ExplainedViolation:
             raise QueryError(
                 f"this run has no property {name[:40]!r}; its properties are {', '.join(known)}"
             )
-        self._rerun, self._name, self._incidents = rerun, name, CauseTracker()
+        self._rerun = rerun
+        self._name = name
+        self._incidents = CauseTracker()
         change, events = self._check_property(rerun.spans(), self._incidents)
         if change is None or change.standing != "violated":
             raise QueryError(f"{name} is not violated in the first {rerun.until} ticks")
-        self.tick, self._verdict = change.tick - 1, change
+        self.tick = change.tick - 1
+        self._verdict = change
         self._transaction = change.transaction or 0
         if not self._transaction and name == "progress":
             self._transaction = self._last_timeout(events)
@@ -122,7 +125,8 @@ class ExplainedViolation:
 
         None if the violation is of another kind.
         """
-        code, is_invariant = self._rerun.scenario.code, self._name == "invariant"
+        code = self._rerun.scenario.code
+        is_invariant = self._name == "invariant"
         if self._verdict.kind not in ("false-claim", "relapse"):
             return None
         assert code is not None
@@ -144,7 +148,8 @@ class ExplainedViolation:
         hide the causes. So if none are found, the search repeats with reruns that stop before that
         fault.
         """
-        rerun, every = self._rerun, self._incidents.until(self.tick)
+        rerun = self._rerun
+        every = self._incidents.until(self.tick)
         active = [incident for incident in every if incident.is_active(self.tick, self.tick)]
         actions = [*rerun.scenario.timeline, *rerun.injected]
         later = (
@@ -161,7 +166,8 @@ class ExplainedViolation:
 
     def explanation(self) -> Explanation:
         """Return the full explanation of the violation, as the query `WhyProperty` gives it."""
-        roots, verdict = self.causes.roots, self._verdict
+        roots = self.causes.roots
+        verdict = self._verdict
         violated = PropertyViolated(
             self.tick, verdict.peers, self._name, verdict.text,
             verdict.kind, verdict.key or "", verdict.claim, verdict.place,
@@ -205,7 +211,9 @@ class ExplainedViolation:
         return incident_steps(stops[-_MAX_STOPS:], "cause")
 
     def _subject(self) -> _Subject:
-        rerun, verdict, tick = self._rerun, self._verdict, self.tick
+        rerun = self._rerun
+        verdict = self._verdict
+        tick = self.tick
         if self._transaction:
             return self._operation()
         if found := self.counterexample:
@@ -248,7 +256,8 @@ class ExplainedViolation:
 
     def _pair(self) -> tuple[int, int] | None:
         """Return peers (a, b) such that a's member list wrongly has or lacks b, or else None."""
-        kind, peers = self._verdict.kind, self._verdict.peers
+        kind = self._verdict.kind
+        peers = self._verdict.peers
         if kind == "still-listed" and self._is_outsider(peers[1]):
             return peers[1], peers[0]
         if kind in ("unlisted", "still-listed"):
@@ -303,7 +312,8 @@ class ExplainedViolation:
         Returns the latest verdict or None, and the events of the span with the violation, if any.
         """
         monitor, needed = new_monitor(self._rerun.scenario, only=self._name)
-        dispatcher, last = EventDispatcher(needed), None
+        dispatcher = EventDispatcher(needed)
+        last = None
         for span in spans:
             known = len(monitor.changes)
             dispatcher.dispatch(span.events)

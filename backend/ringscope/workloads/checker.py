@@ -103,10 +103,12 @@ class Checker:
         if not operation.is_answered:
             return None
         with self._workload.running("judge"):
-            reason, others = self._model.judge(operation), []
+            reason = self._model.judge(operation)
+            others = []
             match reason:
                 case (str(sentence), Operation() as other):
-                    reason, others = sentence, [other]
+                    reason = sentence
+                    others = [other]
             if reason is not None and not isinstance(reason, str):
                 raise TypeError(
                     f"it returned {reason!r}; return a sentence that describes the mistake, or "
@@ -117,7 +119,8 @@ class Checker:
         self._judged += not self._workload.has_idle_judge
         # A single id is always unique, so it proves nothing.
         if self._judged > 1 or not issubclass(self._workload.cls, UniqueIds):
-            self.checked, self.has_shown_write = self._judged, True
+            self.checked = self._judged
+            self.has_shown_write = True
         return None
 
     def order(self) -> Sequence[int]:

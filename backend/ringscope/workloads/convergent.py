@@ -46,7 +46,8 @@ class Converges(Checker):
         self._begin_calm(None)
 
     def _begin_calm(self, since: int | None) -> None:
-        self._calm_since, self._looked_at = since, 0
+        self._calm_since = since
+        self._looked_at = 0
         self._due: list[Operation] = []
         self._due_writes: list[Operation] = []
         #: The peers that gave due answers, by read request. The key "" stands for all writes.
@@ -66,7 +67,8 @@ class Converges(Checker):
         A wrong read is a mistake. So is a refusal, if the run has been fault-free for
         `conditions.patience` ticks.
         """
-        since, horizon = conditions.calm_since, operation.started - conditions.patience
+        since = conditions.calm_since
+        horizon = operation.started - conditions.patience
         is_calm = since is not None and since <= horizon
         self._running.pop(operation, None)
         if operation.outcome == "failure":
@@ -111,7 +113,8 @@ class Converges(Checker):
         Raises `WorkloadError` if the write shrinks a set or lowers a number. That is checked only
         for the first `_WATCHED_WRITES` writes of a user's own workload.
         """
-        workload, reads = self._workload, []
+        workload = self._workload
+        reads = []
         if len(self._writes) < _WATCHED_WRITES and workload.cls not in WORKLOADS.values():
             kinds = [
                 kind for kind in workload.operations.values() if kind.reads and not kind.arguments
@@ -156,7 +159,8 @@ class Converges(Checker):
         return model
 
     def _check_upper_bound(self, read: Operation) -> Mistake | None:
-        most, got = self._read(self._with_running(), read), _value(read)
+        most = self._read(self._with_running(), read)
+        got = _value(read)
         if not self._running:
             self._check_growth(read, self._most.get(read.request, most), most)
             self._most[read.request] = most
@@ -191,7 +195,8 @@ class Converges(Checker):
         If `is_calm` (no recent fault), the subset must include the additions that every peer should
         have by now. Nothing is checked if the counter does not simply add, as with a maximum.
         """
-        got, first = _value(read), self._read(self._first, read)
+        got = _value(read)
+        first = self._read(self._first, read)
         if type(first) is not int:
             return None
         others = self._tally(self._amounts, self._writes, read).copy()
@@ -199,7 +204,8 @@ class Converges(Checker):
         if first + _total(others) != self._read(self._with_running(), read):
             return None  # The model is not a sum. It may keep a maximum, for example.
         due = self._tally(self._due_amounts, self._due_writes, read) if is_calm else Counter()
-        least, others = first + _total(due), others - due
+        least = first + _total(due)
+        others = others - due
         has_odd_amount = any(type(amount) is not int or amount < 0 for amount in others)
         if has_odd_amount or type(least) is not int:
             return None
@@ -245,7 +251,8 @@ class Converges(Checker):
         if conditions.calm_since != self._calm_since or is_overtaken:
             self._begin_calm(conditions.calm_since)
         self._collect_due(read, horizon, conditions)
-        least, got = self._read(self._least, read), _value(read)
+        least = self._read(self._least, read)
+        got = _value(read)
         calm = f"and no fault has interfered since tick {conditions.calm_since}"
         seen = self._seen.get(read.request, least)
         if isinstance(got, set):

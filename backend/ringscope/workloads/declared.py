@@ -128,7 +128,8 @@ def _choices(hint: object, names: dict[str, Any]) -> tuple[str, ...]:
     if get_origin(hint) is Union and get_args(hint)[1:] == (type(None),):
         hint = get_args(hint)[0]
     values = get_args(hint) if get_origin(hint) is Literal else ()
-    words, plain = tuple(map(str, values)), Argument("", None, False)
+    words = tuple(map(str, values))
+    plain = Argument("", None, False)
     is_sayable = all(map(_CHOICE.fullmatch, words)) and values == tuple(map(plain.value, words))
     return words if is_sayable else ()
 
@@ -173,7 +174,8 @@ class DeclaredWorkload:
     """
 
     def __init__(self, cls: type[Workload], handlers: Collection[str]) -> None:
-        self.cls, self.has_keys = cls, bool(cls.has_keys)
+        self.cls = cls
+        self.has_keys = bool(cls.has_keys)
         self.name = _name_of(cls)
         self.subject = _subject_of(cls)
         bases = [
@@ -284,7 +286,8 @@ class DeclaredWorkload:
         Raises `ScenarioError` for a missing or invalid argument. A word outside a `Literal` only
         warns.
         """
-        kind, key = line.verb.lower(), self.subject
+        kind = line.verb.lower()
+        key = self.subject
         if self.has_keys and not (key := line.take_text("a key")):
             raise line.error("a key that is not empty", key)
         words = [
@@ -314,7 +317,8 @@ class DeclaredWorkload:
 
         `via` is the peer that receives it, if specified. A workload without keys ignores `key`.
         """
-        key, writes = key if self.has_keys else self.subject, not self.operations[kind].reads
+        key = key if self.has_keys else self.subject
+        writes = not self.operations[kind].reads
         # A search creates thousands of requests, and positional arguments are fastest.
         return Request(tick, key, None, via, kind, tuple(words), self.has_keys, writes)  # type: ignore[call-arg]
 
@@ -382,7 +386,8 @@ class DeclaredWorkload:
             if may_refuse and isinstance(error, RefusedError):
                 raise
             methods = filter(isfunction, self.members.values())
-            files, where = {method.__code__.co_filename for method in methods}, None
+            files = {method.__code__.co_filename for method in methods}
+            where = None
             for frame, line in walk_tb(error.__traceback__):
                 if frame.f_code.co_filename in files:
                     where = PurePath(frame.f_code.co_filename).name, line

@@ -21,7 +21,8 @@ class Draws:
     """Generates random operations of a workload for one run. Equal seeds give equal operations."""
 
     def __init__(self, workload: DeclaredWorkload, seed: int | str) -> None:
-        self._workload, self._random = workload, Random(seed)
+        self._workload = workload
+        self._random = Random(seed)
         self._drawers: dict[str, Workload] = {}  # by key
         self._count = 0
 
@@ -115,7 +116,8 @@ def with_workload(
     Ticks, peers and any keys are kept. If the workload is eventually consistent and has a plain
     read, each peer also reads each key near the end of the run.
     """
-    draws, keys = Draws(workload, seed), dict[str, None]()
+    draws = Draws(workload, seed)
+    keys = dict[str, None]()
     for action in actions:
         if isinstance(action, ClientOperation):
             if not isinstance(action, Request):

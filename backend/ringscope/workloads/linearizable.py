@@ -46,7 +46,8 @@ _FEW_STEPS = 2_000
 _STEPS_PER_ANSWER = 300
 #: Values for `departure_cost`. The low cost is for following the guesses, which may be wrong in
 #: many places. The high cost is for following the previous order, which usually needs few changes.
-_LOW_COST, _HIGH_COST = 4, 1_000
+_LOW_COST = 4
+_HIGH_COST = 1_000
 
 
 class Linearizable(Checker):
@@ -124,7 +125,8 @@ class Linearizable(Checker):
         `idle` are assumed not to have happened, unless the checker's order already contains them.
         """
         trial = copy(self)
-        trial._order, trial._state_before = self._order.copy(), self._state_before.copy()
+        trial._order = self._order.copy()
+        trial._state_before = self._state_before.copy()
         trial._indexes = self._indexes.copy()
         trial._unanswered = {
             write: entry
@@ -185,7 +187,8 @@ class Linearizable(Checker):
     def _set_answer(self, operation: Operation, entry: Entry | None) -> Entry:
         effect = self._effect_with_answer(operation)
         entry = entry or Entry(operation, effect, is_read=True)
-        entry.effect, entry.ended = effect, operation.ended or 0
+        entry.effect = effect
+        entry.ended = operation.ended or 0
         entry.is_read |= operation.outcome == "failure"
         if self._opaque_kinds:
             self._observed.add(effect.answer)
@@ -212,12 +215,15 @@ class Linearizable(Checker):
         for source, hint in hints.items():
             source.hint = hint
         if without_answer is not None:
-            entry.effect, entry.ended, entry.is_read = without_answer, inf, False
+            entry.effect = without_answer
+            entry.ended = inf
+            entry.is_read = False
         return False
 
     def _insert(self, entry: Entry) -> bool:
         """Try to fit `entry` into `self._order` without reordering it. Return whether it fits."""
-        order, states = self._order, self._state_before
+        order = self._order
+        states = self._state_before
         if entry in self._indexes:
             return entry.effect[states[self._indexes[entry]]] != IMPOSSIBLE
         index = len(order)
@@ -330,7 +336,8 @@ class Linearizable(Checker):
     def _busiest_tick(self, new: Entry) -> Overlap:
         """Return the largest group of concurrent operations among all known ones and `new`."""
         entries = dict.fromkeys([*self._order, *self._unanswered.values(), new])
-        starts, ends = sorted(e.started for e in entries), sorted(e.ended for e in entries)
+        starts = sorted(e.started for e in entries)
+        ends = sorted(e.ended for e in entries)
         tick = max(starts, key=lambda at: bisect_right(starts, at) - bisect_left(ends, at))
         running = [entry for entry in entries if entry.started <= tick <= entry.ended]
         running.sort(key=lambda entry: entry.operation.number)
@@ -346,7 +353,8 @@ class Linearizable(Checker):
         To get that answer, the model is run at the operation's position in the sequential order. If
         it has no position yet, the end of the order is used.
         """
-        states, write = self._state_before, self._unanswered.get(operation)
+        states = self._state_before
+        write = self._unanswered.get(operation)
         end = self._indexes.get(write, len(self._order)) if write else len(self._order)
         expected = self._describe_expected(operation, states[end])
         changes = [index for index in range(end) if states[index] != states[index + 1]]
@@ -356,7 +364,8 @@ class Linearizable(Checker):
         effect = self._effect_with_answer(operation)
         spoilers = (index for index in reversed(changes) if effect[states[index]] != IMPOSSIBLE)
         spoiler = next(spoilers, changes[-1])
-        other, later = self._order[spoiler].operation, len(changes) - changes.index(spoiler) - 1
+        other = self._order[spoiler].operation
+        later = len(changes) - changes.index(spoiler) - 1
         if other in self._unanswered:
             cause = (
                 f"Other answers show that “{other.request}”, which peer {other.peer} received at "
@@ -364,7 +373,8 @@ class Linearizable(Checker):
             )
         else:
             cause = capitalize(describe_result(other, self._workload))
-        after, last = "after that", f"“{self._order[changes[-1]].operation.request}”"
+        after = "after that"
+        last = f"“{self._order[changes[-1]].operation.request}”"
         if self._describe_expected(operation, states[spoiler + 1]) != expected:
             after += f" and {last}" if later == 1 else f" and {later} more changes, up to {last},"
         return Mistake(f"{cause}, and {after} the model {expected}.", [other], is_contrast=True)

@@ -21,7 +21,9 @@ _ANY_ANSWER = ""
 _SCALARS = frozenset({int, str, type(None)})
 #: A model with more than `_LARGE` elements is large. A queue has thousands of large states, so we
 #: keep only the last `_RECENT` and every `_KEPT_EVERY`th, and compute the others again if needed.
-_LARGE, _RECENT, _KEPT_EVERY = 32, 256, 128
+_LARGE = 32
+_RECENT = 256
+_KEPT_EVERY = 128
 #: The longest text in a small model, in characters.
 _LONG_TEXT = 2_000
 
@@ -64,7 +66,8 @@ class ModelStates:
 
     def _run(self, state: int, operation: Operation) -> tuple[str | None, int]:
         self.runs += 1
-        workload, kind = self._workload, self._workload.operations[operation.kind]
+        workload = self._workload
+        kind = self._workload.operations[operation.kind]
         try:
             model = self._copy_of(state)
             answer = getattr(model, kind.kind)(*operation.arguments)
@@ -137,7 +140,9 @@ class Effect(dict[int, int]):
     def __init__(
         self, states: ModelStates, operation: Operation, answer: str | None = _ANY_ANSWER
     ) -> None:
-        self._states, self._operation, self.answer = states, operation, answer
+        self._states = states
+        self._operation = operation
+        self.answer = answer
 
     def __missing__(self, state: int) -> int:
         answer, after = self._states.apply(state, self._operation)
@@ -152,13 +157,15 @@ def _small_key(model: Workload) -> _SmallKey | None:
 
     A small model has only integers, short strings, None, and at most one short list of scalars.
     """
-    key, has_list = [], False
+    key = []
+    has_list = False
     for name, value in model.__dict__.items():
         kind = type(value)
         if kind is list and not has_list:  # Two lists might be the same object.
             if len(value) > _LARGE or not _SCALARS.issuperset(map(type, value)):
                 return None
-            value, has_list = tuple(value), True
+            value = tuple(value)
+            has_list = True
         elif kind not in _SCALARS or (kind is str and len(value) > _LONG_TEXT):
             return None
         key.append((name, value))

@@ -52,7 +52,9 @@ class Entry:
     is_required = True
 
     def __init__(self, operation: Operation, effect: Effect, is_read: bool) -> None:
-        self.operation, self.effect, self.is_read = operation, effect, is_read
+        self.operation = operation
+        self.effect = effect
+        self.is_read = is_read
         self.started = operation.started
         self.ended: float = inf
 
@@ -147,14 +149,16 @@ class Guesses:
         return target if target in writes else None
 
     def _precedes(self, write: Entry, target: Entry, due: Entry, state: int) -> bool:
-        hint, is_answered = write.hint, write.ended < inf
+        hint = write.hint
+        is_answered = write.ended < inf
         if write is target or hint.not_before > due.ended:
             return False
         if not (is_answered or due.ended <= hint.shown[0] < inf):
             return False
         kinds = write.operation.kind, target.operation.kind
         if kinds not in self._overwrites:
-            after, alone = write.effect[state], target.effect[state]
+            after = write.effect[state]
+            alone = target.effect[state]
             if after in (IMPOSSIBLE, state) or IMPOSSIBLE in (alone, target.effect[after]):
                 return False
             self._overwrites[kinds] = target.effect[after] == alone

@@ -67,7 +67,8 @@ class LinKv(Workload):
         kind = random.choice(("read", "read", "write", "cas") if self.value else ("write",))
         if kind == "read":
             return (kind,)
-        old, self.value = self.value or 0, number
+        old = self.value or 0
+        self.value = number
         return (kind, number) if kind == "write" else (kind, old, number)
 
 

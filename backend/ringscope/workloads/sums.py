@@ -4,7 +4,8 @@ from collections.abc import Mapping
 
 #: For targets up to `_LARGEST_IN_BITS`, the reachable sums are stored as the bits of an integer.
 #: For larger targets, they are stored in a set of at most `_MOST_SUMS` elements.
-_LARGEST_IN_BITS, _MOST_SUMS = 1 << 22, 1 << 16
+_LARGEST_IN_BITS = 1 << 22
+_MOST_SUMS = 1 << 16
 
 
 def is_sum_of_some(wanted: int, amounts: Mapping[int, int]) -> bool:
@@ -23,9 +24,11 @@ def is_sum_of_some(wanted: int, amounts: Mapping[int, int]) -> bool:
         size = 1
         while times > 0 and amount <= wanted:
             parts.append(amount * min(size, times))
-            times, size = times - size, 2 * size
+            times = times - size
+            size = 2 * size
     if wanted <= _LARGEST_IN_BITS:
-        bits, mask = 1, (2 << wanted) - 1
+        bits = 1
+        mask = (2 << wanted) - 1
         for part in parts:
             bits = (bits | bits << min(part, wanted + 1)) & mask
         return bool(bits >> wanted)

@@ -29,7 +29,8 @@ def may_raise(function: Any, codes: Sequence[CodeType]) -> bool:
 
     `codes` are the code objects of the possible helpers, which are matched by name.
     """
-    reached, names = [function.__code__], set[str]()
+    reached = [function.__code__]
+    names = set[str]()
     for part in reached:  # The list grows during the loop.
         new = set(part.co_names) - names
         names |= new

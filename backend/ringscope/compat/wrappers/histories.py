@@ -12,7 +12,8 @@ from ringscope.workloads.linearizable import Linearizable
 from ringscope.workloads.workload import Operation
 
 #: Constants of the search in release 0.11. Today's search does not read them.
-BEAM_WIDTHS, UNREAD = (8, 64, 512, 1 << 30), "\0"
+BEAM_WIDTHS = (8, 64, 512, 1 << 30)
+UNREAD = "\0"
 
 
 class ModelCheck(LinearizabilityMonitor):

@@ -118,7 +118,8 @@ def autograder_zip(
         )
     # The zip is assembled in memory, because Windows forbids some file names and confuses names
     # that differ only in case.
-    arguments, common = shlex.join(options), {"ringscope.zip": _zip(_library())}
+    arguments = shlex.join(options)
+    common = {"ringscope.zip": _zip(_library())}
     # The versions are only upper bounds, because the platform's Python may be too old for the
     # versions that are installed here.
     bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
@@ -177,7 +178,8 @@ def _zip(files: Mapping[str, bytes]) -> bytes:
     with zipfile.ZipFile(packed := BytesIO(), "w") as archive:
         archive.comment = _ZIP_COMMENT
         for path in sorted(files, key=PurePosixPath):
-            member, content = zipfile.ZipInfo(path), files[path]
+            member = zipfile.ZipInfo(path)
+            content = files[path]
             member.create_system = 3  # 3 means Unix, which is needed to store permissions.
             member.external_attr = (0o100755 if content.startswith(b"#!") else 0o100644) << 16
             archive.writestr(member, content, zipfile.ZIP_DEFLATED)

@@ -213,7 +213,8 @@ def _explain_value(
 
     Returns a sentence to append to the diagnosis (or ""), and the possible reasons.
     """
-    written, value = request.operation.value or "", wrong.value or ""
+    written = request.operation.value or ""
+    value = wrong.value or ""
     creates = lost.log.requests.for_key("create", request.key)
     if value.startswith((f"{written}:", f"{written}|", f"{written}~")):
         return "", [

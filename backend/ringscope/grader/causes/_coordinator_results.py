@@ -87,9 +87,11 @@ def wrong_result_of_other_key(
         return
     first = results[0]
     if must_fail:
-        defect, reasons = defects.NO_QUORUM, _why_success(request, first)
+        defect = defects.NO_QUORUM
+        reasons = _why_success(request, first)
     else:
-        defect, reasons = defects.QUORUM_IGNORED, _why_fail(lost, request, first)
+        defect = defects.QUORUM_IGNORED
+        reasons = _why_fail(lost, request, first)
     if first.value == request.key:
         reasons.insert(0, "replicas send the key instead of the value")
     line = f"{quote_line(first.line)}{at_lines([first])}"
@@ -319,7 +321,8 @@ def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
 
 def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that replicas answered the request, but its coordinator logs no result."""
-    log, coordinator = lost.log, request.coordinator
+    log = lost.log
+    coordinator = request.coordinator
     if request.results or not request.replies:
         return
     if not log.group.is_alive(coordinator, request.tick + ANSWER_DUE):

@@ -92,7 +92,8 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
 
 def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that the coordinator seems to keep failed peers in its ring long after they failed."""
-    log, coordinator = lost.log, request.coordinator
+    log = lost.log
+    coordinator = request.coordinator
     repaired = log.steps["3.2"]
     if repaired is None or request.tick < repaired.tick or len(repaired.replies) >= log.copies:
         return

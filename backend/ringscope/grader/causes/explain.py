@@ -25,7 +25,8 @@ from ringscope.grader.logs.records import UNNAMED, Record
 from ringscope.phrasing import escape_undecoded
 
 #: The maximum number of causes per check, and of peers or keys that its explanation lists.
-MAX_CAUSES, MAX_NAMED = 6, 20
+MAX_CAUSES = 6
+MAX_NAMED = 20
 #: The number of log lines per cause that have priority when the evidence is shortened.
 LINES_PER_CAUSE = 6
 
@@ -88,7 +89,8 @@ def _find_earlier_loss(checks: Sequence[Check], live: LiveRun, tick: int) -> Los
 
 
 def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
-    check, known = lost.check, lost.check.explanation
+    check = lost.check
+    known = lost.check.explanation
     if known is None:
         return check
     by_finding = {result.cause.finding: result for result in _find_causes(lost, live)}

@@ -87,7 +87,8 @@ class LiveCppRun(LiveRun):
 
     def _take_roles_from_calls(self) -> None:
         """Match the log's result lines with its requests by the roles that their calls show."""
-        records, roles = self.log.records, Roles(self)
+        records = self.log.records
+        roles = Roles(self)
         results = {line.line: roles.with_true_role(line) for line in records.of(ResultRecord)}
         for turn in {self.turn_of(line) for line in results.values()}:
             if turn:
@@ -97,12 +98,16 @@ class LiveCppRun(LiveRun):
     def _watch(self, cluster: Cluster) -> bool:
         host = cluster.hosting
         assert isinstance(host, CppHost)
-        host.watched, host.watcher, host.tells_variables = range(self.end + 1), self._on_call, True
+        host.watched = range(self.end + 1)
+        host.watcher = self._on_call
+        host.tells_variables = True
         host.splits_mp1 = self._has_mp1
         return False
 
     def _on_call(self, call: CppCall) -> None:
-        tick, peer, turns = call.tick, call.peer, self.turns[call.peer]
+        tick = call.tick
+        peer = call.peer
+        turns = self.turns[call.peer]
         handled = self._messages.get(call.handled[2]) if call.handled else None
         view = turns[-1].after if turns else UNSEEN
         turn = Turn(tick, peer, call.transaction, handled, view, view)

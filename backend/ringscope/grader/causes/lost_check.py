@@ -80,8 +80,11 @@ class LossCause:
         faulty: str = "",
     ) -> None:
         self.faulty = faulty
-        self.kind, self.place, self.tick = kind, place, tick
-        self.defect, self.finding = defect, finding
+        self.kind = kind
+        self.place = place
+        self.tick = tick
+        self.defect = defect
+        self.finding = finding
         self.reasons = (reasons,) if isinstance(reasons, str) else tuple(reasons)
         self.lines = [item.line if isinstance(item, Record) else item for item in evidence]
         self.telling = (telling or evidence)[:1]
@@ -97,7 +100,8 @@ class LossCause:
             keys = dict.fromkeys(
                 item.key for item in evidence if isinstance(item, ResultRecord | OperationRecord)
             )
-        self.peers, self.keys = list(peers), list(keys)
+        self.peers = list(peers)
+        self.keys = list(keys)
 
 
 class LostCheck(NamedTuple):

@@ -563,7 +563,8 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
     """
     log = lost.log
     removed = {(removal.peer, removal.member) for removal in log.records.of(RemovedRecord)}
-    failed, survivors = sorted(log.group.failed), log.group.survivors
+    failed = sorted(log.group.failed)
+    survivors = log.group.survivors
     removers = Counter(member for _, member in removed)
     short = [member for member in failed if removers[member] < len(survivors)]
     if lost.is_official and log.test == "multifailure" and short and removed:
@@ -623,7 +624,8 @@ def unnoticed(lost: LostCheck) -> Iterator[LossCause]:
 
 def _missing_removal_cause(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> LossCause:
     group = lost.log.group
-    joins, removals = group.joins, group.removals
+    joins = group.joins
+    removals = group.removals
     done = [removed[failure.peer] for removed in removals.values() if failure.peer in removed]
     text = (
         f"{capitalize(peer_set(missing))} never removed peer {failure.peer}, which failed at tick "
@@ -651,5 +653,6 @@ def _missing_removal_cause(lost: LostCheck, failure: FailedRecord, missing: list
         )
     reasons = list(dict.fromkeys(_why_not_removed(lost, *likely)))
     involved = [failure.peer, *missing]
-    lines, kind = [failure, *done], _kind_of_silence(lost)
+    lines = [failure, *done]
+    kind = _kind_of_silence(lost)
     return LossCause(defects.NOT_REMOVED, f"{text}.", reasons, lines, involved, kind=kind)

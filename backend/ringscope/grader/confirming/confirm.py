@@ -191,8 +191,11 @@ class Confirmer:
         explains: bool,
         jobs: int | None,
     ) -> None:
-        self._standing, self._graded, self._seeds = live, scenarios, seeds
-        self._explains, self._jobs = explains, jobs or usable_cores()
+        self._standing = live
+        self._graded = scenarios
+        self._seeds = seeds
+        self._explains = explains
+        self._jobs = jobs or usable_cores()
         self._scenarios = {str(course_test(scenario)): scenario for scenario in scenarios}
         self._code = cast(CppCode, scenarios[0].code)
         self._evidence = Evidence(self._code.review)
@@ -261,7 +264,8 @@ class Confirmer:
         Returns `restored` with the edits that were really undone, or None if the build decides the
         verdict.
         """
-        evidence, edits = self._evidence, [*restored.remaining, *restored.undone]
+        evidence = self._evidence
+        edits = [*restored.remaining, *restored.undone]
         self._suspect(restored.remaining)
         if edits:
             program.use_sources(restored.sources)
@@ -313,7 +317,8 @@ class Confirmer:
         thorough = [name for name in self._scenarios if name in TESTS["mp1"] and not has_obstacle]
 
         def list_missing(names: Sequence[str], count: int) -> list[tuple[str, int]]:
-            runs, seeds = official.runs, pad_seeds(self._seeds, count)
+            runs = official.runs
+            seeds = pad_seeds(self._seeds, count)
             return [(name, seed) for seed in seeds for name in names if seed not in runs[name]]
 
         def add_runs(names: Sequence[str], count: int) -> Iterator[Confirmed]:
@@ -341,7 +346,8 @@ class Confirmer:
 
     def _find_repeatable_failure(self, program: SeededProgram) -> Iterator[Confirmed]:
         """Replace runs that have failed in real time by runs that fail with the seeded clock."""
-        program.has_real_time, repeatable = False, OfficialRuns()
+        program.has_real_time = False
+        repeatable = OfficialRuns()
         if program.build().built:
             yield from self._run_scenarios(program, repeatable)
         failed = {failure.scenario for failure in repeatable.failures}
@@ -391,7 +397,8 @@ class Confirmer:
         return []
 
     def _conclude(self) -> Confirmed:
-        official, confirmation = self._evidence.official, decide_verdict(self._evidence)
+        official = self._evidence.official
+        confirmation = decide_verdict(self._evidence)
         standing = with_obstacle(self._standing, self._evidence.review)
         standing = replace(standing, confirmation=confirmation)
         if confirmation.state == "unconfirmed" or not official:

@@ -55,7 +55,8 @@ def decide_grading(
         jobs: How many commands may run at the same time, or None for one per core.
         on_progress: Called repeatedly with the current grade while a C++ solution runs.
     """
-    decided, standings = list(reports), []
+    decided = list(reports)
+    standings = []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
         tests = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
         if not tests or not (explains or needs_confirmation(tests[0])):
@@ -65,7 +66,8 @@ def decide_grading(
         if needs_confirmation(tests[0]):
             from ringscope.grader.confirming.confirm import Confirmer, with_official_points
 
-            seeds, official = [report.seed for report in reports], None
+            seeds = [report.seed for report in reports]
+            official = None
             confirmer = Confirmer(standing, tests, seeds, explains=explains, jobs=jobs)
             steps = confirmer.run(folders.get(code.reference))
             for standing, official in steps:  # noqa: B007 (The last values are the result.)

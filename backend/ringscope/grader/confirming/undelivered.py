@@ -41,7 +41,9 @@ def find_full_network(inputs: RunInputs) -> Cause | None:
 
     with deferred_gc(), closing(inputs.cluster()) as cluster:
         host = cast(CppHost, cluster.hosting)
-        host.watched, host.watcher, host.splits_mp1 = range(inputs.ticks), count, False
+        host.watched = range(inputs.ticks)
+        host.watcher = count
+        host.splits_mp1 = False
         while not cluster.finished and backlog.total() < wire.MAX_SENT:
             cluster.step()
             running.update(host.running_peers())

@@ -39,7 +39,8 @@ def decide_verdict(evidence: Evidence) -> Confirmation:
 
 
 def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
-    official, obstacle = evidence.official, evidence.review.main_obstacle
+    official = evidence.official
+    obstacle = evidence.review.main_obstacle
     if evidence.review.errors:
         return "failed", "`make` fails, so the course gives 0 points."
     if obstacle and obstacle.is_proven:

@@ -341,7 +341,8 @@ def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
 
     The set gets a note if the content of the log suggests another scenario.
     """
-    kind, name = scenario_assignment(scenario), scenario.name
+    kind = scenario_assignment(scenario)
+    name = scenario.name
     guess = log.guess if log.guess.why else guess_scenario(log.file)
     notes = []
     if not fits_scenario(log._replace(guess=guess), scenario):
@@ -374,7 +375,8 @@ def _are_in(folder: str, logs: Sequence[FoundLog]) -> bool:
 
 
 def _group_identical(logs: Sequence[FoundLog]) -> list[list[FoundLog]]:
-    sizes, by_content = Counter(log.file.size for log in logs), defaultdict(list)
+    sizes = Counter(log.file.size for log in logs)
+    by_content = defaultdict(list)
     for log in logs:
         if sizes[log.file.size] > 1:
             by_content[log.file.size, head_of(log.file, MAX_RESTORED)].append(log)

@@ -110,7 +110,9 @@ class FoundLog(NamedTuple):
 
 #: The values of `FoundLog.rank`: `HINTED` for ann_read.log or dbg.2.log, `IN_FOLDER` for
 #: read/dbg.log, and `NAMED` for read.log.
-HINTED, IN_FOLDER, NAMED = 1, 2, 3
+HINTED = 1
+IN_FOLDER = 2
+NAMED = 3
 
 
 def has_log_name(path: str) -> bool:
@@ -219,7 +221,8 @@ def guess_scenario(file: UserFile, ignore_store: bool = False) -> Guess:
 
 def guess_from_records(records: Records, ignore_store: bool = False) -> Guess:
     """Like `guess_scenario`, for a log that is already parsed."""
-    operations, failures = records.of(OperationRecord), records.of(FailedRecord)
+    operations = records.of(OperationRecord)
+    failures = records.of(FailedRecord)
     kinds = {operation.kind for operation in operations if not ignore_store}
     for kind in ("update", "read", "delete"):
         if kind in kinds:

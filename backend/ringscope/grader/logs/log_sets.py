@@ -159,7 +159,8 @@ def uploaded_log_class(
     path. Raises `IntakeError` for an unsafe or repeated name, or if the upload is one bad archive.
     """
     finder = _Finder(scenario, roster, settings)
-    tree, label = uploaded_tree(files, limits), "upload"
+    tree = uploaded_tree(files, limits)
+    label = "upload"
     if len(files) == 1:
         [name] = files
         label = ARCHIVE_ENDING.sub("", name)
@@ -250,13 +251,16 @@ class _Finder:
         self, scenario: Scenario | None, roster: Roster | None, settings: AssignmentSettings | None
     ) -> None:
         self._kinds = settings.kinds if settings else ()
-        self._scenario, self._roster, self._index = scenario, roster, RosterIndex(roster)
+        self._scenario = scenario
+        self._roster = roster
+        self._index = RosterIndex(roster)
         self._hand_ins: list[HandIn] = []
         self._inventory = Inventory() if roster else None
 
     def add_unreadable(self, origin: Path, problem: str) -> None:
         is_archive = bool(ARCHIVE_ENDING.search(origin.name))
-        path, owner = origin.as_posix(), self._owner(origin)
+        path = origin.as_posix()
+        owner = self._owner(origin)
         unread = {origin.name: problem}
         self._hand_ins.append(HandIn(origin, path, owner, (), unread, (), is_archive))
 
@@ -266,7 +270,8 @@ class _Finder:
             self.add_unreadable(origin, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")
         else:
             logs = identify_folder_logs(path, {ARCHIVE_ENDING.sub("", path): file})
-            name, owner = basename(path), self._owner(origin)
+            name = basename(path)
+            owner = self._owner(origin)
             logs = [log._replace(submitted_as=name) for log in self._identify(logs)]
             self._hand_ins.append(
                 HandIn(origin, path, owner, logs, is_file=True, files={name: file})

@@ -124,7 +124,8 @@ def logged_run(log_set: LogSet, test: str) -> LoggedRun:
         run = reconstruct_run(log, name)
         problem = "" if run.peers else "the log has no line about a peer"
     except IntakeError as error:
-        run, problem = LoggedRun(name), str(error)
+        run = LoggedRun(name)
+        problem = str(error)
     return msgspec.structs.replace(run, lines=excerpt.total, unread=unknown, problem=problem)
 
 
@@ -138,7 +139,8 @@ def reconstruct_run(log: CourseLog, name: str = "log", limits: ReplayLimits = LI
             f"most {limits.records:,}"
         )
     ordered = sorted(plausible, key=lambda record: record.tick)
-    peers, store = _Peers(ordered), _Store(ordered, log.conditions)
+    peers = _Peers(ordered)
+    store = _Store(ordered, log.conditions)
     size = max((max(record.peer, _member(record)) for record in ordered), default=0)
     ticks = ordered[-1].tick + 1 if ordered else 0
     events: list[AnyEvent] = [RunStarted(0, name, "", 0, size, ticks, "log")]
@@ -297,7 +299,8 @@ class _Peers:
 
         A failed peer only restarts if it logs a start or adds itself to its member list.
         """
-        peer, member = record.peer, _member(record)
+        peer = record.peer
+        member = _member(record)
         is_restart = isinstance(record, StartedRecord) or (
             isinstance(record, JoinedRecord) and member == peer
         )

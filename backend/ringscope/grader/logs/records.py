@@ -304,7 +304,8 @@ def _parse_operation(line: LogLine, peer: int, message: str) -> OperationRecord 
     value = _VALUE.search(payload)
     if value is None:
         return OperationRecord(line, peer, kind, payload.strip(_TRIM), None)
-    key, rest = payload[: value.start()], payload[value.end() :]
+    key = payload[: value.start()]
+    rest = payload[value.end() :]
     return OperationRecord(line, peer, kind, key.strip(_TRIM), rest.strip(_TRIM))
 
 

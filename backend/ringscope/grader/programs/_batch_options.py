@@ -12,11 +12,14 @@ from ringscope.grader.programs.program_grade import CountedRun
 from ringscope.grader.programs.sandbox import MEGABYTE, SandboxLimits
 
 #: The ratio of the wall-clock limit to the CPU limit, and of a build's time limits to a run's.
-WALL_FACTOR, BUILD_FACTOR = 3, 10
+WALL_FACTOR = 3
+BUILD_FACTOR = 10
 #: The minimum limits of a build: its memory in megabytes, and its number of processes.
-BUILD_MEMORY, BUILD_PROCESSES = 2048, 128
+BUILD_MEMORY = 2048
+BUILD_PROCESSES = 128
 #: The disk space in megabytes for a build, and for a run in addition to its output.
-BUILD_SPACE, RUN_SPACE = 1024, 64
+BUILD_SPACE = 1024
+RUN_SPACE = 64
 
 
 class BatchOptions(NamedTuple):

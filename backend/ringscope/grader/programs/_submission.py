@@ -135,7 +135,8 @@ def unique_name(name: str, taken: set[str]) -> str:
 
     The case-folded result is added to `taken`.
     """
-    free, number = name, 1
+    free = name
+    number = 1
     while free.casefold() in taken:
         number += 1
         free = f"{name}-{number}"

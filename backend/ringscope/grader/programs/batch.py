@@ -512,7 +512,8 @@ class Batch:
 
         Rounds may be skipped once they cannot change the points, or if grading is cancelled.
         """
-        tests, left = self._tests(submission), self._options.runs
+        tests = self._tests(submission)
+        left = self._options.runs
         if not tests:
             raise IncompleteError("the course has no test for this kind of program")
         runs = {test.scenario.name: list[ProgramRun]() for test in tests}
@@ -524,7 +525,8 @@ class Batch:
                     return runs, left
 
     def _may_skip(self, runs: Runs, left: int) -> bool:
-        planned, counted = self._options.runs, self._options.counted
+        planned = self._options.runs
+        counted = self._options.counted
         is_allowed = not self._options.all_runs
         return is_allowed and are_points_certain(runs, planned - left, planned, counted)
 
@@ -537,7 +539,9 @@ class Batch:
         """
         if sum(earlier.stopped for earlier in done) >= MAX_STOPPED:
             return
-        options, name, number = self._options, test.scenario.name, len(done) + 1
+        options = self._options
+        name = test.scenario.name
+        number = len(done) + 1
         main = next(iter(submission.files), "")
         node = [*self._python, main, str(number)] if submission.is_node else []
         if done and not node:

@@ -33,7 +33,8 @@ from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import ScenarioError
 
 #: The maximum length of a quoted source line, and of the end of the error output that is read.
-_MAX_QUOTED_CHARS, _STDERR_TAIL_BYTES = 160, 2000
+_MAX_QUOTED_CHARS = 160
+_STDERR_TAIL_BYTES = 2000
 #: The maximum number of memory errors in a report.
 MAX_ERRORS = 3
 #: Crashes at most this many ticks apart count as the same crash, since the tick varies with the
@@ -229,7 +230,8 @@ def find_crash(
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, IntakeError, ScenarioError):
-        work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
+        work = new_sandbox(sandbox)
+        printed = sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
         # Read the code now, before a Makefile can replace the files with links.
         code = _read_student_code(work, lent)
@@ -423,7 +425,8 @@ def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | 
 
 def _student_frames(stack: str, code: Mapping[str, Sequence[bytes]]) -> Iterator[FaultyLine]:
     for path, number, function in _FRAME.findall(stack):
-        name, line = PurePosixPath(path).name, int(number)
+        name = PurePosixPath(path).name
+        line = int(number)
         if 0 < line <= len(code.get(name, ())):
             source = code[name][line - 1].decode(errors="replace")
             yield FaultyLine(_quote(name), line, _quote(function), _quote(source), "")

@@ -39,7 +39,8 @@ class StarterCode:
             kind: {name: SourceFile(name, file) for name, file in files.items()}
             for kind, files in skeleton.items()
         }
-        self.build_files, self.contents = set[str](), set[str]()
+        self.build_files = set[str]()
+        self.contents = set[str]()
         for given in self.sources.values():
             scripts = (name for name in list_makefile_words(given) if name.endswith(".sh"))
             self.build_files |= given.keys() & {*MAKEFILES, *scripts}
@@ -69,8 +70,12 @@ class FileAccount:
         others: Sequence[Submission],
         starter: StarterCode,
     ) -> None:
-        self._starter, skeleton = starter, starter.skeleton
-        self.grade, self.work, self.others, self.skeleton = grade, work, others, skeleton
+        self._starter = starter
+        skeleton = starter.skeleton
+        self.grade = grade
+        self.work = work
+        self.others = others
+        self.skeleton = skeleton
         submitted = work.home.files or work.files
         self.sources = {path: SourceFile(path, file) for path, file in submitted.items()}
         self._paths = {id(file): path for path, file in submitted.items()}

@@ -33,7 +33,9 @@ class NodeFiles:
     """
 
     def __init__(self, tree: FileTree, paths: Sequence[str]) -> None:
-        self._tree, self._paths, self._text = tree, paths, cache(self._read)
+        self._tree = tree
+        self._paths = paths
+        self._text = cache(self._read)
         self._names: dict[str, set[str]] = defaultdict(set)  # The entries of each folder.
         self._with_c = {
             up for path in paths if path.endswith(_C_SOURCE_ENDINGS) for up in upwards(path)

@@ -43,7 +43,8 @@ def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
     Raises:
         ScenarioError: The student's code has an error.
     """
-    code, written = load_node(Path(node)), Path("dbg.log")
+    code = load_node(Path(node))
+    written = Path("dbg.log")
     code.has_limits = False  # Only the limits of the sandbox may cost points.
     signal.signal(signal.SIGXCPU, partial(_report_line, code))
     if not conf:
@@ -63,7 +64,8 @@ def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
         check_played(scenario, int(seed))
         written.write_bytes(msgspec.json.encode(report))
         return
-    log, errors = DebugLog(store=scenario.crud_test is not None), NodeErrors()
+    log = DebugLog(store=scenario.crud_test is not None)
+    errors = NodeErrors()
     RunInputs.of(scenario, int(seed)).play([log, errors])
     check_played(scenario, int(seed))  # If this raises, no log is written and there are no points.
     written.write_text(log.text(), "utf-8")

@@ -56,7 +56,8 @@ def install_python(folder: Path, sandboxes: Sandboxes) -> list[str]:
         for part in (home / program, *home.glob(f"lib*/{program.name}"), *home.glob("lib/*.so*")):
             _copy(part, folder / "python" / part.relative_to(home))
         home = folder / "python"
-    home, packages = sandboxes.share(home), sandboxes.share(packages)
+    home = sandboxes.share(home)
+    packages = sandboxes.share(packages)
     return [
         "/usr/bin/env", f"PYTHONPATH={packages}", f"LD_LIBRARY_PATH={home}/lib",
         "OPENBLAS_NUM_THREADS=1",

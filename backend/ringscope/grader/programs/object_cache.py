@@ -69,7 +69,9 @@ class ObjectCache:
         toolchain: Sequence[object] = (),
         map_units: Callable[..., Iterable[Path]] = map,
     ) -> None:
-        self._folder, self._toolchain, self._map = folder, toolchain, map_units
+        self._folder = folder
+        self._toolchain = toolchain
+        self._map = map_units
         self._locks: dict[str, Lock] = defaultdict(Lock)
         folder.mkdir()
         folder.chmod(0o711)
@@ -80,7 +82,8 @@ class ObjectCache:
         Objects that are not cached yet are compiled. Nothing happens unless the Makefile has only
         plain compile and link commands. Returns the compiler's warnings for the objects.
         """
-        work, printed = sandbox / "work", sandbox.with_suffix(".txt")
+        work = sandbox / "work"
+        printed = sandbox.with_suffix(".txt")
         run(["/usr/bin/env", "make", "-n"], sandbox, limits, printed)
         lines = printed.read_text("utf-8", "replace").splitlines()
         commands = [" ".join(line.split()) for line in lines]
@@ -89,7 +92,8 @@ class ObjectCache:
 
         matches = filter(None, map(_COMPILE.fullmatch, commands))
         found = (_Unit(m[1], f"{m[2]} -g0", _sources(work, f"{m[1]}.cpp")) for m in matches)
-        units, warnings = [unit for unit in found if unit.sources], ""
+        units = [unit for unit in found if unit.sources]
+        warnings = ""
         missing = sum(not self._restore(self._path(u.command, u.sources, ".o")) for u in units)
         # If the user has changed only one or two files, precompiling costs more time than it saves.
         precompiles = missing > 2 or not self._toolchain
@@ -110,7 +114,8 @@ class ObjectCache:
 
         The file is empty if compilation failed. `precompiles` allows using a precompiled header.
         """
-        (stem, flags, sources), command = unit, unit.command
+        (stem, flags, sources) = unit
+        command = unit.command
         kept = self._path(command, sources, ".o")
         with self._locks[kept.name]:
             if not kept.exists():
@@ -152,7 +157,8 @@ class ObjectCache:
 
         It is compiled first if it is not cached. If that fails, the original header is used.
         """
-        command, name = f"g++ -c -x c++-header {_HEADER} {flags}", f"{_HEADER}.gch"
+        command = f"g++ -c -x c++-header {_HEADER} {flags}"
+        name = f"{_HEADER}.gch"
         kept = self._path(command, {_HEADER: text}, ".gch")
         with self._locks[kept.name], suppress(OSError):
             if not kept.exists():

@@ -275,7 +275,8 @@ def _for_framework(scenario: Scenario) -> str:
         )
     if scenario.crud_test is not None:
         text += f"CRUD_TEST: {scenario.crud_test}\n"
-    read, settings = parse_scenario(text, scenario.name), ScenarioSettings.__dataclass_fields__
+    read = parse_scenario(text, scenario.name)
+    settings = ScenarioSettings.__dataclass_fields__
     is_same = all(getattr(read, name) == getattr(scenario, name) for name in settings)
     if scenario.timeline or not is_same or course_test(scenario) is None:
         raise IntakeError(

@@ -26,14 +26,16 @@ from ringscope.nodes.cpp.compiler_warnings import likely_typos_in, warnings_in
 from ringscope.phrasing import blank_unprintable
 
 #: The name of the executable that the course's Makefile builds, and its name in the C edition.
-PROGRAM, _PROGRAM_IN_C = "Application", "app"
+PROGRAM = "Application"
+_PROGRAM_IN_C = "app"
 #: Files left over from builds and runs on the student's machine. They are deleted before the build.
 _STALE = (PROGRAM, _PROGRAM_IN_C, "*.o", "dbg.log", "stats.log", "msgcount.log")
 
 #: The endings of files that are not copied into the sandbox of a run.
 _NOT_COPIED = (".o", ".a", ".d", ".cpp", ".cc", ".h", ".hpp", ".pdf")
 #: How many lines of a program's output are shown, and how many characters of each line.
-_LINES, _CHARACTERS = 15, 300
+_LINES = 15
+_CHARACTERS = 300
 #: Matches an error of the compiler, the linker or make. Lines that begin with a space only quote
 #: the source.
 _ERROR = re.compile(
@@ -42,7 +44,8 @@ _ERROR = re.compile(
 )
 #: The pattern for the tick of a log line, and how many bytes at the end of a log are searched for
 #: the last tick.
-_TICK, _TAIL_BYTES = re.compile(rb"(?m)^ (?:\S+ )?\[(\d{1,9})\]"), 1 << 16
+_TICK = re.compile(rb"(?m)^ (?:\S+ )?\[(\d{1,9})\]")
+_TAIL_BYTES = 1 << 16
 #: A command prefix that discards standard output as the course's scripts do, so that printing does
 #: not slow a program down.
 _QUIET = ("/bin/sh", "-c", 'exec "$@" >/dev/null', "sh")
@@ -81,12 +84,14 @@ def build(
 
     A failed build is described in the result, and raises no exception.
     """
-    work, printed = sandbox / "work", sandbox.with_suffix(".txt")
+    work = sandbox / "work"
+    printed = sandbox.with_suffix(".txt")
     for pattern in _STALE:
         for stale in work.glob(pattern):
             with suppress(OSError):
                 stale.unlink()
-    began, output = time.monotonic(), ""
+    began = time.monotonic()
+    output = ""
     names = [path.name for path in work.iterdir()]
     for target in ["clean"], []:
         if objects and not target:
@@ -203,7 +208,8 @@ def run_scenario(
     `program` replaces the command `./Application`. The path of the scenario is appended to it.
     Raises `IntakeError` or `OSError` if the files cannot be copied into the sandbox.
     """
-    work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
+    work = new_sandbox(sandbox)
+    printed = sandbox.with_suffix(".txt")
     copy_tree(built, work, (*_NOT_COPIED, "dbg.log"))
     install_scenarios(work, [test.scenario])
     command = [*(program or [f"./{PROGRAM}"]), f"testcases/{test.scenario.name}.conf"]
@@ -214,7 +220,8 @@ def run_scenario(
     printed.unlink(missing_ok=True)
     with log_of(sandbox) as log:
         digest = hashlib.file_digest(log, "sha256").hexdigest()
-        size, tick = log.tell(), last_tick(log)
+        size = log.tell()
+        tick = last_tick(log)
         log.seek(0)
         stopped = _stop_reason(outcome, limits, size)
         ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)

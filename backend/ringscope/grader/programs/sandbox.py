@@ -40,7 +40,8 @@ _HEADROOM = 16
 #: The byte that a sandbox prints first, to show that bubblewrap has set it up.
 _STARTED = b"\1"
 #: Where the sandbox and the shared read-only folders are mounted under bubblewrap.
-_INSIDE, _SHARED = Path("/sandbox"), Path("/shared")
+_INSIDE = Path("/sandbox")
+_SHARED = Path("/shared")
 #: Each file counts with at least this size, in bytes, so that many empty files reach the limit.
 _MIN_FILE_SIZE = 4096
 #: How many bytes are kept from the beginning of a command's output, and how many from its end.
@@ -119,8 +120,11 @@ class Sandboxes:
         slots: int = 1,
         janitor: Janitor | None = None,
     ) -> None:
-        self._base, self._slots, self._janitor = base, slots, janitor
-        self._users, self._visible = Users(), Visible([base, *secrets])
+        self._base = base
+        self._slots = slots
+        self._janitor = janitor
+        self._users = Users()
+        self._visible = Visible([base, *secrets])
         self._running: set[subprocess.Popen[bytes]] = set()
         self._lock = Lock()
         self.stopped = False
@@ -171,7 +175,9 @@ class Sandboxes:
             if sandbox.stat().st_gid != user:
                 _change_owner(sandbox, user)
             os.chown(sandbox, user, user)
-        inside, wrapped, user_to_kill = sandbox, command, user
+        inside = sandbox
+        wrapped = command
+        user_to_kill = user
         if self.bubblewrap:
             visible = self._visible.options({**self._shared})
             inside = _INSIDE
@@ -272,7 +278,8 @@ class Sandboxes:
         usual = compiler_commands()[0]
         compiler = shlex.join([*usual, "--version"]) if shutil.which(usual[0]) else "true"
         command = ["/bin/sh", "-c", f"make --version && {compiler} && touch made"]
-        sandbox, printed = self._base / "probe", self._base / "probed"
+        sandbox = self._base / "probe"
+        printed = self._base / "probed"
         choices = [True, False] if shutil.which("bwrap") else [False]
         for uses_bubblewrap in choices:
             self.bubblewrap = uses_bubblewrap
@@ -293,7 +300,8 @@ class _Output:
 
     def __init__(self, pipe: int, has_started: bool) -> None:
         self.has_started = has_started
-        self._pipe, self._poll = pipe, select.poll()
+        self._pipe = pipe
+        self._poll = select.poll()
         self._poll.register(pipe, select.POLLIN)
         self.kept = bytearray()
 
@@ -372,7 +380,8 @@ def _watch(
 
     Returns "" if it ended by itself, "time" if it ran too long, or "output" if the sandbox is full.
     """
-    measured, left = began, limits.wall
+    measured = began
+    left = limits.wall
     while left > 0:
         with suppress(subprocess.TimeoutExpired):
             process.wait(0 if output.read(POLL_SECONDS) else POLL_SECONDS)

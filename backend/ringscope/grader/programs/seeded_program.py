@@ -71,7 +71,9 @@ class SeededProgram:
     """
 
     def __init__(self, files: Files, jobs: int) -> None:
-        self._files, self._jobs, self._compiler = files, jobs, find_compiler()
+        self._files = files
+        self._jobs = jobs
+        self._compiler = find_compiler()
         self.has_real_time = False
         self._caches: dict[str, ObjectCache] = {}
         self._clocks: dict[bool, Path] = {}
@@ -110,7 +112,8 @@ class SeededProgram:
 
     def build(self) -> Build:
         """Run `make clean` and `make`. Compiler errors are returned in the result, not raised."""
-        sandbox, objects = self._base / "build", self._object_cache("objects")
+        sandbox = self._base / "build"
+        objects = self._object_cache("objects")
         # The course's make runs one command at a time, and a sloppy Makefile may rely on that.
         for jobs in dict.fromkeys((self._jobs, 1)):
             remove(sandbox)
@@ -127,7 +130,8 @@ class SeededProgram:
         The remaining runs are skipped once some run has lost points and the time budget is used up.
         None is yielded for each skipped run.
         """
-        has_failed, seconds_left = False, _SECONDS_PER_RUN * len(wanted)
+        has_failed = False
+        seconds_left = _SECONDS_PER_RUN * len(wanted)
 
         def run_if_useful(name_and_seed: tuple[str, int]) -> ProgramRun | None:
             nonlocal has_failed, seconds_left
@@ -142,7 +146,8 @@ class SeededProgram:
 
     def run(self, name: str, seed: int) -> ProgramRun:
         """Run one of the course's scenarios with the built program, and grade its log."""
-        sandbox, built = self._base / f"{name}-{seed}", self._base / "build" / "work"
+        sandbox = self._base / f"{name}-{seed}"
+        built = self._base / "build" / "work"
         test = self._test(name)
         # Huge pages also round up the heap, which could hide a crash that the course punishes.
         variables = [] if test.punishes_crash else [_HUGE_PAGES]

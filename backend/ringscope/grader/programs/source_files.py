@@ -14,7 +14,8 @@ _HEADER_ENDINGS = {".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp"}
 _UNIT_ENDINGS = {".c", ".cc", ".cpp", ".cxx"}
 _PYTHON_ENDINGS = {".py", ".ipynb"}
 #: How much of a file is read to recognise its language, and to compare it with other files.
-_START_BYTES, _COMPARED_BYTES = 1 << 13, 1 << 20
+_START_BYTES = 1 << 13
+_COMPARED_BYTES = 1 << 20
 _CPP = lazy_pattern(r"(?m)\A\s*/[/*]|^#(include|ifndef|define|pragma)\b|(\)|\}|= \w+);\r?$")
 _PYTHON = lazy_pattern(r"(?m)^((from [\w.]+ )?import \w|(def|class) \w.*:\r?$|[A-Z_]+ = \d)")
 #: In a notebook, the lines of code are inside JSON strings.
@@ -34,7 +35,8 @@ class SourceFile:
     """A submitted file that may be source code. It is read only when necessary."""
 
     def __init__(self, path: str, file: UserFile) -> None:
-        self.path, self.file = path, file
+        self.path = path
+        self.file = file
         self.name = basename(path)
         self._endings = [f".{part}" for part in self.name.lower().split(".")[1:]]
 

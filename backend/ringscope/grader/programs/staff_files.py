@@ -27,7 +27,8 @@ TryFiles = Callable[[Files, bool], tuple[Build, Sequence[str]]]
 #: Matches a build error in the code that students write, which a skeleton may leave unfinished.
 _ERROR_IN_STUDENT_CODE = re.compile(r"MP[12]Node(\.cpp|::|['’])")
 _UPDATE_RING = re.compile(r"(?m)^\s*void\s+MP2Node::updateRing\s*\([^)]*\)\s*\{")
-_NO_RING, _RING = "ringscope: no ring", "ringscope: ring"
+_NO_RING = "ringscope: no ring"
+_RING = "ringscope: ring"
 #: C++ that replaces the behaviour of `updateRing`, to print whether MP1 has found enough members.
 #: The keys are created at tick 100, and each needs three replicas.
 _PROBE = f"""

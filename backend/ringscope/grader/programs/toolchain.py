@@ -23,7 +23,8 @@ _WRAPPER = """#!/bin/sh
 PATH=${{PATH#*:}}
 {before} "$@" {after}
 """
-_CPP_COMPILERS, _C_COMPILERS = ("g++", "c++", "clang++"), ("gcc", "cc", "clang")
+_CPP_COMPILERS = ("g++", "c++", "clang++")
+_C_COMPILERS = ("gcc", "cc", "clang")
 _WITH_WRAPPERS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
 #: The file that a C++ wrapper creates in its folder, to record that it was called.
 _USED = "used"

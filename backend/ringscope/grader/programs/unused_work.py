@@ -258,7 +258,8 @@ def _find_ungraded_solutions(account: FileAccount) -> list[str]:
 
 
 def _describe_doubt(account: FileAccount, paths: Sequence[str]) -> str:
-    work, kind = account.work, account.grade.kind
+    work = account.work
+    kind = account.grade.kind
     sources = [account.sources[path] for path in paths if path in account.sources]
     if not sources:
         advice = "unpack the files into the submission's folder"

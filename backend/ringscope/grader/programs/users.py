@@ -48,7 +48,8 @@ class Users:
     def _reserve(self) -> int:
         import fcntl  # Windows has no fcntl, but must be able to import the grader for logs.
 
-        folder, taken = _lock_folder(), {*self._by_slot.values(), *users_with_processes()}
+        folder = _lock_folder()
+        taken = {*self._by_slot.values(), *users_with_processes()}
         for user in (user for user in USERS if user not in taken):
             lock = os.open(folder / str(user), os.O_RDONLY | os.O_CREAT, 0o600)
             try:

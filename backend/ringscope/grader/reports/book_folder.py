@@ -25,7 +25,8 @@ from ringscope.intake import IntakeError
 from ringscope.output import replace_file
 from ringscope.system.files import lock_folder
 
-_INDEX, _PAGE = "index.html", "students/{}.html"
+_INDEX = "index.html"
+_PAGE = "students/{}.html"
 _STAFF_FORMATS = {
     "grades.csv": "csv",
     "excel.csv": "excel",
@@ -49,7 +50,8 @@ class BookFolder:
     """
 
     def __init__(self, folder: Path) -> None:
-        self.folder, self.results = folder, folder / BOOK_STATE
+        self.folder = folder
+        self.results = folder / BOOK_STATE
         self.corrections = folder / CORRECTIONS_FILE
         self._journal = self.results / "written"
         self._written: set[str] = set()

@@ -17,7 +17,8 @@ from ringscope.intake.tables import plain_key, rows_of, table_text
 from ringscope.phrasing import blank_unprintable
 
 #: The file name of the table in a grade book, and its initial content.
-CORRECTIONS_FILE, NO_CORRECTIONS = "corrections.csv", "student,assignment,points,reason\n"
+CORRECTIONS_FILE = "corrections.csv"
+NO_CORRECTIONS = "student,assignment,points,reason\n"
 _HEADINGS = {
     "student": ("id", "student", "name", "login", "netid", "email"),
     "points": ("points", "grade", "score"),
@@ -214,7 +215,8 @@ def _parse_correction(student: str, points: str, reason: str, assignment: str) -
         work = tuple(with_work[2].lower().split())
     full_marks = None
     if with_maximum := _WITH_MAXIMUM.fullmatch(points):
-        points, full_marks = with_maximum[1], int(with_maximum[2])
+        points = with_maximum[1]
+        full_marks = int(with_maximum[2])
     new_points = _parse_points(points)
     if not student:
         raise IntakeError("the student is missing; fill in that column")

@@ -125,7 +125,8 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
         One shared student is not enough, because a student can repeat the course.
         """
-        known, students = {name for names in self.students for name in names}, _list_students(sheet)
+        known = {name for names in self.students for name in names}
+        students = _list_students(sheet)
         shared = sum(not known.isdisjoint(names) for names in students)
         return 2 * shared >= min(len(students), len(self.students))
 

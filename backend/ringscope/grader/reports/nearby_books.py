@@ -191,7 +191,8 @@ class NearbyBooks:
 
     def save_location(self, book: StoredBook) -> None:
         """Record beside the download where `book` is, for commands that start in another folder."""
-        home, folder = self._receipts_folder, book.folder.resolve()
+        home = self._receipts_folder
+        folder = book.folder.resolve()
         if folder.parent != home.parent:
             paths = {*_read_book_list(home), os.path.relpath(folder, home)}
             with suppress(OSError):

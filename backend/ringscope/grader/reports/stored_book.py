@@ -34,7 +34,8 @@ from ringscope.output import replace_file
 from ringscope.scenario import MAX_FILE
 from ringscope.teaching.lessons.toml_spelling import read_toml
 
-ASSIGNMENT_FILE, RECORD_FILE = "assignment.toml", "grading.json"
+ASSIGNMENT_FILE = "assignment.toml"
+RECORD_FILE = "grading.json"
 #: The last roster is copied to this hidden file, because staff delete their downloads.
 ROSTER_COPY = "roster"
 _PATH_OPTIONS = ("skeleton", "tests", "staff_mp1", "corrections", "roster")
@@ -147,13 +148,16 @@ class StoredBook:
     """
 
     def __init__(self, folder: Path) -> None:
-        self.folder, self.corrections = folder, folder / CORRECTIONS_FILE
-        self.results, self.assignment = folder / BOOK_STATE, folder / ASSIGNMENT_FILE
+        self.folder = folder
+        self.corrections = folder / CORRECTIONS_FILE
+        self.results = folder / BOOK_STATE
+        self.assignment = folder / ASSIGNMENT_FILE
         try:
             record = msgspec.json.decode((self.results / RECORD_FILE).read_bytes(), type=_Record)
         except (OSError, msgspec.DecodeError):
             record = _recover_record(folder / "grades.jsonl")
-        self.kinds, self.grading = set(record.kinds), record.grading
+        self.kinds = set(record.kinds)
+        self.grading = record.grading
         self.submitted = set(record.submitted)
         self._record = record
 

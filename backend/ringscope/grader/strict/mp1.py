@@ -9,7 +9,8 @@ from ringscope.phrasing import join_words, peer_set, pluralize
 
 #: The number of false removals at which all accuracy points are lost, without and with message
 #: loss. The assignment requires none, or only a few if messages are lost.
-FALSE_REMOVALS, FALSE_REMOVALS_UNDER_LOSS = 4, 8
+FALSE_REMOVALS = 4
+FALSE_REMOVALS_UNDER_LOSS = 8
 
 
 @strict_rule(
@@ -58,7 +59,8 @@ def _valid_removals(log: CourseLog) -> dict[tuple[int, int], RemovedRecord]:
 
     Only the first removal since the peer's failure is included.
     """
-    failed, survivors = log.group.failed, set(log.group.survivors)
+    failed = log.group.failed
+    survivors = set(log.group.survivors)
     found: dict[tuple[int, int], RemovedRecord] = {}
     for removed in log.records.of(RemovedRecord):
         failure = failed.get(removed.member)
@@ -82,7 +84,9 @@ def _count_failed(log: CourseLog) -> int:
 )
 def completeness(log: CourseLog) -> RuleResult:
     """Score the share of (survivor, failed peer) pairs in which the survivor removed the peer."""
-    group, found, failures = log.group, _valid_removals(log), _count_failed(log)
+    group = log.group
+    found = _valid_removals(log)
+    failures = _count_failed(log)
     wanted = failures * len(group.survivors)
     pairs = ((peer, member) for peer in group.survivors for member in sorted(group.failed))
     missing = list(islice((pair for pair in pairs if pair not in found), MAX_NAMED))
@@ -91,10 +95,8 @@ def completeness(log: CourseLog) -> RuleResult:
     )
     seen = f"{len(found)} of {wanted}"
     if not group.failed:
-        expected, seen = (
-            f"{pluralize(failures, 'failed peer')} to be removed",
-            "no failure in the log",
-        )
+        expected = f"{pluralize(failures, 'failed peer')} to be removed"
+        seen = "no failure in the log"
     elif missing:
         names = join_words(
             (f"peer {peer} never removed peer {member}" for peer, member in missing), 4
@@ -118,8 +120,10 @@ def completeness(log: CourseLog) -> RuleResult:
 )
 def latency(log: CourseLog) -> RuleResult:
     """Check that every survivor removed every failed peer within the detection limit."""
-    found, wanted = _valid_removals(log), _count_failed(log) * len(log.group.survivors)
-    failed, limit = log.group.failed, log.conditions.detection_limit
+    found = _valid_removals(log)
+    wanted = _count_failed(log) * len(log.group.survivors)
+    failed = log.group.failed
+    limit = log.conditions.detection_limit
     delays = {pair: removed.tick - failed[removed.member].tick for pair, removed in found.items()}
     late = [pair for pair, delay in delays.items() if delay > limit]
     good = len(found) - len(late)
@@ -146,7 +150,8 @@ def once(log: CourseLog) -> RuleResult:
 
     A log in which no failed peer is removed earns nothing.
     """
-    first, failed = _valid_removals(log), log.group.failed
+    first = _valid_removals(log)
+    failed = log.group.failed
     again: list[Record] = []
     changes: list[RemovedRecord | JoinedRecord] = [
         *log.records.of(RemovedRecord),

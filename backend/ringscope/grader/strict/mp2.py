@@ -10,7 +10,8 @@ from ringscope.phrasing import join_words, peer_set, pluralize
 
 #: The steps of the read and update tests that must succeed: those before stabilisation has to
 #: replace lost copies, and those after it.
-BEFORE, AFTER = ("1", "2"), ("3.2", "4")
+BEFORE = ("1", "2")
+AFTER = ("3.2", "4")
 
 #: A function that returns what is wrong with a request, as the end of a sentence about the request,
 #: or None if nothing is wrong.
@@ -413,13 +414,12 @@ def must_fail(log: CourseLog) -> RuleResult:
 
     The coordinator must log exactly one failure and no success. The replica's lines are ignored.
     """
-    request, expected = (
-        log.steps["3.1"],
-        "exactly one fail line from the coordinator, and no success line",
-    )
+    request = log.steps["3.1"]
+    expected = "exactly one fail line from the coordinator, and no success line"
     if request is None:
         return RuleResult(False, expected, "no such operation in the log")
-    failed, succeeded = len(request.failures), len(request.successes)
+    failed = len(request.failures)
+    succeeded = len(request.successes)
     return RuleResult(
         failed == 1 and not succeeded,
         expected,

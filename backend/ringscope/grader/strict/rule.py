@@ -61,7 +61,8 @@ class StrictRule(NamedTuple):
             activity = (
                 "adds another peer" if log.test in MEMBERSHIP_TESTS else "answers an operation"
             )
-            points, found = 0, RuleResult(False, f"at least one peer that {activity}", "none")
+            points = 0
+            found = RuleResult(False, f"at least one peer that {activity}", "none")
         passed = points == self.points
         names = {"test": log.test, "Test": log.test.capitalize()}
         evidence = tuple(LogEvidence(*record.line) for record in found.evidence[:MAX_EVIDENCE])
@@ -119,7 +120,8 @@ def silence(log: CourseLog) -> RuleResult:
 )
 def end(log: CourseLog) -> RuleResult:
     """Check that the log shows no sign that the program stopped early."""
-    expected, seen = "a log that reaches the end of the run", "a complete log"
+    expected = "a log that reaches the end of the run"
+    seen = "a complete log"
     if log.stopped_at is not None and log.time_is_due:
         expected = (
             f"the line in which peer {TIME_KEEPER} logs the time at tick {TIME_LINE_INTERVAL}"

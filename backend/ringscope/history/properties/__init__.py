@@ -88,7 +88,8 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
 
     Raises `ScenarioError` if a user's node names an unknown property.
     """
-    capabilities, known = scenario.capabilities, {prop.name: prop for prop in PROPERTIES}
+    capabilities = scenario.capabilities
+    known = {prop.name: prop for prop in PROPERTIES}
     if capabilities.needs_calm:
         known |= {prop.name: prop for prop in NODE_LIVENESS}
     if capabilities.workload:
@@ -196,9 +197,12 @@ class PropertyMonitor:
         postpones: bool = False,
     ) -> None:
         self.changes: list[PropertyChange] = []
-        self._only, self._postpones = only, postpones
+        self._only = only
+        self._postpones = postpones
         self._postponed: set[Property] = set()
-        self._membership, self._copies, self._marks = membership, copies, marks
+        self._membership = membership
+        self._copies = copies
+        self._marks = marks
         self._context: PropertyContext | None = None
         self._properties: list[Property] = []
         self._receivers: dict[type[Any], Sequence[Property]] = {}  # by type of event
@@ -213,7 +217,9 @@ class PropertyMonitor:
         self._were_empty = False  # The value of `answers_are_empty` at the last check.
         self._power_cut = ""  # A sentence about the last power cut, if the peers could notice it.
         self._rejected: list[ActionRejected] = []
-        self._now, self._last_tick, self._seed = 0, inf, 0
+        self._now = 0
+        self._last_tick = inf
+        self._seed = 0
         self.handlers = dict.fromkeys(
             (
                 RunStarted,
@@ -231,7 +237,8 @@ class PropertyMonitor:
         kind = type(event)
         if self._activity and self._activity.shows_activity(event):
             assert self._context is not None
-            self._context.have_acted, self._activity = True, None
+            self._context.have_acted = True
+            self._activity = None
             self._due.update(self._properties)
         if kind is TickEnded:
             self._now = event.tick
@@ -297,7 +304,8 @@ class PropertyMonitor:
     def record_counts(self) -> None:
         """Bring `changes` up to date, by adding the updates that were held back to save time."""
         if self._postponed:
-            self._due, self._postponed = self._due | self._postponed, set()
+            self._due = self._due | self._postponed
+            self._postponed = set()
             self._judge_due(self._now)
         for name, verdict in list(self._uncounted.items()):
             self._record(self._now, name, verdict, ())
@@ -361,7 +369,8 @@ class PropertyMonitor:
         self._context.changed_keys = self._copies.changes()
         for prop in self._properties:
             if prop in due:
-                verdict, last = prop.judge(now), self._last.get(prop.name)
+                verdict = prop.judge(now)
+                last = self._last.get(prop.name)
                 if self._assumed:
                     verdict = self._assumed.exempt_after_breach(verdict, last)
                 if verdict.checked is None:

@@ -121,9 +121,11 @@ class ObjectHistory:
             self._checker = self._checker or _new_checker(self._workload)
             return step(self._checker)
         except TooHardError as error:
-            self.unchecked, self.overlap = now, error.overlap
+            self.unchecked = now
+            self.overlap = error.overlap
         except WorkloadError as error:
-            self.unchecked, self.error = now, f"{error}."
+            self.unchecked = now
+            self.error = f"{error}."
         return None
 
 
@@ -255,7 +257,8 @@ class WorkloadConsistency(Property):
         )
 
     def on_event(self, event: AnyEvent) -> None:
-        context, is_violated = self.context, self._problem and self._problem.standing == "violated"
+        context = self.context
+        is_violated = self._problem and self._problem.standing == "violated"
         if is_violated and not context.answers_are_empty:
             return
         if not isinstance(event, OperationStarted | OperationEnded):

@@ -86,7 +86,8 @@ class Convergence(QuietProperty):
                 self._add_serving_peer(event.peer, event.key)
             case CopyStored() | CopyDropped():
                 self._values[event.key].pop(event.peer, None)
-                self._stored[event.key], self._changed[event.key] = event.tick, None
+                self._stored[event.key] = event.tick
+                self._changed[event.key] = None
             case _:
                 super().on_event(event)
                 if isinstance(event, PeerFailed | PeerLeft):
@@ -139,7 +140,8 @@ class Convergence(QuietProperty):
         since = max(self._changes.last_change(key), self.calm_since())
         if self.recovery.is_strict and not self._is_final and now >= self.due_from(since):
             text = f"{self._describe(key)} {describe_relapse(now, since)}"
-            self._violation, self._is_final = Verdict("violated", text, key, "copies-differ"), True
+            self._violation = Verdict("violated", text, key, "copies-differ")
+            self._is_final = True
 
     def _add_serving_peer(self, peer: int, key: str) -> None:
         self._serving[key].add(peer)
@@ -166,10 +168,8 @@ class Convergence(QuietProperty):
 
     def _copies(self, key: str) -> list[tuple[str | None, list[int]]]:
         """Group the peers that should have `key` by their value (None for a missing copy)."""
-        held, peers = (
-            self._values.get(key, {}),
-            self._serving[key].intersection(self.context.presence.up),
-        )
+        held = self._values.get(key, {})
+        peers = self._serving[key].intersection(self.context.presence.up)
         if self.context.scenario.capabilities.uses_ring:
             peers = set(self.context.copies.replica_set(key))
         found: list[tuple[str | None, list[int]]] = []

@@ -73,7 +73,8 @@ def find_unproven(
         names: All properties of the peers of `scenario`.
         proven: The properties for which there is evidence.
     """
-    peers, unproven = scenario.capabilities, [name for name in names if name not in proven]
+    peers = scenario.capabilities
+    unproven = [name for name in names if name not in proven]
     if set(names) == {Code.name} and not peers.checks_itself():
         return [*unproven, Invariant.name]
     if not unproven or set(proven) <= {Code.name}:

@@ -67,7 +67,9 @@ def disturbances(incidents: IncidentTracker, tick: int) -> list[Disturbance]:
 
 
 def _disturbance(incident: Incident, tick: int) -> Disturbance:
-    began, ended, peer = incident.began, incident.ended, incident.peer
+    began = incident.began
+    ended = incident.ended
+    peer = incident.peer
     ended = None if ended is None or ended >= tick else ended
     fault = incident.fault
     if fault is None:
@@ -76,7 +78,8 @@ def _disturbance(incident: Incident, tick: int) -> Disturbance:
     does = fault.does
     if isinstance(fault, NetworkFault):
         members = np.array(incident.live, np.int64)
-        does, peer = fault.effect(Peers(members, members)).does, None
+        does = fault.effect(Peers(members, members)).does
+        peer = None
     return Disturbance(fault.title, fault.format_sentence(fault.says), does, peer, began, ended)
 
 
@@ -227,7 +230,8 @@ def _workload_verdict(answers: AnswerTracker, key: str, tick: int) -> KeyVerdict
     ]
     if wrong:
         misplaced = [*(other.number for other in history.mistakes[wrong[0]].others), wrong[0]]
-        text, since = history.describe(wrong[0]), known[wrong[0]].ended
+        text = history.describe(wrong[0])
+        since = known[wrong[0]].ended
         return KeyVerdict(key, len(known), "violated", text, since, misplaced, order, wrong)
     if history.unchecked is None or history.unchecked >= tick:
         checked = bisect_left(history.checked_by, tick)

@@ -130,7 +130,8 @@ class LinearizabilityMonitor:
 
     def _find_mistake(self) -> tuple[int, Mistake] | None:
         self._checker = self._checker or Linearizable(STORE_MODEL)
-        new, self._new = sorted(self._new), []
+        new = sorted(self._new)
+        self._new = []
         for self.tick, is_end, number in new:
             call = self._calls[number]
             if not is_end:
@@ -139,7 +140,8 @@ class LinearizabilityMonitor:
                 self._checker.begin(operation)
                 continue
             operation = self._operations[number]
-            operation.ended, operation.outcome = call.ended, call.outcome
+            operation.ended = call.ended
+            operation.outcome = call.outcome
             operation.text = call.answer
             if mistake := self._checker.check(operation):
                 return number, mistake
@@ -158,7 +160,8 @@ def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
         return LinearizabilityResult(key, calls, (), (), text, monitor.tick)
     if found is None:
         return LinearizabilityResult(key, calls, monitor.order(), (), _LINEARIZABLE)
-    misplaced, since = tuple(call.transaction for call in found.calls), monitor.tick
+    misplaced = tuple(call.transaction for call in found.calls)
+    since = monitor.tick
     order = monitor.order()
     if not found.reason:
         then = calls_as_of(calls, since)
@@ -175,7 +178,8 @@ def _replay(calls: Sequence[Call]) -> tuple[tuple[int, ...], Call | None]:
     Returns the transaction numbers in that order, and the call. The call is None if all fit or the
     check gives up. A failed write cannot explain a read, even one that ended before the failure.
     """
-    checker, operations = Linearizable(STORE_MODEL), {call: call.as_operation() for call in calls}
+    checker = Linearizable(STORE_MODEL)
+    operations = {call: call.as_operation() for call in calls}
     moments = [(call.started, False, call.transaction, call) for call in calls if not call.observes]
     moments += [(call.ended or 0, True, call.transaction, call) for call in calls if call.answered]
     with suppress(TooHardError):
@@ -353,7 +357,9 @@ def _shrink_calls(calls: Sequence[Call]) -> list[Call]:
 
 def _describe(call: Call) -> str:
     """Return a clause about the result of a call, such as "peer 2 read 'a' at 40"."""
-    rule, client, when = call.rule, f"peer {call.client}", f"at tick {call.ended}"
+    rule = call.rule
+    client = f"peer {call.client}"
+    when = f"at tick {call.ended}"
     if call.returns:
         return f"{client} read '{call.value}' {when}"
     if call.outcome == "failure":

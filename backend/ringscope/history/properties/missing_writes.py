@@ -115,9 +115,11 @@ class MissingWriteTracker:
         self.next_loss = inf
         self.count = 0
         self.unstored: OperationEnded | None = None
-        self._faults, self._up = faults, faults.presence.up
+        self._faults = faults
+        self._up = faults.presence.up
         capabilities = faults.scenario.capabilities
-        self.may_hide, self._has_disks = not capabilities.has_versions, capabilities.uses_disk
+        self.may_hide = not capabilities.has_versions
+        self._has_disks = capabilities.uses_disk
         self._keys: dict[str, _Key] = defaultdict(_Key)
         self._held: dict[int, dict[str, None]] = defaultdict(dict)  # keys by peer
         #: For each unanswered write, by transaction: its start tick and the values stored for it.
@@ -162,7 +164,8 @@ class MissingWriteTracker:
             self.next_loss = min((tick for tick in ticks.values() if tick > now), default=inf)
 
     def _locate(self, now: int, key: str) -> None:
-        state, up = self._keys[key], self._up
+        state = self._keys[key]
+        up = self._up
         write = state.last_write
         if write is None:
             return
@@ -181,10 +184,13 @@ class MissingWriteTracker:
         )
         if missing.disks:
             self.in_doubt.pop(key, None)
-            self.on_disks[key], missing.gone = missing, None
+            self.on_disks[key] = missing
+            missing.gone = None
         elif missing.gone is None:
             self.on_disks.pop(key, None)
-            self.in_doubt[key], missing.gone, self.next_loss = missing, now, now
+            self.in_doubt[key] = missing
+            missing.gone = now
+            self.next_loss = now
 
     def _is_on_running_peer(self, state: _Key, started: int) -> bool:
         """Return whether a running peer has the write that began in tick `started`, or a later one.
@@ -241,7 +247,8 @@ class MissingWriteTracker:
     # --- events ---------------------------------------------------------------------------------
 
     def _on_started(self, event: OperationStarted) -> None:
-        self._transaction, self._keys[event.key].asked = event.transaction, event.tick
+        self._transaction = event.transaction
+        self._keys[event.key].asked = event.tick
         if event.writes:
             self._unended[event.transaction] = event.tick, []
 
@@ -249,7 +256,9 @@ class MissingWriteTracker:
         if event.outcome not in ("success", "failure") or event.transaction not in self._unended:
             return
         started, values = self._unended.pop(event.transaction)
-        state, now, has_succeeded = self._keys[event.key], event.tick, event.outcome == "success"
+        state = self._keys[event.key]
+        now = event.tick
+        has_succeeded = event.outcome == "success"
         for value in values:
             others = state.unended.pop(value) - 1
             if others:
@@ -270,8 +279,11 @@ class MissingWriteTracker:
             state.last_write = AcknowledgedWrite(started, now, event.transaction)
 
     def _on_stored(self, event: CopyStored) -> None:
-        key, value, state = event.key, event.value, self._keys[event.key]
-        state.copies[event.peer], self._held[event.peer][key] = value, None
+        key = event.key
+        value = event.value
+        state = self._keys[event.key]
+        state.copies[event.peer] = value
+        self._held[event.peer][key] = None
         if value is None:
             state.deleted = event.tick
         if event.cause == "write" or self.may_hide:

@@ -96,7 +96,8 @@ class Progress(CalmProperty):
     """After enough time without faults, clients get answers."""
 
     events = (OperationStarted, OperationEnded, OperationAnsweredLate, *DISTURBANCES)
-    unit, needs_sense = "operation", True
+    unit = "operation"
+    needs_sense = True
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
@@ -164,7 +165,8 @@ class Progress(CalmProperty):
     def judge(self, now: int) -> Verdict:
         last = self.context.scenario.ticks - 1
         # Check again in the last tick, to report the clients that are still waiting.
-        self.open_until, self.looks_again = max(now, last - 1), now < last
+        self.open_until = max(now, last - 1)
+        self.looks_again = now < last
         unserved = self._judge_grantable(now)
         violation = self._final or self._unserved or next(iter(self._starved.values()), None)
         if violation:
@@ -301,7 +303,8 @@ class Progress(CalmProperty):
         whose client has given up. If the lock was free in the second half of the client's wait, the
         request is added to `_grantable` for a later check.
         """
-        waiters, number = self._waiters[op.key], op.transaction
+        waiters = self._waiters[op.key]
+        number = op.transaction
         if waiters.is_alone(number):
             return waiters.could_be_granted(number, op.tick, now)
         halfway = (op.tick + now + 1) // 2
@@ -315,7 +318,8 @@ class Progress(CalmProperty):
         The node gets extra time for a late answer. After that, a violation may be recorded. Returns
         an undecided verdict on the first request whose extra time is not over, or None.
         """
-        verdict, timeout = None, self.context.scenario.operation_timeout
+        verdict = None
+        timeout = self.context.scenario.operation_timeout
         for number, since in list(self._grantable.items()):
             op = self._late[number]
             # Each write extends the deadline, since it may serve a request ahead in the queue.
@@ -339,7 +343,8 @@ class Progress(CalmProperty):
 
     def _answered_late(self, event: OperationAnsweredLate) -> None:
         op = self._late.pop(event.transaction)
-        waiters, timeout = self._waiters[op.key], self.context.scenario.operation_timeout
+        waiters = self._waiters[op.key]
+        timeout = self.context.scenario.operation_timeout
         since = event.tick - max(self.patience, timeout)
         # The answer proves that the request was not lost, so it may predate the fault-free period.
         is_due = self._is_due(event.tick - timeout)
@@ -387,7 +392,8 @@ class Progress(CalmProperty):
         return alone if len(kinds) > 1 else ()
 
     def _violation(self, now: int, group: _Group, evidence: Sequence[OperationStarted]) -> Verdict:
-        op, calm = evidence[-1], self.calm_since()
+        op = evidence[-1]
+        calm = self.calm_since()
         whom = {
             "key": "operation on this key",
             "peer": f"operation through peer {op.coordinator}",

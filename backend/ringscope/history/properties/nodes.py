@@ -46,7 +46,8 @@ class _EachTick(Property):
 
     def _judge_sound(self, now: int, text: str) -> Verdict:
         last = self.context.scenario.ticks - 1
-        self.looks_again, self.open_until = now < last, last - 1
+        self.looks_again = now < last
+        self.open_until = last - 1
         if not self.context.have_acted:
             self.open_until = now
             return unchecked(IDLE)
@@ -59,7 +60,8 @@ class _EachTick(Property):
 class Code(_EachTick):
     """No handler of a node raises an exception."""
 
-    events, needs_sense = (NodeFailed,), True
+    events = (NodeFailed,)
+    needs_sense = True
     _error: NodeFailed | None = None
 
     def on_event(self, event: AnyEvent) -> None:
@@ -204,7 +206,8 @@ class Eventually(QuietProperty):
         claim = self._claims[change.number]
         kind: VerdictKind = "false-claim"
         if self._forms[change.number] == "eventually_always" and self._is_relapse(change):
-            text, kind = self._describe_relapse(change), "relapse"
+            text = self._describe_relapse(change)
+            kind = "relapse"
         else:
             error = f" ({change.error})" if change.error else ""
             text = f"“{claim.removesuffix('.')}” has been false since tick {change.tick}{error}."
@@ -254,7 +257,8 @@ class Eventually(QuietProperty):
         if fix := self.context.scenario.capabilities.flawed_claims.get(self.name):
             return unchecked(fix)
         if self._true_since is None and not self.context.have_acted:
-            self.looks_again, self.open_until = True, now
+            self.looks_again = True
+            self.open_until = now
             return unchecked(IDLE)
         since = "from the start" if self._true_since is None else f"since tick {self._true_since}"
         return holds(len(self._claims), f"{_sentences(self._claims)} That has been true {since}.")

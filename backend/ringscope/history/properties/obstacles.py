@@ -67,7 +67,8 @@ def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None
 
     `now` is the tick in which the fault first takes effect. It defaults to the fault's start.
     """
-    fault, now = incident.fault, incident.began if now is None else now
+    fault = incident.fault
+    now = incident.began if now is None else now
     if isinstance(fault, SpeedFault):
         return Obstacle(incident, now, max(fault.pace - 1, 0))
     if not isinstance(fault, NetworkFault):
@@ -88,7 +89,8 @@ def last_arrival(faults: Sequence[Incident], sent: float) -> float:
     delays: list[tuple[int, float, Effect]] = []
     waits: list[tuple[int, float, float]] = []
     for incident in faults:
-        fault, ended = incident.fault, inf if incident.ended is None else incident.ended
+        fault = incident.fault
+        ended = inf if incident.ended is None else incident.ended
         if isinstance(fault, SpeedFault):
             waits.append((incident.began, ended, fault.pace - 1 if fault.pace else inf))
         elif isinstance(fault, NetworkFault):

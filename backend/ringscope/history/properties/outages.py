@@ -39,7 +39,9 @@ class Outages:
         had_time: Callable[[int | None, int, Collection[int]], bool],
     ) -> None:
         self.has_happened = False
-        self._context, self._peers, self._had_time = context, context.presence, had_time
+        self._context = context
+        self._peers = context.presence
+        self._had_time = had_time
         self._quorum = min(context.scenario.read_quorum, context.scenario.write_quorum)
         self._stopped = 0  # The number of crashes and departures so far.
         self._has_terms = context.scenario.rules >= TERMS
@@ -116,7 +118,8 @@ class Outages:
 
         Call this when a client gets an answer while no keys are moving to new replicas.
         """
-        self.has_happened, self._founded = False, None
+        self.has_happened = False
+        self._founded = None
         self._wiped -= self._peers.running
         self._unadmitted -= self._peers.running
         self._is_thinned &= bool(self._peers.crashed)

@@ -83,7 +83,9 @@ class Progress(Property):
     def on_event(self, event: AnyEvent) -> None:
         if type(event) is OperationStarted:
             if not self._is_in_use:
-                self._is_founding, self._is_in_use, self._is_wait_stale = False, True, True
+                self._is_founding = False
+                self._is_in_use = True
+                self._is_wait_stale = True
                 self._outages.on_founding(event.tick)
             self._pending[event.transaction] = event
             if OPERATIONS[event.kind].writes:
@@ -106,7 +108,8 @@ class Progress(Property):
             if OPERATIONS[event.kind].writes:
                 self._served[event.key] = event.tick
             if self._is_silent:
-                self._is_silent, self._is_wait_stale = False, True
+                self._is_silent = False
+                self._is_wait_stale = True
             if started and self._outages.has_doubts and self._is_settled(started.tick):
                 self._outages.on_recovery()
 
@@ -117,7 +120,8 @@ class Progress(Property):
         is_resized = len(self._peers.roster) != self._roster_size
         self._roster_size = len(self._peers.roster)
         if is_resized or isinstance(event, PeerFailed | PeerLeaving | PeerLeft | MembersRemoved):
-            self._is_founding, self._changed = False, event.tick
+            self._is_founding = False
+            self._changed = event.tick
         elif isinstance(event, MembersJoined | PeerStarted) and not self._is_founding:
             self._changed = event.tick
 
@@ -222,7 +226,8 @@ class Progress(Property):
 
         Older writes are discarded.
         """
-        context, writers = self.context, self._writers[key]
+        context = self.context
+        writers = self._writers[key]
         first = now - 2 * context.scenario.operation_timeout - LEASE_TICKS
         if writers and writers[0].tick < first:
             # A fault may have held the query of an older writer until now.
@@ -258,7 +263,8 @@ class Progress(Property):
         return self._are_lists_right() and self._had_time(self._changed, tick, running)
 
     def _are_lists_right(self) -> bool:
-        membership, rings = self.context.membership, self.context.membership.rings()
+        membership = self.context.membership
+        rings = self.context.membership.rings()
         return not membership.leaving.any() and set(rings.numbers) == {rings.expected}
 
     def _is_served(self, tick: int) -> bool:
@@ -269,7 +275,8 @@ class Progress(Property):
         """
         if self._wait or self._outages.may_wait or not self._are_lists_right():
             return False
-        context, since = self.context, self._changed
+        context = self.context
+        since = self._changed
         if len(context.membership.rings().members) < len(context.presence.running):
             return False
         if since is None:
@@ -287,7 +294,8 @@ class Progress(Property):
         """
         if since is None:
             return True
-        context, undisturbed = self.context, float(since)
+        context = self.context
+        undisturbed = float(since)
         for obstacle in context.obstacles:
             if obstacle.began < undisturbed + context.limits.handover:
                 undisturbed = max(undisturbed, obstacle.cleared)

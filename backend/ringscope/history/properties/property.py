@@ -234,7 +234,8 @@ class Disturbances:
 
         Otherwise return "".
         """
-        presence, recovery = self.presence, self.scenario.capabilities.recovery
+        presence = self.presence
+        recovery = self.scenario.capabilities.recovery
         down = sorted(presence.down)
         if len(down) <= recovery.may_be_down(len(presence.lives)) or not down:
             return ""
@@ -259,7 +260,8 @@ class PropertyContext(Disturbances):
         self, scenario: Scenario, membership: MembershipMatrix, copies: CopyTracker
     ) -> None:
         super().__init__(scenario)
-        self.membership, self.copies = membership, copies
+        self.membership = membership
+        self.copies = copies
         self.limits = recovery_limits(scenario)
         self.have_acted = self.has_shown_write = self.has_missed_write = False
         self.changed_keys: Collection[str] = ()

@@ -108,7 +108,9 @@ class Durability(store.Durability, CalmProperty):
         else:
             write.ended = event.tick
             if key.newest is None or started >= key.newest.started:
-                key.newest, key.read_at, key.lacking = write, -1, set()
+                key.newest = write
+                key.read_at = -1
+                key.lacking = set()
 
     def _on_read(self, event: OperationEnded, started: int, key: _Key) -> None:
         if (newest := key.newest) is None or started < newest.ended:
@@ -116,7 +118,8 @@ class Durability(store.Durability, CalmProperty):
         value = event.value if event.outcome == "success" else None
         ends = [write.ended for write in key.writes.values() if write.value == value]
         if any(ended >= newest.started for ended in ends):
-            key.read_at, key.lacking = started, set()
+            key.read_at = started
+            key.lacking = set()
         # A value that no client has written may have been computed, so it proves nothing.
         elif (ends or value is None) and started >= self.due_from(int(newest.ended)):
             self._on_missing(event, key, newest)

@@ -160,7 +160,8 @@ class _StaysTrue(LivenessProperty):
 
         An example is a partition between two peers that should list each other.
         """
-        context, assumed = self.context, self.context.scenario.assumptions
+        context = self.context
+        assumed = self.context.scenario.assumptions
         for incident in context.incidents.faults:
             is_active = incident.ended is None and incident.action not in context.unstruck
             is_unbounded_skew = isinstance(incident.fault, Skew) and assumed.skew is None
@@ -175,7 +176,8 @@ class _StaysTrue(LivenessProperty):
         return None
 
     def _is_in_the_way(self, obstacle: Obstacle, problem: Verdict) -> bool:
-        peers, running = self.peers_of(problem), self.context.presence.up
+        peers = self.peers_of(problem)
+        running = self.context.presence.up
         return not peers or any(obstacle.is_between(a, b) for a in peers for b in running)
 
 

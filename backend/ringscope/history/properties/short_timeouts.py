@@ -37,11 +37,13 @@ class ShortTimeouts:
 
     def __init__(self, context: PropertyContext, is_served: Callable[[int], bool]) -> None:
         self.needed: int | None = None
-        self._context, self._is_served = context, is_served
+        self._context = context
+        self._is_served = is_served
         self._writers: dict[str, tuple[OperationStarted, ...]] = {}  # the last two, by key
         self._watched: list[tuple[int, int, OperationStarted]] = []  # a heap, by `due`
         self._found: list[Obstacle | None] = []  # by fault
-        self._count, self._has_rivals = 0, False
+        self._count = 0
+        self._has_rivals = False
 
     def on_writer(self, operation: OperationStarted) -> None:
         """Record the start of a write, which may compete with other operations on its key."""
@@ -84,7 +86,8 @@ class ShortTimeouts:
 
         Returns the tick in which to try again if that cannot be decided yet, and None otherwise.
         """
-        scenario, writers = self._context.scenario, self._writers.get(operation.key, ())
+        scenario = self._context.scenario
+        writers = self._writers.get(operation.key, ())
         is_delayed = any(
             obstacle.delay and obstacle.cleared > operation.tick for obstacle in self._obstacles()
         )
@@ -106,7 +109,8 @@ class ShortTimeouts:
         if now < due:
             return due
         if self._is_served(operation.tick):
-            self.needed, self._count = max(self.needed or 0, needed), self._count + 1
+            self.needed = max(self.needed or 0, needed)
+            self._count = self._count + 1
             self._has_rivals |= has_rival
         return None
 
@@ -123,7 +127,8 @@ class ShortTimeouts:
         obstacles = [
             obstacle for obstacle in self._obstacles() if obstacle.cleared > operation.tick
         ]
-        first, coordinator = operation.tick, operation.coordinator
+        first = operation.tick
+        coordinator = operation.coordinator
         slow = [
             obstacle for obstacle in obstacles if isinstance(obstacle.incident.fault, SpeedFault)
         ]
@@ -182,7 +187,8 @@ def _release_tick(obstacles: Sequence[Obstacle], first: int, last: float) -> flo
     The message is sent between the ticks `first` and `last`. Without a delay, the result is `last`.
     It is infinite if an obstacle may block or lose the message.
     """
-    met, moments = [], [last]
+    met = []
+    moments = [last]
     for obstacle in obstacles:
         if obstacle.began <= last:
             if last == inf or not obstacle.delay:

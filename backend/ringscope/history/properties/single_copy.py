@@ -48,7 +48,8 @@ class _CallRules(dict[str, CallRule]):
             )
         if kind not in _PLAIN_KINDS:
             return CallRule(exists=True, reads=found.reads)
-        model, arguments = Store(), ["new"] * len(found.arguments)
+        model = Store()
+        arguments = ["new"] * len(found.arguments)
         model.value = "old"
         try:
             getattr(model, kind)(*arguments)

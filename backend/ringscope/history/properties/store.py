@@ -65,12 +65,14 @@ class Replicas(LivenessProperty):
         return len(self._placed) + sum(key not in self._placed for key in self._misplaced)
 
     def deadline(self, since: int) -> int:
-        context, limits = self.context, self.context.limits
+        context = self.context
+        limits = self.context.limits
         moved = context.deadline(context.last_disturbance, limits.copies)
         return max(moved, context.deadline(min(self._misplaced.values()), limits.write), since)
 
     def judge_sound(self) -> Verdict:
-        copies, keys = self.context.copies, len(self._placed)
+        copies = self.context.copies
+        keys = len(self._placed)
         if not copies.stored() and (copies.lost() or not keys):
             return unchecked("No running peer has a key.")
         if not (keys and self.context.membership.rings().members):
@@ -93,7 +95,8 @@ class Replicas(LivenessProperty):
 
     def _is_placed(self, key: str) -> bool:
         copies = self.context.copies
-        newest, held = copies.newest(key), copies.held.get(key, {})
+        newest = copies.newest(key)
+        held = copies.held.get(key, {})
         if newest is None or not newest[1]:
             return True
         replicas = copies.replica_set(key)
@@ -119,7 +122,8 @@ class Replicas(LivenessProperty):
     def _misplacement(self, key: str) -> str:
         """Return a sentence on which peers should have `key`, and which peers have it instead."""
         copies = self.context.copies
-        replicas, holders = sorted(copies.replica_set(key)), sorted(self._newest_holders(key))
+        replicas = sorted(copies.replica_set(key))
+        holders = sorted(self._newest_holders(key))
         text = f"Key {key} belongs to {phrasing.peer_list(replicas, _MAX_LISTED)}, but "
         if holders != replicas:
             only = "only " if set(holders) < set(replicas) else ""
@@ -154,7 +158,8 @@ class Durability(Property):
         return self._writes.are_safe
 
     def judge(self, now: int) -> Verdict:
-        writes, self.cures = self._writes, ()
+        writes = self._writes
+        self.cures = ()
         writes.update(now)
         self.looks_again = bool(writes.in_doubt)
         if writes.in_doubt or writes.on_disks:
@@ -199,7 +204,8 @@ class Durability(Property):
         return Verdict("open", text, missing.key, "missing-write")
 
     def _judge_on_disks(self, missing: MissingWrite) -> Verdict:
-        peers, keys = missing.disks, len(self._writes.on_disks)
+        peers = missing.disks
+        keys = len(self._writes.on_disks)
         self.cures = (Cure.of(f"Restart peer {peers[0]}", [f"RESTART {peers[0]} KEEP"]),)
         disks = phrasing.verb(len(peers), "disk", "disks")
         owners = phrasing.peer_list(peers, _MAX_LISTED)
@@ -223,7 +229,9 @@ def _name(missing: MissingWrite) -> str:
 
 def describe_quorum_gap(scenario: Scenario) -> str:
     """Return a sentence on why the scenario's quorums may not overlap, or "" if they always do."""
-    read, write, replicas = scenario.read_quorum, scenario.write_quorum, scenario.replicas
+    read = scenario.read_quorum
+    write = scenario.write_quorum
+    replicas = scenario.replicas
     if read + write > replicas and 2 * write > replicas:
         return ""
     return (
@@ -304,7 +312,8 @@ class Consistency(Property):
                 continue
             if found is not None:
                 text = f"Key {key}: {found.text}{self._active_faults(found.calls)}"
-                gap, last = describe_quorum_gap(self.context.scenario), found.calls[-1]
+                gap = describe_quorum_gap(self.context.scenario)
+                last = found.calls[-1]
                 self._verdict = Verdict(
                     "violated", f"{text} {gap}".rstrip(), key, "wrong-answer", (last.client,),
                     last.transaction,

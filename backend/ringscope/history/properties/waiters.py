@@ -48,8 +48,10 @@ def _tried(bare: Scenario) -> frozenset[str]:
     from ringscope.nodes.inspection.tracing import silence
     from ringscope.workloads.draws import Draws
 
-    workload, code = cast(DeclaredWorkload, bare.capabilities.workload), cast("NodeCode", bare.code)
-    first, gap = bare.start_tick(bare.peers) + recovery_ticks(bare), bare.operation_timeout + 1
+    workload = cast(DeclaredWorkload, bare.capabilities.workload)
+    code = cast("NodeCode", bare.code)
+    first = bare.start_tick(bare.peers) + recovery_ticks(bare)
+    gap = bare.operation_timeout + 1
     ticks = range(first, MAX_TICKS - gap, gap)[:_TRIAL_OPERATIONS]
     ends: list[OperationEnded] = []
     with silence(), code.shared.as_loaded(), suppress(ScenarioError):
@@ -77,8 +79,10 @@ class Waiters:
     """
 
     def __init__(self, scenario: Scenario, may_wait: Callable[[str], bool]) -> None:
-        self.changed, workload = -1, cast(DeclaredWorkload, scenario.capabilities.workload)
-        self._workload, self._may_wait = workload, may_wait
+        self.changed = -1
+        workload = cast(DeclaredWorkload, scenario.capabilities.workload)
+        self._workload = workload
+        self._may_wait = may_wait
         self._unanswered: dict[int, Operation] = {}  # by transaction
         # The starts (False) and ends (True) that the checker has not processed yet.
         self._unprocessed: deque[tuple[Operation, bool]] = deque()

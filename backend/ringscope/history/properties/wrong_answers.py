@@ -46,7 +46,8 @@ class WrongAnswer(NamedTuple):
         return f"{join_words(clauses) or f'no client had {never}'}."
 
     def _describe_other(self, other: Call, quote: str) -> str:
-        value, when = f"{quote}{other.value}{quote}", f"at tick {other.ended}"
+        value = f"{quote}{other.value}{quote}"
+        when = f"at tick {other.ended}"
         if other.returns:
             return f"a client had read {value} {when}"
         if other.outcome == "success":

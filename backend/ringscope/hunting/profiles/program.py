@@ -24,7 +24,8 @@ class ProgramProfile(PythonProfile):
     """
 
     shrinks_group = draws_timeouts = crashes_within_steps = False
-    head_start, run_cost = 250, 8
+    head_start = 250
+    run_cost = 8
 
     @property
     def _program(self) -> "ProgramCode":
@@ -83,7 +84,8 @@ class ProgramProfile(PythonProfile):
 
         They may include a power cut, if the violation disappears when only processes are killed.
         """
-        needs, lines = super().needs(seed, broken), self.scenario.timeline
+        needs = super().needs(seed, broken)
+        lines = self.scenario.timeline
         kills = tuple(
             Kill(action.tick, action.peer) if type(action) is Fail else action for action in lines
         )

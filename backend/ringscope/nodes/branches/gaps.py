@@ -40,7 +40,8 @@ class Gap(msgspec.Struct, frozen=True):
             if len(self.text) <= _MAX_QUOTED_CHARACTERS
             else self.text[: _MAX_QUOTED_CHARACTERS - 1] + "…"
         )
-        name, kind = self.function.rpartition(".")[2], self.kind.replace("-", " ")
+        name = self.function.rpartition(".")[2]
+        kind = self.kind.replace("-", " ")
         return f"{self.file}:{lines} in {name}, {kind}: {text}"
 
 
@@ -134,7 +135,8 @@ def protocol_functions(code: NodeCode) -> Sequence[Function]:
     observer_names = _observer_names(code)
     observers = [func for func in probed.functions if not observer_names.isdisjoint(_names(func))]
     others = [func for func in functions if func not in observers]
-    helpers, classes = _closure(observers, others), {cls.__name__ for cls in code.cls.__mro__}
+    helpers = _closure(observers, others)
+    classes = {cls.__name__ for cls in code.cls.__mro__}
     methods = (func for func in others if not classes.isdisjoint(_names(func)[:-1]))
     roots = [func for func in methods if func not in helpers or code.is_handler(_names(func)[-1])]
     used = _closure(roots, others)

@@ -77,7 +77,8 @@ def add_probes(tree: ast.Module, file: str, text: str, names: Counter[str]) -> l
     is updated here. Branch numbers are derived from the name and this count, so they stay the same
     if only a comment is edited.
     """
-    functions, lines = [], text.encode().splitlines()
+    functions = []
+    lines = text.encode().splitlines()
     assigned = _assigned_globals(tree)
     for name, node in _functions(tree, ""):
         direct = _mentions(node)
@@ -123,11 +124,14 @@ class _Prober:
     """
 
     def __init__(self, function: Function, lines: Sequence[bytes], first_branch: int) -> None:
-        self._function, self._lines, self._branches = function, lines, count(first_branch)
+        self._function = function
+        self._lines = lines
+        self._branches = count(first_branch)
 
     def enter(self, body: list[ast.stmt]) -> None:
         """Insert calls into `body` that record when it starts, and which branches it takes."""
-        branch, first = next(self._branches), body[0]
+        branch = next(self._branches)
+        first = body[0]
         self._block(body, (branch,))
         body.insert(_is_docstring(first), _probe_at(first, branch))
 
@@ -136,7 +140,8 @@ class _Prober:
 
         `ways` has the numbers of the branches that enter `body`. Returns those that reach its end.
         """
-        statements, body[:] = list(body), []
+        statements = list(body)
+        body[:] = []
         for statement in statements:
             body.append(statement)
             if not (_is_docstring(statement) or isinstance(statement, ast.Global | ast.Nonlocal)):
@@ -191,13 +196,15 @@ class _Prober:
                 test.operand, if_false, if_true = self._test(test.operand, ways)
                 return test, if_true, if_false
             case ast.BoolOp():
-                is_and, decided = isinstance(test.op, ast.And), Ways()
+                is_and = isinstance(test.op, ast.And)
+                decided = Ways()
                 for index, operand in enumerate(test.values):
                     test.values[index], if_true, if_false = self._test(operand, ways)
                     ways, decides = (if_true, if_false) if is_and else (if_false, if_true)
                     decided += decides
                 return (test, ways, decided) if is_and else (test, decided, ways)
-        true, false = next(self._branches), next(self._branches)
+        true = next(self._branches)
+        false = next(self._branches)
         self._function.conditions.append(Condition(test.lineno, self._text(test), true, false))
         self._expressions(test)
         probed = ast.IfExp(test, ast.UnaryOp(ast.Not(), _probe(true)), _probe(false))
@@ -207,9 +214,11 @@ class _Prober:
         """Make each `a if c else b` and comprehension `if` in `node` record its outcome."""
         inner = list(ast.iter_child_nodes(node))
         if isinstance(node, ast.IfExp):
-            node.test, inner = self._test(node.test, ())[0], [node.body, node.orelse]
+            node.test = self._test(node.test, ())[0]
+            inner = [node.body, node.orelse]
         elif isinstance(node, ast.comprehension):
-            node.ifs, inner = [self._test(test, ())[0] for test in node.ifs], [node.iter]
+            node.ifs = [self._test(test, ())[0] for test in node.ifs]
+            inner = [node.iter]
         for child in inner:
             self._expressions(child)
 

@@ -29,7 +29,8 @@ from ringscope.nodes.scratch import ScratchFolder, spare_root
 from ringscope.system import TOOLCHAIN
 
 DRIVER = Path(__file__).with_name("driver")
-_DRIVER_FILES, _GLUE_FILES = ("driver.cpp", "seam.h", "system.h"), ("glue.cpp", "seam.h")
+_DRIVER_FILES = ("driver.cpp", "seam.h", "system.h")
+_GLUE_FILES = ("glue.cpp", "seam.h")
 #: The minimum debug information that is needed to find source lines and callers.
 _LINE_INFO_FLAGS = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
 #: Matches the error about a precompiled header that is older than the system's headers.
@@ -92,12 +93,15 @@ class _Build:
         precompiles: bool,
         home: Path | None,
     ) -> None:
-        self._compiler, self._sources, self._precompiles = compiler, sources, precompiles
+        self._compiler = compiler
+        self._sources = sources
+        self._precompiles = precompiles
         self._driver_texts = {
             file.name: file.read_text("utf-8") for file in sorted(DRIVER.glob("*.[ch]*"))
         }
         self._entry = partial(cache.entry, compiler, compiler.flags, root=root)
-        self._home, self._debugging = home, list[str]()
+        self._home = home
+        self._debugging = list[str]()
         self._headers: dict[Path, Job] = {}
 
     def result(self) -> Built:
@@ -136,7 +140,8 @@ class _Build:
 
         Returns the flags and the compiler's output as JSON, which is also cached with the program.
         """
-        texts, command = self._sources.modules, self._compiler.command
+        texts = self._sources.modules
+        command = self._compiler.command
         if self._home:
             self._debugging = list(variable_flags(self._compiler))
             self._debugging += (
@@ -200,7 +205,8 @@ class _Build:
         `roots` names the student's files on which the result depends. The cached result is reused
         until one of them, or a file that it includes, changes.
         """
-        texts, tolerance = self._sources.modules, self._compiler.flags
+        texts = self._sources.modules
+        tolerance = self._compiler.flags
         command = [*self._compiler.command, *_LINE_INFO_FLAGS, *flags]
         prelude = self._prelude(command)
         inputs = {

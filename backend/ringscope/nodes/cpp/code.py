@@ -57,13 +57,16 @@ class CppCode(NodeCode):
         has_run_away: Whether a run in this process hit a resource limit or an endless loop.
     """
 
-    language, has_run_away = "C++", False
+    language = "C++"
+    has_run_away = False
 
     def __init__(self, reference: str, sources: NodeSources) -> None:
         texts = {basename(path): text for path, text in sorted(sources.modules.items())}
         has_store = "MP2Node.cpp" in texts
         super().__init__(reference, Node, sources, _STORE if has_store else _DETECTOR)
-        self.source, self._sources, self.has_mp1 = None, sources, "MP1Node.cpp" in texts
+        self.source = None
+        self._sources = sources
+        self.has_mp1 = "MP1Node.cpp" in texts
         self._built: Built | None = None
         self._review = once(lambda: review(sources, self.built()))
         question = CAN_TAKE_MEMBERS, 1, 0, ()
@@ -73,7 +76,8 @@ class CppCode(NodeCode):
         self.features = self.assumed_features = FeatureUse(
             keeps_members=True, uses_members=True, uses_ring=has_store, uses_disk=False
         )
-        self.lines, self._asked = Lines(sources, self.program), SolutionPositions(self.program)
+        self.lines = Lines(sources, self.program)
+        self._asked = SolutionPositions(self.program)
         if has_store:
             self.positions = Positions(self._asked.of_peer, self._asked.of_key)
         declared = {name.lower(): names for name, names in enums(texts.values()).items()}
@@ -141,7 +145,8 @@ class CppCode(NodeCode):
     def layouts(self, channel: int) -> Sequence[Layout]:
         """Return the layouts of the C++ structs that may be messages on the network `channel`."""
         if channel not in self._layouts:
-            flags, kinds = self.built().flags, self.names[channel].values()
+            flags = self.built().flags
+            kinds = self.names[channel].values()
             units = (unit for unit in flags if basename(unit) == f"{UNNAMED[channel]}Node.cpp")
             found = (message_layouts(self._sources, unit, flags[unit], kinds) for unit in units)
             self._layouts[channel] = next(found, [])

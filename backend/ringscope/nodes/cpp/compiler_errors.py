@@ -26,7 +26,8 @@ _SUGGESTED_FIXES = dict.fromkeys(
     ("assigning to an array from an initializer list", "array type '"),
     "; assign its elements one by one, or make it a std::array or a vector",
 )
-_QUOTED, _MAX_ERRORS = 300, 20
+_QUOTED = 300
+_MAX_ERRORS = 20
 
 
 class _Place(NamedTuple):
@@ -107,7 +108,8 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     if len(errors) > _MAX_ERRORS:
         lines.append(f"… and {len(errors) - _MAX_ERRORS} more")
     error = BuildError("\n".join(lines))
-    error.name, error.errors = name, errors
+    error.name = name
+    error.errors = errors
     return error
 
 
@@ -156,10 +158,12 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
         if _REPLACED_CLASS.match(symbol):
             return None, _changed_framework_message(name, f"it adds {symbol}")
-        near, mistake = missing[1] or "", "is declared, but never defined; write its body"
+        near = missing[1] or ""
+        mistake = "is declared, but never defined; write its body"
     elif twice := _TWICE.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", twice[2]).removeprefix("_")
-        near, mistake = twice[1], "is defined in two files; define it in only one .cpp file"
+        near = twice[1]
+        mistake = "is defined in two files; define it in only one .cpp file"
     else:
         return None, f"{name} cannot be built: {_quote(printed)}"
     files = {basename(path): path for path in sources.modules}

@@ -14,7 +14,8 @@ from typing import NamedTuple
 from ringscope.system import TOOLCHAIN
 
 #: The names of the executable, the VS Code configuration and the scripts of a replay.
-PROGRAM, LAUNCH = "peers", "launch.json"
+PROGRAM = "peers"
+LAUNCH = "launch.json"
 SCRIPTS: Mapping[str, str] = {"gdb": "stop.gdb", "lldb": "stop.lldb"}
 
 

@@ -31,7 +31,8 @@ _ENTRY = re.compile(r" <(\d+)><(\w+)>: .*DW_TAG_(\w+)|0x(\w+): ( *)DW_TAG_(\w+)"
 _ATTRIBUTE = re.compile(r"\s+(?:<\w+>\s+)?DW_AT_(\w+)\s*[:(]\s*(?:\(indirect[^)]*\): )?(.*)")
 _RECORDS = ("structure_type", "class_type")
 #: The maximum number of raw bytes, and of array elements, to show.
-_BYTES, _ELEMENTS = 96, 12
+_BYTES = 96
+_ELEMENTS = 12
 
 
 class Layout(msgspec.Struct, frozen=True):
@@ -78,7 +79,8 @@ def message_layouts(
     the result is cached, the file is compiled again with full debug information. Returns an empty
     list if that fails.
     """
-    compiler, texts = find_compiler(), sources.modules
+    compiler = find_compiler()
+    texts = sources.modules
     source_files = sorted((path, texts[path]) for path in included(unit, texts, texts.__getitem__))
     inputs = "layouts", compiler, flags, source_files, sorted(kinds)
     if known := cache.recall(*inputs):
@@ -190,7 +192,9 @@ def _layout(entries: dict[int, _Entry], at: int | None, name: str = "") -> Layou
     if at not in entries:
         return Layout("unknown")
     entry = entries[at]
-    name, size, inner = entry.name or name, entry.number("byte_size") or 0, entry.number("type")
+    name = entry.name or name
+    size = entry.number("byte_size") or 0
+    inner = entry.number("type")
     match entry.tag:
         case "typedef" | "const_type" | "volatile_type":
             return _layout(entries, inner, name if entry.tag == "typedef" else "")

@@ -44,7 +44,8 @@ class Lines:
     """
 
     def __init__(self, sources: NodeSources, program: Callable[[], Path]) -> None:
-        self._texts, self._program = sources.modules, program
+        self._texts = sources.modules
+        self._program = program
         self._student_files = {
             basename(path): path
             for path in sources.modules
@@ -109,7 +110,8 @@ class Lines:
         found: Place | None = None
         for level in zip(*stacks, strict=False):
             places: Sequence[Place] = level
-            first, last = min(places), max(places)
+            first = min(places)
+            last = max(places)
             if (first.file, first.function) != (last.file, last.function):
                 break
             if line := loop_around(self._texts[first.file], first.line, last.line):

@@ -62,7 +62,8 @@ def forces_headers(sources: NodeSources) -> bool:
 
 def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
     """Return the commands that `make` would run, split into words, or [] if make cannot be used."""
-    make, no_shell = shutil.which("make"), shutil.which("true")
+    make = shutil.which("make")
+    no_shell = shutil.which("true")
     if recipe == "CMakeLists.txt" or not (make and no_shell):
         return []
     with suppress(OSError, subprocess.SubprocessError):

@@ -48,8 +48,11 @@ class CppMessage:
     def __init__(
         self, code: CppCode, channel: int, payload: bytes, stack: bytes, transaction: int
     ) -> None:
-        self.code, self.channel, self.payload = code, channel, payload
-        self.stack, self.transaction = stack, transaction
+        self.code = code
+        self.channel = channel
+        self.payload = payload
+        self.stack = stack
+        self.transaction = transaction
 
     @property
     def kind(self) -> str:
@@ -57,7 +60,8 @@ class CppMessage:
 
         The type is the first number in the payload, or the type field of `Message::toString`.
         """
-        payload, names = self.payload, self.code.names[self.channel]
+        payload = self.payload
+        names = self.code.names[self.channel]
         if self.channel == MP2 and (found := _COURSE_TEXT.match(payload)):
             number = int(found[2])
         else:

@@ -63,7 +63,10 @@ class CppPeer(StoreWatcher):
     def __init__(self, host: CppEnvironment, peer: int) -> None:
         super().__init__(peer, host.clients, host.emit)
         self._host = host
-        self.is_new, self.is_leaving, self.keeps_keys, self._has_joined = True, False, False, False
+        self.is_new = True
+        self.is_leaving = False
+        self.keeps_keys = False
+        self._has_joined = False
         self.members: set[int] = set()
         self.now = self.step = self.transaction = 0
         self.handled: Envelope[CppMessage] | None = None
@@ -105,11 +108,15 @@ class CppPeer(StoreWatcher):
         `shown` is the value for the operation's log line. Returns `now`, because the call is due in
         this tick.
         """
-        number, kind, key, value = request.transaction, request.kind, request.key, request.value
+        number = request.transaction
+        kind = request.kind
+        key = request.key
+        value = request.value
         replicas = ring.replicas(key)
         started = OperationStarted(now, number, kind, key, shown, self._peer, replicas, quorum)
         self._host.clients.start(started, value)
-        step, clock = wire.CLIENT_CREATE + wire.KINDS.index(kind), self._host.clock(self._peer)
+        step = wire.CLIENT_CREATE + wire.KINDS.index(kind)
+        clock = self._host.clock(self._peer)
         arguments = wire.argument(key), wire.argument(value or "")
         self._host.requests.append(((step, self._peer, clock, arguments), number))
         return now
@@ -173,7 +180,9 @@ class CppPeer(StoreWatcher):
         self, address: bytes, number: int, ok: int, is_coordinator: int, student_id: int,
         raw_key: bytes, raw_value: bytes, _stack: bytes,
     ) -> None:  # fmt: skip
-        kind, key, logged = wire.KINDS[number], text_of(raw_key), text_of(raw_value)
+        kind = wire.KINDS[number]
+        key = text_of(raw_key)
+        logged = text_of(raw_value)
         has_value = kind in ("create", "update") or bool(ok and kind == "read")
         role = "coordinator" if is_coordinator else "server"
         outcome = "success" if ok else "fail"
@@ -191,7 +200,8 @@ class CppPeer(StoreWatcher):
             clients.on_replica(answer, student_id)
 
     def _on_stored(self, raw_key: bytes, entry: bytes | None = None) -> None:
-        key, clients = text_of(raw_key), self._host.clients
+        key = text_of(raw_key)
+        clients = self._host.clients
         clients.sees_copies = True
         if entry is None:
             self.table.pop(key, None)

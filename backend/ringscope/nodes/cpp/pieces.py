@@ -63,7 +63,8 @@ class Piece(NamedTuple):
     @property
     def mark(self) -> Mark:
         """The value by which this piece is compared with the course's code."""
-        code, numbers = self.text, tuple[str, ...]()
+        code = self.text
+        numbers = tuple[str, ...]()
         if len(code) == 1:  # Half of all pieces are punctuation.
             return Mark(code, ())
         if not _FORMATS_TEXT.search(code) and "cmp" not in code:  # Their sizes may be respelled.
@@ -90,12 +91,15 @@ class Piece(NamedTuple):
 def split_pieces(text: str) -> list[Piece]:
     """Return the pieces of the C++ source `text`, in order."""
     code = _COMMENT.sub(lambda m: " " + "\n" * m[0].count("\n") if m.lastgroup else m[0], text)
-    pieces, start, line = [], 0, 1
+    pieces = []
+    start = 0
+    line = 1
     for end in (*_find_cuts(code), len(code)):
         part = code[start:end]
         if stripped := part.strip():
             pieces.append(Piece(stripped, line + part.count("\n", 0, part.index(stripped))))
-        start, line = end, line + part.count("\n")
+        start = end
+        line = line + part.count("\n")
     return pieces
 
 

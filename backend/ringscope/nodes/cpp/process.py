@@ -31,7 +31,8 @@ _SCRAMBLING = {
     "MallocScribble": "1",
     "MallocPreScribble": "1",
 }
-_encode, _decode = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder(list[Record]).decode
+_encode = msgspec.msgpack.Encoder().encode
+_decode = msgspec.msgpack.Decoder(list[Record]).decode
 
 
 class Launch(NamedTuple):
@@ -68,7 +69,8 @@ class Process:
             folder = mkdtemp(prefix="ringscope-")
         except OSError as error:
             raise _not_started(error) from error
-        (child_in, self._to), (self._back, child_out) = os.pipe(), os.pipe()
+        (child_in, self._to) = os.pipe()
+        (self._back, child_out) = os.pipe()
         # The size of the environment shifts stack addresses, so pad all values to a fixed length.
         settings = {"FROM": child_in, "TO": child_out, "SEED": seed % 2**64}
         settings |= {"SCRAMBLED": launch.is_scrambled, "TOOL": bool(launch.tool)}
@@ -76,7 +78,8 @@ class Process:
         variables |= {name: os.environ[name] for name in _LIBRARY_PATHS if name in os.environ}
         if launch.trace:
             variables["RINGSCOPE_TRACE"] = str(launch.trace)
-        program, null = launch.program or program, subprocess.DEVNULL
+        program = launch.program or program
+        null = subprocess.DEVNULL
         processes: list[subprocess.Popen[bytes]] = []
         self._processes = processes
         self._tape: list[bytes] | None = None

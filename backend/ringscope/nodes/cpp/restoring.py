@@ -78,9 +78,12 @@ def restore_framework(sources: NodeSources) -> Restored:
     """
     if not has_framework(texts := sources.modules):
         return Restored(sources)
-    originals, units = _choose_originals(texts), units_of(sources)
+    originals = _choose_originals(texts)
+    units = units_of(sources)
     is_store = CPP_STORE in map(basename, texts)
-    kept, undone, remaining = dict[str, str](), list[Edit](), list[Edit]()
+    kept = dict[str, str]()
+    undone = list[Edit]()
+    remaining = list[Edit]()
     for path, text in sorted(texts.items()):
         name = basename(path)
         if name in BUILD_FILES:
@@ -152,7 +155,8 @@ def _restore_file(path: str, text: str, original: Original) -> tuple[str | None,
     available = _available_pieces(text, pieces)
     known = {mark.checksum for mark in original.marks}
     added = [piece for checksum, piece in available.items() if checksum not in known]
-    lines, edits = list[str](), list[Edit]()
+    lines = list[str]()
+    edits = list[Edit]()
     for kind, start, end, first, last in SequenceMatcher(None, marks, original.marks).get_opcodes():
         if kind == "equal":
             lines += (piece.text for piece in pieces[start:end])
@@ -204,5 +208,6 @@ def _find_changed_flags(path: str, recipe: str) -> Iterator[Edit]:
 
 
 def _write_makefile(stems: Sequence[str]) -> str:
-    objects, flags = " ".join(f"{stem}.o" for stem in stems), f"-Wall -g {COURSE_STANDARD}"
+    objects = " ".join(f"{stem}.o" for stem in stems)
+    flags = f"-Wall -g {COURSE_STANDARD}"
     return f"Application: {objects}\n\tg++ -o $@ $^ {flags}\n%.o: %.cpp\n\tg++ -c $< {flags}\n"

@@ -81,7 +81,8 @@ class Review(NamedTuple):
 def review(sources: NodeSources, built: Built) -> Review:
     """Check a solution for build and hand-in problems. Files that compiled before are skipped."""
     restored = restore_framework(sources)
-    errors, hand_in = _errors(restored.sources), list[Diagnostic]()
+    errors = _errors(restored.sources)
+    hand_in = list[Diagnostic]()
     changes = describe_untested_edits(restored.remaining)
     certain = _errors(restored.sources, has_stdint=True) if errors else []
     if errors and not certain:
@@ -91,9 +92,11 @@ def review(sources: NodeSources, built: Built) -> Review:
             "C++ libraries include this header automatically."
         )
         first = errors[0]
-        errors, hand_in = [], [first._replace(kind="hand-in", text=f"{first.text} {advice}")]
+        errors = []
+        hand_in = [first._replace(kind="hand-in", text=f"{first.text} {advice}")]
     elif errors and restored.sources != sources and not _errors(sources, has_stdint=True):
-        errors, edits = [], [*restored.remaining, *restored.undone]
+        errors = []
+        edits = [*restored.remaining, *restored.undone]
         if basename(certain[0].file) in SUBMITTED_FILES:
             seen = [edit for edit in edits if not edit.file.endswith(".cpp")]
             hand_in = [describe_needed_edits(certain[0], seen or edits)]
@@ -154,7 +157,8 @@ def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
     """
     if forces_headers(sources):
         return []
-    compiler, texts = find_compiler(), sources.modules
+    compiler = find_compiler()
+    texts = sources.modules
     tolerance = compiler.flags
     if not has_stdint:  # Ringscope's flags add this header, but the student's `make` does not.
         tolerance = " ".join(tolerance).replace("-include stdint.h", "").split()

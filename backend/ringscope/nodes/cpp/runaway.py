@@ -15,7 +15,8 @@ from ringscope.nodes.cpp.lines import Place
 from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.runaway import LINE_BYTES, Allowance, ExcessOutput, dominant_stack
 
-_SENDS, _LOGS = (wire.SENT, wire.REFUSED), (wire.TEXT, wire.MEMBER, wire.RESULT)
+_SENDS = (wire.SENT, wire.REFUSED)
+_LOGS = (wire.TEXT, wire.MEMBER, wire.RESULT)
 #: If code has allocated this many megabytes when its time runs out, memory is reported as the
 #: cause.
 _HIGH_MEMORY_MB = 300
@@ -26,7 +27,8 @@ class RunawayWatch:
 
     def __init__(self, code: CppCode, scale: int) -> None:
         self._code = code
-        self._sent, self._logged = Allowance("messages", scale), Allowance("log", scale)
+        self._sent = Allowance("messages", scale)
+        self._logged = Allowance("log", scale)
 
     def end_tick(self) -> None:
         """Start a new tick in the counts of sent messages and of log lines."""
@@ -47,7 +49,9 @@ class RunawayWatch:
         """
         if not records:
             return None
-        kinds, sent, logged = [record[0] for record in records], self._sent, self._logged
+        kinds = [record[0] for record in records]
+        sent = self._sent
+        logged = self._logged
         sent.room -= kinds.count(wire.SENT) + kinds.count(wire.REFUSED)
         logged.room -= kinds.count(wire.MEMBER)
         if wire.TEXT in kinds or wire.RESULT in kinds:

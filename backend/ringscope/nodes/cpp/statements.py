@@ -136,7 +136,8 @@ def find_closing(code: str, start: int) -> int:
 
 def _split_list(code: str, opening: int) -> list[str]:
     """Split the text in the brackets that open at `code[opening]` at its outermost commas."""
-    items, depth = [""], 0
+    items = [""]
+    depth = 0
     for character in code[opening + 1 : find_closing(code, opening) - 1]:
         depth += _DEPTH_CHANGES.get(character, 0)
         if character == "," and not depth:
@@ -157,9 +158,13 @@ def parse_functions(file: str, text: str) -> list[Statement]:
 
     `constexpr` functions are left out.
     """
-    code, bodies, head_start, position = mask_non_code(text), [], 0, 0
+    code = mask_non_code(text)
+    bodies = []
+    head_start = 0
+    position = 0
     while token := _BRACKET_OR_END.search(code, position):
-        head, position = code[head_start : token.start()], token.end()
+        head = code[head_start : token.start()]
+        position = token.end()
         if token[0] in "([":
             position = find_closing(code, token.start())
         elif token[0] != "{" or _SCOPE_HEAD.fullmatch(head):
@@ -177,8 +182,11 @@ def parse_functions(file: str, text: str) -> list[Statement]:
 
 class _Parser:
     def __init__(self, file: str, function: str, code: str) -> None:
-        self._file, self._function, self._code = file, function, code
-        self._counted_to, self._line = 0, 1
+        self._file = file
+        self._function = function
+        self._code = code
+        self._counted_to = 0
+        self._line = 1
 
     def parse(self, position: int) -> Statement:
         code = self._code
@@ -196,7 +204,9 @@ class _Parser:
         elif word == "try":
             end = self._parse_try(statement)
         elif label := _LABEL.match(code, start):
-            statement.kind, statement.code, end = "label", label[0], label.end()
+            statement.kind = "label"
+            statement.code = label[0]
+            end = label.end()
         else:
             end = max(self._find_end(start), start + 1)
             statement.kind = "jump" if word in _JUMPS else "simple"
@@ -205,7 +215,8 @@ class _Parser:
         return statement
 
     def _parse_block(self, block: Statement) -> int:
-        block.kind, position = "block", block.span.start + 1
+        block.kind = "block"
+        position = block.span.start + 1
         while (position := self._word_at(position)[1]) < len(self._code):
             if self._code[position] == "}":
                 break
@@ -213,7 +224,8 @@ class _Parser:
         return position + 1
 
     def _parse_control(self, statement: Statement, keyword: str) -> int:
-        code, start = self._code, statement.span.start
+        code = self._code
+        start = statement.span.start
         opening = max(code.find("(", start), start)
         closing = find_closing(code, opening)
         statement.kind = _CONTROL_KINDS[keyword]

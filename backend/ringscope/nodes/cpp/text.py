@@ -78,7 +78,9 @@ def methods(text: str) -> Iterator[tuple[str, int, str]]:
 
     Comments, quoted literals and all whitespace are removed from the code.
     """
-    code, depth, start = without_comments(text), 0, 0
+    code = without_comments(text)
+    depth = 0
+    start = 0
     for token in _BOUNDARY.finditer(code):
         if token[0] == "{":
             depth += 1

@@ -26,7 +26,8 @@ from ringscope.nodes.cpp.statements import (
 from ringscope.nodes.loading.sources import NodeSources
 
 #: The layouts of `Trace` and `Event` in `driver/probe.cpp`.
-_HEADER, _EVENT = struct.Struct("iiiiiq"), struct.Struct("idii")
+_HEADER = struct.Struct("iiiiiq")
+_EVENT = struct.Struct("idii")
 _MAX_EVENTS = 1_000_000
 _PROBE_HEADER = "ringscope_probe.h"
 
@@ -79,7 +80,8 @@ class Instrumented:
         self._texts = sources.modules
         self._probes: list[Probe] = []
         self.statements: list[Statement] = []
-        home, modules = dirname(sources.main), dict(sources.modules)
+        home = dirname(sources.main)
+        modules = dict(sources.modules)
         for file in files:
             if bodies := parse_functions(file, modules[file]):
                 self.statements += (statement for body in bodies for statement in body.walk())
@@ -105,7 +107,9 @@ class Instrumented:
         return [TraceEvent(self._probes[number], *fields) for number, *fields in events]
 
     def _add_probes(self, text: str, bodies: Iterable[Statement]) -> str:
-        code, parts, copied_to = mask_non_code(text), list[str](), 0
+        code = mask_non_code(text)
+        parts = list[str]()
+        copied_to = 0
         insertions = [insertion for body in bodies for insertion in self._probe(body, code)]
         for offset, inserted in sorted(insertions, key=lambda insertion: insertion[0]):
             parts += text[copied_to:offset], inserted
@@ -174,7 +178,8 @@ def _outside_brackets(code: str, span: Span) -> str:
 
 
 def _split_tests(code: str, span: Span) -> Iterator[Span]:
-    outer, text = _outside_brackets(code, span), code[span.start : span.end]
+    outer = _outside_brackets(code, span)
+    text = code[span.start : span.end]
     opening = span.start + len(text) - len(text.lstrip())
     closing = span.start + len(text.rstrip())
     if code.startswith("(", opening) and find_closing(code, opening) == closing:

@@ -60,13 +60,20 @@ NETWORK_FULL, LOG_FULL, NO_TIME, NO_MEMORY = range(4)
 #: The option bits of a request. In order: the network drops messages; report a `CALL` for each
 #: message, even one without effect; report `LISTED`; report `PRINTED`; create peers without an
 #: `MP1Node`; let clocks advance within a tick.
-IS_LOSSY, TELLS_ALL, TELLS_LISTS, TELLS_PRINTS, WITHOUT_MP1, HAS_FINE_CLOCK = 1, 2, 4, 8, 16, 32
+IS_LOSSY = 1
+TELLS_ALL = 2
+TELLS_LISTS = 4
+TELLS_PRINTS = 8
+WITHOUT_MP1 = 16
+HAS_FINE_CLOCK = 32
 #: The option bit that enables the records `VARIABLES` and `RING`.
 TELLS_VARIABLES = 64
 #: The course's two networks.
-MP1, MP2 = 0, 1
+MP1 = 0
+MP2 = 1
 #: The limits of the course's networks: bytes per message, and messages in flight.
-MAX_PAYLOAD, MAX_SENT = 3983, 30_000
+MAX_PAYLOAD = 3983
+MAX_SENT = 30_000
 
 
 def argument(text: str) -> bytes:

@@ -20,11 +20,13 @@ from ringscope.nodes.node import Node
 from ringscope.nodes.values import kind_name
 from ringscope.user_classes import own_copies
 
-_PEERS, _TICKS = range(1, 6), 40
+_PEERS = range(1, 6)
+_TICKS = 40
 #: Maps each tick with client operations to the value to write. A workload may need either type.
 _VALUES = {1: "1", 30: "1", 35: 1}
 #: The trial ends after this many messages and handler calls, or after this many exceptions.
-_MAX_CALLS, _MAX_ERRORS = 3_000, 10
+_MAX_CALLS = 3_000
+_MAX_ERRORS = 10
 
 #: The sender, target, kind and fields of a message in the trial.
 _Message: TypeAlias = tuple[int, int, str, dict[str, Any]]
@@ -119,7 +121,9 @@ class _Trial:
 
     def __init__(self, members: Mapping[str, Any], operations: Iterable[str], keeps: bool) -> None:
         self.uses: set[str] = set()
-        self.members, self._operations, self._keeps = members, operations, keeps
+        self.members = members
+        self._operations = operations
+        self._keeps = keeps
         self.now = self.calls = self._errors = 0
         self.sent: list[_Message] = []
 
@@ -129,7 +133,8 @@ class _Trial:
         subclass = type(cls)(cls.__name__, (cls,), overrides)  # type: ignore[misc]
         peers = {peer: _TrialRunner(self, subclass, peer, self._keeps) for peer in _PEERS}
         for self.now in range(_TICKS):
-            arrived, self.sent = self.sent, []
+            arrived = self.sent
+            self.sent = []
             if self.now == _TICKS // 4:
                 del peers[max(peers)]
             for peer, runner in peers.items():
@@ -199,7 +204,8 @@ class _TrialRunner:
     """Runs one node in the short test run that shows which features its class uses."""
 
     def __init__(self, trial: _Trial, cls: type[Node], peer: int, keeps: bool) -> None:
-        self._trial, self._peer = trial, peer
+        self._trial = trial
+        self._peer = peer
         self._timers: dict[object, tuple[int, Any, tuple[Any, ...]]] = {}
         self.node = node = object.__new__(cls)
         given = {"_runner": self, "id": peer, "peers": list(_PEERS), "random": Random(peer)}

@@ -43,7 +43,8 @@ class Mentions:
     """
 
     def __init__(self, cls: type[Node], members: Collection[str]) -> None:
-        self.codes, self._members = list(_reachable_code(cls, set())), members
+        self.codes = list(_reachable_code(cls, set()))
+        self._members = members
         self._found = [mention for code in self.codes for mention in _mentions(code)]
         self._codes = {mention.code for mention in self._found}
 

@@ -50,7 +50,8 @@ class OutsideWatch:
     def __init__(self, is_loading: bool = False) -> None:
         self.calls: dict[OutsideCall, None] = {}
         self.entered: set[tuple[str, int]] = set()
-        self._is_loading, self._is_seeded = is_loading, False
+        self._is_loading = is_loading
+        self._is_seeded = False
 
     @contextmanager
     def watching(self, is_on: bool = True) -> Iterator[None]:
@@ -71,7 +72,8 @@ class OutsideWatch:
 
     def _on_event(self, frame: FrameType, event: str, called: Any) -> None:
         if event == "c_call":
-            owner, name = called.__self__, called.__name__
+            owner = called.__self__
+            name = called.__name__
             if type(owner) is ModuleType:
                 if owner.__name__ == "time" and name not in _NO_CLOCKS:
                     self._note(frame, f"time.{name}()")
@@ -87,7 +89,8 @@ class OutsideWatch:
             self.entered.add((frame.f_code.co_filename, frame.f_code.co_firstlineno))
 
     def _on_seed(self, frame: FrameType) -> None:
-        given, caller = frame.f_locals, frame.f_back
+        given = frame.f_locals
+        caller = frame.f_back
         if given.get("self") is global_generator():
             self._is_seeded = self._is_loading and given.get("a") is not None
         elif given.get("a") is None and caller:
@@ -166,7 +169,8 @@ def _is_printer(called: ast.expr, user_code: list[ast.AST]) -> bool:
         for target in node.targets
     }
     if isinstance(alias := assigned.get(ast.unparse(called)), ast.Attribute | ast.Name):
-        called, name = alias, _name_of(alias)
+        called = alias
+        name = _name_of(alias)
     # We find the user's functions by name only, so `logger.info` must not match a node's `info`.
     if isinstance(called, ast.Attribute):
         owner = assigned.get(ast.unparse(called.value), called.value)

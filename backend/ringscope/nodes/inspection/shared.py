@@ -74,7 +74,8 @@ class SharedState:
         self.modules: set[str] = set()
         self.files: dict[str, str] = {}
         self.functions: list[FunctionType] = []
-        self.size, self._cls = 0, cls
+        self.size = 0
+        self._cls = cls
         self._seen: dict[int, object] = {}  # Holding the objects keeps their ids unique.
         self._waiting: deque[tuple[Any, Label]] = deque()
         self._words: set[str] = set()  # All names and string literals in the user's code.
@@ -155,8 +156,10 @@ class SharedState:
             self._uses(str(cls.__module__))
 
     def _visit_function(self, function: FunctionType) -> None:
-        code, module = function.__code__, str(function.__globals__.get("__name__"))
-        name, line = function.__name__, code.co_firstlineno
+        code = function.__code__
+        module = str(function.__globals__.get("__name__"))
+        name = function.__name__
+        line = code.co_firstlineno
         if is_own(module):
             self._visit_own_function(function, module)
         else:
@@ -219,7 +222,8 @@ class SharedState:
 
     def _add_variables(self, variables: dict[str, Any], only: Collection[str] | None) -> None:
         """Track the global `variables` of a module. If `only` is given, track just those names."""
-        module, key = str(variables.get("__name__")), id(variables)
+        module = str(variables.get("__name__"))
+        key = id(variables)
         self.modules.add(module)
         if (key, "") in self._variables:
             return
@@ -234,7 +238,8 @@ class SharedState:
 
     def _add_library(self, module: ModuleType) -> None:
         """Track the attributes of a library that the user's code mentions, like `os.environ`."""
-        name, words = module.__name__, sorted(self._words - _OF_THE_INTERPRETER)
+        name = module.__name__
+        words = sorted(self._words - _OF_THE_INTERPRETER)
         if name == "numpy" and "random" in words:  # NumPy imports this submodule lazily.
             self._follow([module.random], Label(name))
         if name == "numpy.random":

@@ -38,9 +38,11 @@ def tracing(
 @contextmanager
 def silence() -> Iterator[None]:
     """Discard everything that is printed or logged inside the `with` block."""
-    level, modules = logging.root.manager.disable, len(sys.modules)
+    level = logging.root.manager.disable
+    modules = len(sys.modules)
     handlers = {logger: list(logger.handlers) for logger in _loggers()}
-    out, errors = _Muted(sys.stdout), _Muted(sys.stderr)
+    out = _Muted(sys.stdout)
+    errors = _Muted(sys.stderr)
     logging.disable()
     try:
         with redirect_stdout(out), redirect_stderr(errors):
@@ -70,7 +72,8 @@ class _Muted:
     """
 
     def __init__(self, stream: Any) -> None:
-        self._stream, self.is_muted = stream, True
+        self._stream = stream
+        self.is_muted = True
 
     def write(self, text: str) -> int:
         if self._stream and not self.is_muted:

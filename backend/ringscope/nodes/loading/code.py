@@ -91,7 +91,8 @@ class NodeCode:
         _solution_path: The folder or zip file from which this process last loaded the C++, if any.
     """
 
-    language, positions = "Python", OWN_POSITIONS
+    language = "Python"
+    positions = OWN_POSITIONS
     layout: CheckedLayout | None = None
     notes: Sequence[str] = ()
     mistake: str | None = None
@@ -107,8 +108,11 @@ class NodeCode:
         scenario: str | None = None,
         texts: Mapping[str, str] | None = None,
     ) -> None:
-        self.reference, self.name = reference, reference.partition("@")[0]
-        self.cls, self.sources, self.scenario = cls, sources, scenario
+        self.reference = reference
+        self.name = reference.partition("@")[0]
+        self.cls = cls
+        self.sources = sources
+        self.scenario = scenario
         self._doubts: list[str] = []
         self.source = sources.modules[sources.main] if sources else None
         self.members = own_members(cls, Node)
@@ -140,11 +144,14 @@ class NodeCode:
         claims = claims_of(
             cls, self.members, self._mentions, module_globals, self._source_of(self.members)
         )
-        self.invariants, self.eventualities = claims.invariants, claims.eventualities
-        self.flawed_claims, self.liveness_forms = claims.flawed, claims.forms
+        self.invariants = claims.invariants
+        self.eventualities = claims.eventualities
+        self.flawed_claims = claims.flawed
+        self.liveness_forms = claims.forms
         self.ignored_conditions = find_ignored_conditions(self.members, self._mentions)
         notes += self._notes_on_claims(claims)
-        self.recovery, self.notes = recovery_of(self.name, self.members, notes), notes
+        self.recovery = recovery_of(self.name, self.members, notes)
+        self.notes = notes
         is_used = self._mentions.has_name
         self.assumptions = assumptions_of(self.name, self.members, module_globals, is_used, notes)
         self._adopt_layout(module_globals, notes)
@@ -174,7 +181,8 @@ class NodeCode:
 
         Warnings are appended to `notes`.
         """
-        self.operations, self.model_classes = workload.handled, workload.cls.__mro__
+        self.operations = workload.handled
+        self.model_classes = workload.cls.__mro__
         for name, method in workload.methods.items():
             if is_deferred(method):
                 report = self.blame if workload._decides_verdicts(name) else self._doubt
@@ -412,7 +420,8 @@ def from_source(name: str, source: str) -> NodeCode:
     reference = reference_of(name, source)
     if reference in LOADED:
         return LOADED[reference]
-    sources, folder = _sources_of(reference, source), Path()
+    sources = _sources_of(reference, source)
+    folder = Path()
     if sources.mention("__file__"):
         folder = spare_root() / reference / "node"
         sources.write(folder)
@@ -433,7 +442,8 @@ def from_folder(name: str, folder: NodeFolder) -> NodeCode:
         text = folder.sources().text
         if (reference := reference_of(name, text)) in LOADED:
             return LOADED[reference]
-        sources, is_complete = _sources_of(reference, text), False
+        sources = _sources_of(reference, text)
+        is_complete = False
         importer = NodeImporter(reference, sources, folder.top)
         importer.on_missing = folder.on_missing
         try:
@@ -492,13 +502,12 @@ def _execute(
     if folder:
         code_class.gather(cls, sources.main, folder)
     code = code_class(reference, cls, sources, _scenario(sources.main, cls, module))
-    code.outside, importer.on_loaded = importer.outside.calls, code.shared.add
+    code.outside = importer.outside.calls
+    importer.on_loaded = code.shared.add
     for loaded in importer.modules:
         code.shared.add(loaded)
-    code.functions, code.entered_at_import = (
-        list(code.shared.functions),
-        set(importer.outside.entered),
-    )
+    code.functions = list(code.shared.functions)
+    code.entered_at_import = set(importer.outside.entered)
     return code
 
 

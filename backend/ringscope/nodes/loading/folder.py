@@ -41,7 +41,10 @@ class NodeFolder:
     def __init__(
         self, path: Path, read: Callable[[Path], str], looked_at: set[Path], max_bytes: int
     ) -> None:
-        self._path, self._read, self._looked_at, self._max_bytes = path, read, looked_at, max_bytes
+        self._path = path
+        self._read = read
+        self._looked_at = looked_at
+        self._max_bytes = max_bytes
         self._main = Path(os.path.realpath(path)).as_posix()
         self._data: dict[str, bytes] = {}
         # These two are like the fields of `NodeSources`, but with absolute paths.
@@ -117,7 +120,8 @@ class NodeFolder:
         name, split at the dots. `is_inside` means that the name is relative to the node's top
         folder.
         """
-        outline, known = self.outline, len(self.outline.modules)
+        outline = self.outline
+        known = len(self.outline.modules)
         added = (entry for entry in sys.path if entry not in self._search_path)
         near = [path.as_posix() for path in map(_absolute, added) if self._is_near(path)]
         if roots := [root for root in near if root not in outline.roots]:
@@ -137,7 +141,9 @@ class NodeFolder:
 
         If a file had not been collected before, raise `MoreFiles` at the end to restart loading.
         """
-        real_open, opened, without_encoding = io.open, list[Path](), set[Path]()
+        real_open = io.open
+        opened = list[Path]()
+        without_encoding = set[Path]()
 
         def recording_open(file: Any, mode: str = "r", *arguments: Any, **options: Any) -> Any:
             if isinstance(file, str | os.PathLike) and not set("wax+") & set(mode):
@@ -152,7 +158,8 @@ class NodeFolder:
         try:
             yield
         finally:
-            builtins.open, io.open = before, real_open
+            builtins.open = before
+            io.open = real_open
             nearby = [path for path in opened if path.is_absolute() and self._is_near(path)]
             self._looked_at.update(nearby)
         self._without_encoding.update(without_encoding.intersection(nearby))

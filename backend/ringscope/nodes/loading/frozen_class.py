@@ -130,7 +130,8 @@ class _Freezer:
             is_users_function = type(captured) is FunctionType and is_own(str(captured.__module__))
             if is_users_function and captured not in self.enclosed:
                 self.enclosed.append(captured)
-        code, closure = _guarded(function.__code__), function.__closure__
+        code = _guarded(function.__code__)
+        closure = function.__closure__
         copy = FunctionType(code, names, function.__name__, function.__defaults__, closure)
         copy.__kwdefaults__ = function.__kwdefaults__
         return copy

@@ -34,7 +34,9 @@ class NodeImporter:
     """
 
     def __init__(self, reference: str, sources: NodeSources, folder: Path) -> None:
-        self._reference, self._sources, self._folder = reference, sources, folder
+        self._reference = reference
+        self._sources = sources
+        self._folder = folder
         self.on_missing: Callable[[list[str], bool], None] | None = None
         self.on_loaded: Callable[[ModuleType], None] | None = None
         self.outside = OutsideWatch(is_loading=True)
@@ -79,7 +81,8 @@ class NodeImporter:
             sys.modules.pop(name, None)
 
     def _files_by_name(self) -> dict[str, str]:
-        files, main = {self._reference: ""}, self._sources.main
+        files = {self._reference: ""}
+        main = self._sources.main
         folders = [
             *self._sources.modules,
             *(f"{location}/" for location in self._sources.names.values()),

@@ -40,7 +40,9 @@ class Outline:
     def __init__(
         self, main: str, listing: Callable[[str], Collection[str]], read: Callable[[str], str]
     ) -> None:
-        self.main, self._listing, self._read = main, cache(listing), cache(read)
+        self.main = main
+        self._listing = cache(listing)
+        self._read = cache(read)
         self.modules: dict[str, str] = {}
         self.names: dict[str, str] = {}
         self.tried: set[str] = set()

@@ -8,7 +8,8 @@ from typing import NamedTuple
 from ringscope.actions.line_parser import ScenarioError
 
 #: The maximum number of files in a folder, and the maximum size in bytes of a non-Python file.
-MAX_FILES, MAX_DATA = 2_000, 100_000
+MAX_FILES = 2_000
+MAX_DATA = 100_000
 #: Suffixes of files that programs and tools write, and that no program needs to read.
 _OUTPUT = (".log", ".pyc", ".out", ".pdf", ".swp", "~")
 
@@ -44,7 +45,8 @@ def read_folder(folder: Path, capacity: int) -> FolderContent:
             if path.suffix != ".py" and sizes[path] > min(MAX_DATA, capacity):
                 found.listed.append(path.as_posix())
             elif not _is_scenario(path, content := path.read_bytes()):
-                found.files[path.as_posix()], capacity = content, capacity - len(content)
+                found.files[path.as_posix()] = content
+                capacity = capacity - len(content)
     except OSError as error:
         raise ScenarioError(f"{error.filename}: cannot be read ({error.strerror})") from None
     return found

@@ -74,7 +74,8 @@ class ProgramCode(NodeCode):
                 "class"
             )
         check_system(sources.main)
-        self.files, self.class_name = sources, cls.__name__
+        self.files = sources
+        self.class_name = cls.__name__
         self.settings = settings = settings_of(sources.main, declared := own_members(cls, Node))
         if not all(name in sources.folders for name in settings.folders):
             raise ScenarioError(
@@ -288,7 +289,8 @@ class ProgramCode(NodeCode):
         )
 
     def _trial_notes(self) -> Iterator[str]:
-        name, pace = self.name, self.pace
+        name = self.name
+        pace = self.pace
         if self.settings.tick_ms is None and pace.tick_ms == SHORT_TICK:
             yield (
                 f"{name}: a tick is set to {SHORT_TICK} ms, because the program's timeouts only "
@@ -328,7 +330,8 @@ class ProgramCode(NodeCode):
 
     def _default_scenario(self) -> str:
         """Return a scenario's text, with client operations and a crash if the program fits them."""
-        first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
+        first = self.settle_ticks
+        gap = dict(self.defaults)["OPERATION_TIMEOUT"]
         ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]
         lines = [(tick, op.text) for tick, op in zip(ticks, self._requests(), strict=False)]
         if (victim := choose_crash(self.assumptions, self.size)) and self.size > 2:

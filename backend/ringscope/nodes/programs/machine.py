@@ -74,7 +74,8 @@ def folders_of_siblings(reference: str) -> list[Path]:
 
     `reference` is the version's `name@digest`. The folders hold cached results that can be reused.
     """
-    family, top = _family(reference), gettempdir()
+    family = _family(reference)
+    top = gettempdir()
     with suppress(OSError):
         names = [name for name in os.listdir(top) if name.startswith(family)]
         return [
@@ -91,14 +92,16 @@ class Machine:
 
     def __init__(self, reference: str, sources: NodeSources, settings: Settings) -> None:
         self._root = Path(mkdtemp(prefix=f"{_family(reference)}-{os.getpid()}-")).resolve()
-        self._settings, self._file = settings, sources.main
+        self._settings = settings
+        self._file = sources.main
         self._templates: dict[int, tuple[socket.socket, subprocess.Popen[bytes]]] = {}
         self.close = weakref.finalize(self, _end, self._templates, self._root, os.getpid())
         sources.write(self._root / "files")
         (self._root / "compiled").mkdir()
         folders = [*(sources.folders[name] for name in settings.folders), dirname(sources.main)]
         self._roots = [os.path.normpath(self._root / "files" / path) for path in folders]
-        self.folder, self.tape = self._roots[0], TapeFile(self._root)
+        self.folder = self._roots[0]
+        self.tape = TapeFile(self._root)
 
     def start(self, peer: int) -> "Process":
         """Return a new process for a peer."""
@@ -179,7 +182,9 @@ class Process:
     def __init__(
         self, pipe: socket.socket, machine: Machine, template: "subprocess.Popen[bytes]"
     ) -> None:
-        self._pipe, self.machine, self._template = pipe, machine, template
+        self._pipe = pipe
+        self.machine = machine
+        self._template = template
         self.close = weakref.finalize(self, _hang_up, pipe, os.getpid())
         pipe.settimeout(2 * PATIENCE)
 

@@ -36,7 +36,8 @@ class Packet(NodeMessage):
 
     def __init__(self, raw: RawPacket, place: str, transaction: int) -> None:
         super().__init__(kind_of(raw), (), transaction, raw[3])
-        self.raw, self.place = raw, place
+        self.raw = raw
+        self.place = place
 
     def fields(self) -> dict[str, Any]:
         """Return the packet's source port, destination port and data."""

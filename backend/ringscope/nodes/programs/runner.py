@@ -30,13 +30,18 @@ class ProgramRunner(NodeRunner):
 
     def __init__(self, host: Any, peer: int) -> None:
         super().__init__(host, peer)
-        self._program, self._life = cast(ProgramCode, host.code), cast(Incarnation | None, None)
-        self._environment, self.files = host, dict[str, Any]()
+        self._program = cast(ProgramCode, host.code)
+        self._life = cast(Incarnation | None, None)
+        self._environment = host
+        self.files = dict[str, Any]()
         self._asked: list[tuple[int, str, list[Any]]] = []
-        self._wake, self._line = NEVER, ""  # `_line` is the unfinished line of output.
+        # `_line` is the unfinished line of output.
+        self._wake = NEVER
+        self._line = ""
         self._leaves_until: int | None = None
         self._has_ended = self._is_killed = False
-        self.node.members, self.node.peers = set(), list(host.peers)
+        self.node.members = set()
+        self.node.peers = list(host.peers)
         self._shown: set[str] = set()
 
     @property
@@ -70,7 +75,9 @@ class ProgramRunner(NodeRunner):
 
     def kill(self) -> None:
         """Kill the program in its next turn. Its simulated machine keeps answering packets."""
-        self._is_killed, self._asked, self._leaves_until = True, [KILL], None
+        self._is_killed = True
+        self._asked = [KILL]
+        self._leaves_until = None
 
     def is_overdue(self, now: int) -> bool:
         """Return whether a timer of the program, such as a `sleep`, expires by tick `now`."""
@@ -86,14 +93,17 @@ class ProgramRunner(NodeRunner):
 
     def turn(self, now: int, inbox: Sequence[Envelope[Any]], ring: Ring | None) -> int:
         """Run the program for this tick. Return the next tick in which it needs a turn."""
-        host, pace = self._environment, self._program.pace
-        self._now, self.node.now = now, host.clock(self._peer)
+        host = self._environment
+        pace = self._program.pace
+        self._now = now
+        self.node.now = host.clock(self._peer)
         if self._life is None:
             variable = "" if pace.member_list == "view" else pace.member_list
             born = self._peer, len(host.peers), host.seed, now
             birth = StartParameters(*born, pace.tick_ms, variable, self.files, host.is_faithful)
             self._life = Incarnation(self._program, birth)
-        asked, self._asked = self._asked, []
+        asked = self._asked
+        self._asked = []
         packets = [(source, packet.raw) for source, _, packet in inbox]
         wake, steps = self._life.turn(now, self.node.now - now, packets, asked)
         for step in steps:
@@ -173,7 +183,8 @@ class ProgramRunner(NodeRunner):
         for name in self._shown - set(shown):
             del vars(self.node)[name]
         vars(self.node).update(shown)
-        self._shown, self.is_running = set(shown), True
+        self._shown = set(shown)
+        self.is_running = True
 
     def _observe(self, kind: str, place: str, sentence: str) -> None:
         if self._environment.is_watched:

@@ -15,7 +15,9 @@ from contextlib import suppress
 from pathlib import Path
 
 #: In bytes: the capacity of the tape in memory, the overhead per reply, and the capacity of a file.
-_CAPACITY_BYTES, _OVERHEAD_BYTES, _FILE_CAPACITY_BYTES = 100_000_000, 200, 20_000_000
+_CAPACITY_BYTES = 100_000_000
+_OVERHEAD_BYTES = 200
+_FILE_CAPACITY_BYTES = 20_000_000
 #: The header of each reply in a file: its key and its length.
 _HEAD = struct.Struct("16sI")
 _FILE = "tape"

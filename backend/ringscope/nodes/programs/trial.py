@@ -31,10 +31,13 @@ from ringscope.time_limit import check_time
 Calls: TypeAlias = Iterator[tuple[str, list[Any]]]
 
 #: The length of a tick in milliseconds: by default, and for a program with short timeouts.
-USUAL_TICK, SHORT_TICK = 100, 10
+USUAL_TICK = 100
+SHORT_TICK = 10
 #: In seconds: the time allowed to form a group or answer clients, the time allowed to detect a
 #: crash, and the time without changes after which the group counts as settled.
-_SETTLE_SECONDS, _DETECT_SECONDS, _QUIET_SECONDS = 30, 60, 4
+_SETTLE_SECONDS = 30
+_DETECT_SECONDS = 60
+_QUIET_SECONDS = 4
 #: The default seed of scenarios. Using it puts the first ticks of their runs on the tape.
 _SEED = 425
 
@@ -140,9 +143,13 @@ class _Trial:
         calls: Calls,
         is_faithful: bool,
     ) -> None:
-        self._version, self._tick_ms, self._calls = version, tick_ms, calls
-        self._member_list, self._has_clients = member_list, bool(version.operations)
-        self._peers, self._now = range(1, size + 1), 0
+        self._version = version
+        self._tick_ms = tick_ms
+        self._calls = calls
+        self._member_list = member_list
+        self._has_clients = bool(version.operations)
+        self._peers = range(1, size + 1)
+        self._now = 0
         self._incarnations = {
             peer: Incarnation(
                 version,
@@ -167,7 +174,8 @@ class _Trial:
         self._clients: list[_Client] = []  # The first client has the number 1.
         self._waited: dict[int, int] = {}  # The ticks that each answered client waited.
         self._mistakes: dict[str, str] = {}  # Exceptions in the user's class, by operation.
-        self._error, self._has_connections = "", False
+        self._error = ""
+        self._has_connections = False
         # The first limit of Ringscope that a peer hit and survived, with its line.
         self._limit = ""
 
@@ -388,7 +396,8 @@ class _Trial:
 
     def _step(self, requests: list[tuple[int, Any]]) -> None:
         check_time()
-        inboxes, self._inboxes = self._inboxes, defaultdict(list)
+        inboxes = self._inboxes
+        self._inboxes = defaultdict(list)
         for peer, wake in list(self._wakes.items()):
             asked = [request for at, request in requests if at == peer]
             packets = inboxes.get(peer, [])
@@ -434,7 +443,8 @@ class _Trial:
 
     def _take_list(self, name: str, peer: int, members: set[int]) -> None:
         lists = self._lists[name]
-        before, lists[peer] = lists.get(peer, set()), members
+        before = lists.get(peer, set())
+        lists[peer] = members
         has_begun = self._now > self._ticks(starts_at(self._version, len(self._peers)) + 1)
         if before - members:
             self._losses[name] += 1

@@ -48,7 +48,8 @@ class Cells:
     """The cells of one kernel, with the routes and events that read and change them."""
 
     def __init__(self, server: Services, socketio: SocketIO) -> None:
-        self._server, self._socketio = server, socketio
+        self._server = server
+        self._socketio = socketio
         self._cells: dict[str, _Cell] = {}
 
     def register(self, app: Flask) -> None:

@@ -37,7 +37,8 @@ class ServerProcess:
     """
 
     def __init__(self, port: int, public_url: str | None) -> None:
-        self.port, self.public_url = port, public_url
+        self.port = port
+        self.public_url = public_url
         self.url = public_url or f"http://127.0.0.1:{port}"
         command = python_command("ringscope.notebook.serving", str(port), public_url or "")
         with TemporaryFile() as stderr_file:
@@ -114,7 +115,8 @@ def _choose_address(
             "and you must not pass hub="
         )
     if running and not (hub or port):
-        port, public_url = running.port, running.public_url
+        port = running.port
+        public_url = running.public_url
     if not public_url:
         _check_reachable(hub, prefix)
     if running and port in (None, 0, running.port):

@@ -36,7 +36,8 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
     """Run one turn of a peer: process the received heartbeats, then send its own heartbeat."""
     for message in inbox.messages:
         kind, index = unpack_message(message)
-        source, report = inbox.senders[index], inbox.reports[index]
+        source = inbox.senders[index]
+        report = inbox.reports[index]
         if not handle_membership(me, kind, source, report, outbox):
             continue
         if kind == JOIN_REPLY:

@@ -77,13 +77,16 @@ def seek_group(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) 
     # Both periods below are multiples of this constant, and dividing by a constant is much faster.
     if not is_due(me, now, JOIN_RETRY_TICKS, -since):
         return
-    is_joining, is_starting = me.own[STATE] == JOINING, now - since < _STARTING_TICKS
+    is_joining = me.own[STATE] == JOINING
+    is_starting = now - since < _STARTING_TICKS
     period = JOIN_RETRY_TICKS if is_joining or is_starting else RECONNECT_TICKS
     if not (is_due(me, now, period, -since) and (is_joining or _misses_a_peer(me))):
         return
-    reach, search = _MAX_CONTACTS, now // period
+    reach = _MAX_CONTACTS
+    search = now // period
     if is_starting:  # Peers with lower numbers have started, so the circle is not turned yet.
-        attempt, search = (now - since) // period, 0
+        attempt = (now - since) // period
+        search = 0
         # A crash that stopped this peer may have stopped the introducer, too.
         attempt += me.own[SEEKS] == SEEKS_AS_RETURNING
         reach = min(1 << 2 * attempt, reach) if attempt else 0

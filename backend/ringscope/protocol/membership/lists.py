@@ -33,13 +33,18 @@ Row: TypeAlias = NDArray[np.signedinteger[Any]]
 Rows: TypeAlias = np.ndarray[tuple[int, int], np.dtype[np.signedinteger[Any]]]
 
 # These replace the tick in `last_seen` if a peer was never listed, or is no longer listed.
-ABSENT, REMOVED = -2, -1
+ABSENT = -2
+REMOVED = -1
 # These replace the heartbeat in a report.
-UNLISTED, SUSPECT = -1, -2
+UNLISTED = -1
+SUSPECT = -2
 # The indexes of `LocalView.own`.
 STATE, SINCE, LAST_TURN, SEEKS = range(4)
 # The values of `own[STATE]`.
-DOWN, JOINING, MEMBER, LEAVING = 0, 1, 2, 3
+DOWN = 0
+JOINING = 1
+MEMBER = 2
+LEAVING = 3
 # The values of `own[SEEKS]`. The first two select the searches in `legacy`. The others select
 # `joining.seek_group`, for one of the initial peers, a peer that is added later, and a peer that
 # has run before.
@@ -236,7 +241,8 @@ def is_due(me: LocalView, now: int, period: int, phase: int) -> bool:
 @kernel
 def has_cell(row: Row, value: int) -> bool:
     """Return whether `row` contains `value`. The loop has no early exit, so that it vectorises."""
-    wanted, found = row.dtype.type(value), False
+    wanted = row.dtype.type(value)
+    found = False
     for member in range(row.shape[0]):
         found |= row[member] == wanted
     return found

@@ -55,7 +55,8 @@ class CatchUp:
 
         A write without a quorum is not repeated, because its client has been told of a timeout.
         """
-        request, held = operation.request, operation.held
+        request = operation.request
+        held = operation.held
         if operation.quorum <= len(held) < len(request.replicas):
             missing = set(request.replicas).difference(held)
             write = _PartialWrite(operation, copy, missing, operation.last_sent)
@@ -77,7 +78,8 @@ class CatchUp:
                 # A new replica gets the copy in its hand-over, and a former one does not need it.
                 write.missing.intersection_update(ring.replicas(write.operation.request.key))
                 self._resend(write, send)
-                write.last_sent, write.resends = now, write.resends + 1
+                write.last_sent = now
+                write.resends = write.resends + 1
             if write.missing and write.resends < _MAX_RESENDS:
                 due = min(due, write.last_sent + RESEND_TICKS)
             else:

@@ -112,7 +112,8 @@ class PendingOperation(msgspec.Struct, gc=False):
         Only then may a read return the value. Otherwise the next read could reach other replicas
         and return an older one. Replies that are marked `is_contested` do not count.
         """
-        holders, replies = 0, self.replies
+        holders = 0
+        replies = self.replies
         for peer, copy in self.held.items():
             holders += copy == newest and not (peer in replies and replies[peer].is_contested)
         return holders >= self.quorum
@@ -132,7 +133,8 @@ class PendingOperation(msgspec.Struct, gc=False):
         A replica refuses the copy if it has promised a writer to reject older copies. Only the
         replicas that have replied in this round are counted.
         """
-        newest, willing = self.newest(), len(self.held)
+        newest = self.newest()
+        willing = len(self.held)
         for peer, copy in self.held.items():
             if newest and copy != newest:
                 reply = self.replies[peer]
@@ -170,7 +172,8 @@ class PendingOperation(msgspec.Struct, gc=False):
         """
         if self.writes:
             return len(self.held)
-        allows, allowing = OPERATIONS[self.request.kind].allows, 0
+        allows = OPERATIONS[self.request.kind].allows
+        allowing = 0
         for copy in self.held.values():
             allowing += allows(copy.value if copy else None, self.request.operands)
         return allowing
@@ -204,7 +207,8 @@ class Coordinator:
         self._config = config
         #: Whether read quorums overlap write quorums, but not each other. One read could then see a
         #: write in progress and the next read miss it, so such a read waits for more replicas.
-        reads, writes = config.read_quorum, config.write_quorum
+        reads = config.read_quorum
+        writes = config.write_quorum
         self._reads_may_miss = 2 * reads <= config.replicas < reads + writes
         self._send = send
 
@@ -225,7 +229,8 @@ class Coordinator:
         operation = self.pending.get(reply.transaction)
         if operation is None or source not in operation.request.replicas:
             return None
-        proposal, asked = operation.goal, operation.request.version
+        proposal = operation.goal
+        asked = operation.request.version
         if proposal is None:
             fits_round = reply.asked == asked or self._declines_query(reply, asked)
         else:
@@ -259,7 +264,8 @@ class Coordinator:
         can then end, and its result is returned. Otherwise this queries again and returns None.
         """
         request = operation.request = replace(operation.request, repairs=False)
-        kind, newest = OPERATIONS[request.kind], operation.newest()
+        kind = OPERATIONS[request.kind]
+        newest = operation.newest()
         current = newest.value if newest else None
         would_write = kind.writes and kind.allows(current, request.operands)
         if operation.is_settled(newest) and not would_write:
@@ -273,7 +279,8 @@ class Coordinator:
         The replica may be expecting a newer write that never comes, because its coordinator
         crashed. If that blocked our write round, we go on to rewrite the value with a new version.
         """
-        proposal, copy = operation.goal, reply.copy
+        proposal = operation.goal
+        copy = reply.copy
         is_blocked = proposal is not None and (copy is None or copy.version <= proposal.version)
         if is_blocked:
             self._begin_repair(operation)
@@ -290,7 +297,8 @@ class Coordinator:
         from peers 2 and 3. If peer 2 confirms the write at tick 50, there are two replies but only
         one copy. Peer 2 reports the restart of peer 1, so the first reply is discarded.
         """
-        replicas, replies = reply.replicas, operation.replies
+        replicas = reply.replicas
+        replies = operation.replies
         for peer in list(operation.held):
             other = replies[peer].replicas
             know_each_other = other == replicas or (
@@ -298,7 +306,8 @@ class Coordinator:
             )
             if not know_each_other:
                 del operation.held[peer]
-        operation.held[source], replies[source] = reply.copy, reply
+        operation.held[source] = reply.copy
+        replies[source] = reply
         if len(operation.request.replicas) < len(replicas):  # The group has grown meanwhile.
             self._raise_quorum(operation, len(replicas))
         if self._reads_may_miss and _shows_pending_write(operation, reply):
@@ -325,10 +334,12 @@ class Coordinator:
 
         Returns the result if the operation has ended, else None.
         """
-        request, is_query = operation.request, operation.goal is None
+        request = operation.request
+        is_query = operation.goal is None
         if operation.writes and not is_query:
             return self._end(operation, "success", request.value)
-        kind, newest = OPERATIONS[request.kind], operation.goal or operation.newest()
+        kind = OPERATIONS[request.kind]
+        newest = operation.goal or operation.newest()
         current = newest.value if newest else None
         is_allowed = kind.allows(current, request.operands)
         if is_query and kind.writes and is_allowed:
@@ -353,7 +364,8 @@ class Coordinator:
         We also query again if the last query was for rewriting an old value. Its version is low on
         purpose, so a client's write with that version could be lost after a partition.
         """
-        held, replies = operation.held, operation.replies
+        held = operation.held
+        replies = operation.replies
         without_promise = [peer for peer in held if not replies[peer].is_promise]
         if len(held) - len(without_promise) < operation.quorum or operation.request.repairs:
             self.due = now  # `retry` will query again, unless this tick brings enough promises.
@@ -396,7 +408,8 @@ class Coordinator:
 
         This runs after the tick's messages, because another reply could have made it unnecessary.
         """
-        request, newest = operation.request, operation.newest()
+        request = operation.request
+        newest = operation.newest()
         kind = OPERATIONS[request.kind]
         if kind.writes and kind.allows(newest.value if newest else None, request.operands):
             operation.request = replace(request, repairs=False, needs_promise=True)
@@ -425,7 +438,8 @@ class Coordinator:
             insists = self._should_insist(operation)
             if now - operation.last_sent < RESEND_TICKS and not insists:
                 continue
-            key, asked = operation.request.key, operation.request.replicas
+            key = operation.request.key
+            asked = operation.request.replicas
             if ring and (replicas := ring.replicas(key)) != asked:
                 self._redirect(operation, replicas, now)
             elif insists:
@@ -441,7 +455,8 @@ class Coordinator:
         Each query is repeated in this way at most once. Otherwise a writer that is cut off from its
         quorum would keep blocking the key.
         """
-        request, replies = operation.request, operation.replies
+        request = operation.request
+        replies = operation.replies
         return (
             operation.goal is None
             and (request.repairs or OPERATIONS[request.kind].writes)
@@ -465,18 +480,22 @@ class Coordinator:
         """Repeat the current round with a new replica set."""
         operation.request = replace(operation.request, replicas=replicas, insists=False)
         self._raise_quorum(operation, len(replicas))
-        operation.last_sent, operation.held = now, {}
+        operation.last_sent = now
+        operation.held = {}
         self._send_round(operation)
 
     def _due(self, operation: PendingOperation) -> int:
-        resend, end = operation.last_sent + RESEND_TICKS, operation.started + self._config.timeout
+        resend = operation.last_sent + RESEND_TICKS
+        end = operation.started + self._config.timeout
         return resend if resend < end else end
 
     def _restart(self, operation: PendingOperation, known: Version, now: int) -> None:
         """Restart the query round with a fresh version that is newer than `known`."""
         version = self._next_version(operation, known, now)
         operation.request = replace(operation.request, version=version, insists=False)
-        operation.last_sent, operation.goal, operation.held = now, None, {}
+        operation.last_sent = now
+        operation.goal = None
+        operation.held = {}
         self._send_round(operation)
 
     def _restart_as_repair(self, operation: PendingOperation, now: int) -> None:
@@ -507,8 +526,11 @@ class Coordinator:
 
     def _write(self, operation: PendingOperation, proposal: Copy, now: int) -> None:
         """Start the write round, which sends `proposal` to the replicas."""
-        operation.last_sent, operation.goal = now, proposal
-        held, operation.held, operation.voters = operation.held, {}, {}
+        operation.last_sent = now
+        operation.goal = proposal
+        held = operation.held
+        operation.held = {}
+        operation.voters = {}
         if proposal.version == operation.request.version:  # A new copy relies on the promises.
             for peer, reply in operation.replies.items():
                 if peer in held:
@@ -519,7 +541,8 @@ class Coordinator:
 
     def _send_round(self, operation: PendingOperation) -> None:
         """Send the message of the current round to all replicas that have not replied to it."""
-        request, proposal = operation.request, operation.goal
+        request = operation.request
+        proposal = operation.goal
         message: StoreMessage = request if proposal is None else operation.write_request(proposal)
         for replica in request.replicas:
             if replica not in operation.held:

@@ -100,7 +100,8 @@ class HandOver:
         self.recovery = recovery
         #: The awaited peers and the peers without disks, as of the last `WaitChanged` event.
         self._reported: tuple[Sequence[int], Sequence[int]] = (), ()
-        self._peer, self._emit = peer, emit
+        self._peer = peer
+        self._emit = emit
         #: The tick of the last change of its ring or term.
         self._changed_at = 0
         #: While recovering, the tick of the next check whether a neighbour knows the group.
@@ -175,7 +176,8 @@ class HandOver:
         It also grows when the group leaves missing peers behind after an outage. So replies from
         before and after that event never count towards the same quorum.
         """
-        started, term = self._incarnations.get(peer, 0), self.recovery.term
+        started = self._incarnations.get(peer, 0)
+        term = self.recovery.term
         return started if started > term else term  # This is faster than max().
 
     def keeps_promises(self, voters: Incarnations) -> bool:
@@ -231,7 +233,9 @@ class HandOver:
         `founding` is the ring that the store starts with, and `ring` is this peer's own. Keys with
         other replicas on `founding` are served later, because those replicas may accept writes.
         """
-        self.ring, self.knows_group, self._awaited = ring, True, None
+        self.ring = ring
+        self.knows_group = True
+        self._awaited = None
         self.pending = ring.differences(founding, self._peer)
 
     def inherit_group(self, members: Iterable[int]) -> bool:
@@ -248,11 +252,16 @@ class HandOver:
         Keys that it is no longer a replica of are not served from now on.
         """
         self._note_ring(now)
-        old, self.ring, self._changed_at, me = self.ring, ring, now, self._peer
-        owned, served = ring.ranges(me), old.ranges(me) - self.pending if old else NOWHERE
+        old = self.ring
+        self.ring = ring
+        self._changed_at = now
+        me = self._peer
+        owned = ring.ranges(me)
+        served = old.ranges(me) - self.pending if old else NOWHERE
         changed = ring.differences(old, me) if old else owned
         if old and self._is_too_small(old):
-            served, changed = NOWHERE, owned
+            served = NOWHERE
+            changed = owned
         self.recovery.note_new_members()
         self._poll_at = NEVER
         if old and self.knows_group and self.recovery.term:
@@ -341,8 +350,12 @@ class HandOver:
         if term <= self.recovery.term:
             return
         self._note_ring(now)
-        self.recovery.term, self._changed_at, self._poll_at = term, now, NEVER
-        self.knows_group, self.uninformed, self._replica_sets = False, {}, {}
+        self.recovery.term = term
+        self._changed_at = now
+        self._poll_at = NEVER
+        self.knows_group = False
+        self.uninformed = {}
+        self._replica_sets = {}
         self.pending = self.ring.ranges(self._peer) if self.ring else NOWHERE
         self._begin_round(now)
 
@@ -375,7 +388,8 @@ class HandOver:
         self._adopt_term(now, request.term)
         if request.term < self.recovery.term:
             return TermNotice(self.recovery.term)
-        ring, their_ring = self.ring, request.ring
+        ring = self.ring
+        their_ring = request.ring
         if ring is None or (request.is_poll and not self.knows_group):
             return None
         ranges = request.ranges - their_ring.differences(ring, source)
@@ -445,7 +459,8 @@ class HandOver:
 
         Keys whose data has arrived are served from now on. Returns the tick of the next call.
         """
-        ring, due = self.ring, self._announce_term(now, send)
+        ring = self.ring
+        due = self._announce_term(now, send)
         if ring is None or not self.pending:
             return due
         if not self.recovery.roster.is_founded:
@@ -469,7 +484,8 @@ class HandOver:
             recovery.note_all_replied()
         wait = self.outage_wait()
         if not wait.missing:
-            self.knows_group, self._awaited = True, None
+            self.knows_group = True
+            self._awaited = None
             return self.run_due(now, send)
         if wait.ends_at is not None and now >= wait.ends_at:
             self._adopt_term(now, max(now, recovery.term + 1))
@@ -562,7 +578,8 @@ class HandOver:
         current replica serves a range, any member may have its data, so normally all are asked.
         """
         awaited: dict[int, Ranges] = {}
-        waiting, self._defers = NOWHERE, False
+        waiting = NOWHERE
+        self._defers = False
         for peer, ranges in self._holders(ring, self.pending).items():
             if missing := ranges - self._received.get(peer, NOWHERE):
                 awaited[peer] = missing

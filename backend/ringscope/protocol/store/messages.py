@@ -176,7 +176,9 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
         The coordinator fills in `replicas` and `deadline`.
         """
-        transaction, value, operands = version[TRANSACTION], action.result, action.operands
+        transaction = version[TRANSACTION]
+        value = action.result
+        operands = action.operands
         # The kind may also be that of a workload, but only users' nodes receive those.
         kind = cast(OperationKind, action.kind)
         return cls(kind, transaction, action.key, value, version, (), operands=operands)

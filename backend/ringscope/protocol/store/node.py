@@ -91,8 +91,12 @@ class KeyValueNode:
     """
 
     #: The classes of the node's parts. Buggy stores and earlier rules override them.
-    make_replica, make_coordinator, make_stabiliser = Replica, Coordinator, Stabiliser
-    make_hand_over, make_recovery, make_settler = HandOver, OutageRecovery, Settler
+    make_replica = Replica
+    make_coordinator = Coordinator
+    make_stabiliser = Stabiliser
+    make_hand_over = HandOver
+    make_recovery = OutageRecovery
+    make_settler = Settler
     make_catch_up = CatchUp
 
     __slots__ = (
@@ -118,8 +122,10 @@ class KeyValueNode:
         self, peer: int, config: StoreConfig, roster: PeerRoster, post: Post, emit: Emit,
         late: LateStart | None = None,
     ) -> None:  # fmt: skip
-        self._peer, self._roster = peer, roster
-        self._timeout, self._write_quorum = config.timeout, config.write_quorum
+        self._peer = peer
+        self._roster = roster
+        self._timeout = config.timeout
+        self._write_quorum = config.write_quorum
         self._post = post
         self._emit = emit
         self._expire_at = 0
@@ -189,7 +195,8 @@ class KeyValueNode:
 
         All new replicas must confirm a copy. From the tick `deadline` on, one of them is enough.
         """
-        copies, knows_group = self.replica.copies, self.hand_over.knows_group
+        copies = self.replica.copies
+        knows_group = self.hand_over.knows_group
         self.decommission = Decommission(self._peer, copies, knows_group, now, deadline)
         self._parked = []
 
@@ -279,7 +286,8 @@ class KeyValueNode:
         sorted by version, so that all replicas handle the writers of a key in the same order. A
         forwarded copy comes after its write, because only the write gets a line in the log.
         """
-        hand_over, wake = self.hand_over, NEVER
+        hand_over = self.hand_over
+        wake = NEVER
         if ring is not None and ring is not hand_over.ring and ring != hand_over.ring:
             hand_over.set_ring(now, ring)
         if self.decommission:
@@ -324,7 +332,8 @@ class KeyValueNode:
 
         Requests older than `RESEND_TICKS` are dropped, because their coordinators resend them.
         """
-        parked, self._parked = self._parked, []
+        parked = self._parked
+        self._parked = []
         for since, source, request in parked:
             if now - since >= RESEND_TICKS:
                 continue
@@ -349,7 +358,9 @@ class KeyValueNode:
 
         A client's read, or a write that would fail on that copy, is also reported as an event.
         """
-        key, kind, transaction = request.key, OPERATIONS[request.kind], request.transaction
+        key = request.key
+        kind = OPERATIONS[request.kind]
+        transaction = request.transaction
         reply = self.replica.on_request(source, request, now, replicas)
         if reply is None:
             return
@@ -362,7 +373,9 @@ class KeyValueNode:
         self._post((self._peer, source, reply))
 
     def _on_write(self, now: int, source: int, write: WriteRequest) -> None:
-        key, copy, replica = write.key, write.copy, self.replica
+        key = write.key
+        copy = write.copy
+        replica = self.replica
         allowed = not replica.rejects(key, copy) and self.hand_over.keeps_promises(write.voters)
         stored = allowed and replica.store(key, copy)
         if not (replicas := self.hand_over.replica_set(key)):
@@ -378,13 +391,16 @@ class KeyValueNode:
             self._on_stored(now, write)
 
     def _report_write(self, now: int, write: WriteRequest) -> None:
-        kind, transaction, value = write.does, write.transaction, write.copy.value
+        kind = write.does
+        transaction = write.transaction
+        value = write.copy.value
         if kind is not None and self.replica.is_first_answer(transaction, ok=True):
             answer = ReplicaAnswered(now, transaction, kind, write.key, value, self._peer, ok=True)
             self._emit(answer)
 
     def _on_stored(self, now: int, write: WriteRequest) -> None:
-        key, copy = write.key, write.copy
+        key = write.key
+        copy = write.copy
         self._report_write(now, write)
         self.stabiliser.on_write(key)
         cause: Literal["write", "repair"] = "repair" if write.does is None else "write"
@@ -426,7 +442,8 @@ class KeyValueNode:
 
     def _with_replica_state(self, reply: HandOverReply) -> HandOverReply:
         """Return `reply` with this peer's stored data for the keys in `reply.ranges` filled in."""
-        replica, ranges = self.replica, reply.ranges
+        replica = self.replica
+        ranges = reply.ranges
         promises = (item for item in replica.promises.items() if key_position(item[0]) in ranges)
         contested = (key for key in sorted(replica.contested) if key_position(key) in ranges)
         copies = self.stabiliser.copies_in(ranges)

@@ -77,8 +77,10 @@ class OutageRecovery:
     def __init__(
         self, peer: int, view: GroupView | None, roster: PeerRoster, patience: int
     ) -> None:
-        self.roster, self.patience = roster, patience
-        self._peer, self._view = peer, view or SavedView()
+        self.roster = roster
+        self.patience = patience
+        self._peer = peer
+        self._view = view or SavedView()
         self.term = self._view.term if isinstance(self._view, SavedView) else 0
         self._met = dict(self._view.met)
         #: The views of the peers that have replied and are not admitted either.
@@ -119,7 +121,10 @@ class OutageRecovery:
             # While a forgotten peer is listed, no new replica has taken its place.
             whole_at = now if ring.listed <= self.roster.peers else view.whole_at
             view = replace(view, whole_at=whole_at, is_wiped=False)
-        self._view, self._found, self._report, self._idle_term = view, None, None, None
+        self._view = view
+        self._found = None
+        self._report = None
+        self._idle_term = None
 
     def note_hand_over(self, now: int, peer: int) -> None:
         """Record that this peer has sent its data to the new replica `peer` in tick `now`.
@@ -136,7 +141,8 @@ class OutageRecovery:
 
     def begin_round(self) -> None:
         """Forget what the other peers have reported, because they will be asked again."""
-        self._views, self._found = {}, None
+        self._views = {}
+        self._found = None
 
     def hear(self, peer: int, view: GroupView | None) -> None:
         """Record `view`, which is what the restarted `peer` remembers of the group.

@@ -39,7 +39,8 @@ from ringscope.protocol.store.messages import (
 LEASE_TICKS = 4
 #: Ticks from the reply to a query until the write arrives, and until it is confirmed, if nothing
 #: delays it.
-ARRIVAL_TICKS, WRITE_TICKS = 2, 3
+ARRIVAL_TICKS = 2
+WRITE_TICKS = 3
 _NO_PROMISE = Promise()
 
 
@@ -127,9 +128,14 @@ class Replica:
         If the request's version is too old, the reply says so. A request that has to wait may be
         returned later by `release_lease`. `replicas` is copied into the reply.
         """
-        key, version, held = request.key, request.version, self.copies.get(request.key)
-        promise, stored = self.promises.get(key, _NO_PROMISE), held.version if held else NO_VERSION
-        kind, is_promise, is_preempted = OPERATIONS[request.kind], False, False
+        key = request.key
+        version = request.version
+        held = self.copies.get(request.key)
+        promise = self.promises.get(key, _NO_PROMISE)
+        stored = held.version if held else NO_VERSION
+        kind = OPERATIONS[request.kind]
+        is_promise = False
+        is_preempted = False
         if request.insists and version >= promise.newest:
             self._end_lease(key, now)
         if request.repairs and self._declines(request, now):
@@ -145,14 +151,16 @@ class Replica:
                 or request.repairs
             )
             if stored > version or rival > version:
-                version, is_preempted = max(stored, newest), self.flags_replies
+                version = max(stored, newest)
+                is_preempted = self.flags_replies
             elif not self._take_turn(request, will_write, now):
                 self._waiting.setdefault(key, {})[request.transaction] = now, source, request
                 return None
             elif will_write or self.promises_to_refused:
                 self.promises[key] = Promise(newest, version if exclusive else promise.exclusive)
                 is_promise = self.flags_replies
-        is_contested, is_superseded = key in self.contested, promise.newest > stored
+        is_contested = key in self.contested
+        is_superseded = promise.newest > stored
         is_shown = is_superseded and self.shows_promises and promise.newest != request.version
         return Reply(
             request.transaction, version, held, replicas, is_contested, is_superseded,
@@ -161,7 +169,8 @@ class Replica:
 
     def reply_without_storing(self, write: WriteRequest, replicas: Incarnations) -> Reply:
         """Return the reply to a write that was rejected, or is not newer than the local copy."""
-        newest, is_contested = self.newest_version(write.key), self.is_contested(write.key)
+        newest = self.newest_version(write.key)
+        is_contested = self.is_contested(write.key)
         return Reply(
             write.transaction, newest, self.copies.get(write.key), replicas, is_contested,
             is_preempted=self.flags_replies and newest > write.copy.version,
@@ -206,7 +215,8 @@ class Replica:
 
         A request that proceeds usually reserves the key for a few ticks, if `will_write` is true.
         """
-        key, lease = request.key, self._leases.get(request.key)
+        key = request.key
+        lease = self._leases.get(request.key)
         if request.repairs and key not in self._repaired:
             lease = None  # A repair waits only for the lease of another repair.
         if lease and now < lease.until and lease.holder != request.transaction:
@@ -338,11 +348,13 @@ class Replica:
 
         This also forgets old entries in the record that suppresses duplicate events.
         """
-        self._answered_earlier, self._answered = self._answered, set()
+        self._answered_earlier = self._answered
+        self._answered = set()
         if self._leases or self._waiting or self._write_due:
             leases = {key: lease for key, lease in self._leases.items() if lease.since >= tick}
             dues = {key: due for key, due in self._write_due.items() if due >= tick}
-            self._leases, self._write_due = leases, dues
+            self._leases = leases
+            self._write_due = dues
             self._waiting = {
                 key: queries
                 for key, queries in self._waiting.items()

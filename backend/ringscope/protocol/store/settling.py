@@ -19,7 +19,8 @@ from ringscope.protocol.store.replica import Replica
 
 #: The primary waits `SETTLE_TICKS` for a writer before it repairs a contested copy. Each further
 #: replica waits `STAGGER_TICKS` longer than the one before it.
-SETTLE_TICKS, STAGGER_TICKS = 20, 7
+SETTLE_TICKS = 20
+STAGGER_TICKS = 7
 
 
 class Settler:
@@ -30,7 +31,8 @@ class Settler:
     """
 
     def __init__(self, peer: int, replica: Replica) -> None:
-        self._peer, self._replica = peer, replica
+        self._peer = peer
+        self._replica = replica
         #: For each key, its newest stored or promised version, and the tick of its repair. A newer
         #: version restarts the wait.
         self._watched: dict[str, tuple[Version, int]] = {}
@@ -49,9 +51,12 @@ class Settler:
 
         A repair has no client operation, so it reuses the transaction number in the copy's version.
         """
-        replica, before, self._watched = self._replica, self._watched, {}
+        replica = self._replica
+        before = self._watched
+        self._watched = {}
         for key in sorted(replica.contested):
-            replicas, newest = ring.replicas(key), replica.newest_version(key)
+            replicas = ring.replicas(key)
+            newest = replica.newest_version(key)
             if self._peer not in replicas:
                 continue
             later = now + SETTLE_TICKS + STAGGER_TICKS * replicas.index(self._peer)

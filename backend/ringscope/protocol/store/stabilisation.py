@@ -184,7 +184,8 @@ class Stabiliser:
         Returns the keys that this peer has dropped, because it is no longer their replica and all
         their replicas have confirmed them.
         """
-        copies, missing = self._replica.copies, self._missing
+        copies = self._replica.copies
+        missing = self._missing
         dropped: list[str] = []
         confirmed = reply.held if reply.round == self.round else ()
         for key, version in confirmed:
@@ -328,7 +329,8 @@ class Stabiliser:
 
         Returns the keys that changed too recently to be added, each with its previous version.
         """
-        digests, copies = self._digests, self._replica.copies
+        digests = self._digests
+        copies = self._replica.copies
         recent: dict[str, Version | None] = {}
         for key, before in self._replica.changed.items():
             copy = copies.get(key)

@@ -22,7 +22,8 @@ def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
 
     `membership` names the membership protocol, and `rules` is the version of the simulator.
     """
-    offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
+    offered = python_capabilities(code, membership, rules)
+    program = cast("ProgramCode", code)
     unchecked = ["convergence"]
     if not program.judges_lists:
         unchecked += _MEMBERSHIP_PROPERTIES

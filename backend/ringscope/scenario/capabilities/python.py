@@ -50,7 +50,8 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
     constants = settable_constants(code, membership, rules)
     unread = _unread(code, features, membership)
     properties = _node_properties(code, features)
-    may_block, check_choices = False, accept_any_words
+    may_block = False
+    check_choices = accept_any_words
     if workload := code.workload:
         from ringscope.workloads.shipped import WORKLOADS
 
@@ -133,7 +134,8 @@ def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[s
 
     A setting is not ignored if Ringscope uses it on the node's behalf.
     """
-    has_protocol, has_clients = membership != "NODE", bool(code.operations)
+    has_protocol = membership != "NODE"
+    has_clients = bool(code.operations)
     is_read = {
         "FANOUT": has_protocol,
         "T_FAIL": has_protocol or features.leaves_suspicion,

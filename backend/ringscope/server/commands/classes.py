@@ -19,7 +19,8 @@ def list_classes(server: Services, guests: OfGuests = False) -> ClassList:
     On a shared server, a request without the token gets only the classes that were uploaded with
     the same `Ringscope-Guest` header.
     """
-    classes, caller = server.storage.logs.classes, server.caller
+    classes = server.storage.logs.classes
+    caller = server.caller
     if guests and not caller.is_staff:
         raise unauthorized("you need the server's token to list the classes of guests")
     listed = classes.list_of_guests() if guests else classes.list_for(caller)

@@ -65,10 +65,12 @@ class DebugCommand(msgspec.Struct, frozen=True):
 @rest("POST /api/runs/<run>/debug")
 def prepare_debugger(server: Services, run: RunId) -> DebugCommand:
     """Save a C++ run as a file, and return the `ringscope debug` command that replays it."""
-    info, scenario = server.runs.info(run), server.runs.find(run).inputs.scenario
+    info = server.runs.info(run)
+    scenario = server.runs.find(run).inputs.scenario
     if scenario.code is None or not scenario.capabilities.writes_log:
         return DebugCommand(None)
-    files, reference = server.files, scenario.code.reference
+    files = server.files
+    reference = scenario.code.reference
     served = [path for path, loaded in files.scenarios.items() if loaded.node == reference]
     solutions = [path for path in served if path.is_dir()]
     node = solutions[0] if solutions else files.folder / f"{reference}.py"

@@ -55,7 +55,8 @@ def run_experiment(
     conf = choose_scenario(server, scenario, text, name, node, membership)
     check_code(server.library.check(conf.text, conf.name), server.caller.trusted)
     task = measure_experiment(conf.text, conf.name, vary, seeds, limits)
-    wanted, is_guest = server.caller.is_connected, not server.caller.trusted
+    wanted = server.caller.is_connected
+    is_guest = not server.caller.trusted
     with closing(server.workers.results(task, wanted=wanted, for_guest=is_guest)) as reports:
         yield _json(next(reports)) + b"\n"
         try:

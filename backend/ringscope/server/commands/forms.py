@@ -113,7 +113,8 @@ class _StrictParser(FormDataParser):
     ) -> tuple[MultiDict[str, str], MultiDict[str, FileStorage]]:
         if not boundary and stream.read(1):
             raise _unreadable("its Content-Type header does not specify a boundary")
-        texts, files = MultiDict[str, str](), MultiDict[str, FileStorage]()
+        texts = MultiDict[str, str]()
+        files = MultiDict[str, FileStorage]()
         decoder = _Decoder(boundary, self)
         with ExitStack() as open_files:
             for event in decoder.events_in(stream):
@@ -121,7 +122,8 @@ class _StrictParser(FormDataParser):
                     part: multipart.File | multipart.Field = event
                     content = open_files.enter_context(self.stream_factory(None, None, None))
                 elif isinstance(event, multipart.Field):
-                    part, content = event, BytesIO()
+                    part = event
+                    content = BytesIO()
                 elif isinstance(event, multipart.Data):
                     content.write(event.data)
                     limit = self.max_form_memory_size

@@ -44,7 +44,8 @@ from ringscope.why.queries import (
 )
 
 #: The default and the maximum number of messages in one response.
-DEFAULT_MESSAGES, MAX_MESSAGES = 5_000, 50_000
+DEFAULT_MESSAGES = 5_000
+MAX_MESSAGES = 50_000
 
 #: The number of a peer or of an operation, counted from 1.
 Number = Annotated[int, Meta(ge=1, le=2**53)]

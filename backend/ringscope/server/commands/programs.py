@@ -81,7 +81,8 @@ def grade_programs(
     attempt: Attempt = "last",
 ) -> ProgramGrading:
     """Start a job that builds, runs and grades one submission or those of a whole class."""
-    jobs, caller = server.program_gradings, server.caller
+    jobs = server.program_gradings
+    caller = server.caller
     rules = ProgramRules(kind, runs, count, edition, student, language, logs, column, attempt)
     grading = jobs.start(file, rules, caller.owner, caller)
     return jobs.wait(grading.job, wait or 0, caller.is_connected)

@@ -111,7 +111,8 @@ def keep_scenario(
             "?name=mine"
         )
     conf = choose_scenario(server, scenario, text, name, must_be_current=False)
-    name, notes = name or conf.name, notes_on_chosen_name()
+    name = name or conf.name
+    notes = notes_on_chosen_name()
     taken = server.library.find_exactly(name) if notes else None
     file = find_renamed_file()
     if taken and not taken.shipped and server.storage.find_origin(name) in (file, None):
@@ -149,7 +150,8 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
     Nothing is stored.
     """
     file_name, data = file
-    kind, name = kind_of(data, file_name), clean_name(file_name)
+    kind = kind_of(data, file_name)
+    name = clean_name(file_name)
     if kind in ("log", "archive"):
         return RecognizedFile(kind, name)
     try:
@@ -193,10 +195,8 @@ def read_lesson(
     if name not in lesson_files():
         # A shared lesson is trusted, because storing it required the token.
         if shared := server.storage.lessons.find(name):
-            caller, node = (
-                server.caller._replace(trusted=True),
-                server.storage.lessons.find_node(name),
-            )
+            caller = server.caller._replace(trusted=True)
+            node = server.storage.lessons.find_node(name)
             return server.lessons.play(*shared, caller, is_stored=True, node=node)
         known = ", ".join(lesson_files())
         raise not_found(

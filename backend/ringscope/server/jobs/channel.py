@@ -18,7 +18,11 @@ from ringscope.server.jobs.task import Task
 
 T = TypeVar("T")
 
-LIMITS, TASK, RESULT, END, PROBLEM = b"#", b"?", b"+", b".", b"!"
+LIMITS = b"#"
+TASK = b"?"
+RESULT = b"+"
+END = b"."
+PROBLEM = b"!"
 #: The size of a message header: one byte for the type, and the rest for the payload length.
 _HEADER_BYTES = 9
 #: Seconds between two calls of `waiting` while no message arrives.

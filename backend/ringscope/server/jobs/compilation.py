@@ -91,7 +91,8 @@ class Compilation:
         if ahead.is_compiled(calls) or not any(map(is_writable, cache_folders())):
             ahead.fill_cache(ahead.not_built(calls))
         else:
-            Kernel.is_deferred, self.progress = True, CompileProgress()
+            Kernel.is_deferred = True
+            self.progress = CompileProgress()
             self._runtime.spawn(self._follow)
 
     def wait(self, wanted: Callable[[], bool] = always_wanted, peers: int | None = None) -> None:

@@ -49,7 +49,9 @@ class Confirmations:
     """
 
     def __init__(self, workers: WorkerPool, runtime: Runtime, files: ServedFiles) -> None:
-        self._workers, self._runtime, self._files = workers, runtime, files
+        self._workers = workers
+        self._runtime = runtime
+        self._files = files
         self._latest: dict[str, tuple[SavedFolder, Standing]] = {}  # by node name
         self._one_at_a_time = Lock()
 

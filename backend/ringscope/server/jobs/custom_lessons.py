@@ -78,7 +78,9 @@ class CustomLessons:
     """Computes user-written lessons in worker processes, and caches the most recently used."""
 
     def __init__(self, workers: WorkerPool, files: "ServedFiles", limits: ServerLimits) -> None:
-        self._workers, self._files, self._limits = workers, files, limits
+        self._workers = workers
+        self._files = files
+        self._limits = limits
         self._entry = lru_cache(_MAX_CACHED)(_new_entry)
 
     def play(

@@ -75,7 +75,8 @@ def measure_experiment(
     # Counting hops requires tracing every message. That is only worth the cost for a node that
     # defines its own ring layout.
     measures = (*_MEASURES, hops) if getattr(scenario.code, "layout", None) else _MEASURES
-    runs, reported = list[MeasuredRun](), context.now()
+    runs = list[MeasuredRun]()
+    reported = context.now()
     for seed in range(1, seeds + 1):
         for values, variant in variants:
             numbers = measure_run(measures, RunInputs.of(variant, seed))
@@ -83,7 +84,8 @@ def measure_experiment(
             context.yield_now()
             if context.now() - reported >= _REPORT_SECONDS:
                 yield ExperimentProgress(runs)
-                runs, reported = [], context.now()
+                runs = []
+                reported = context.now()
     yield ExperimentProgress(runs)
 
 

@@ -68,7 +68,8 @@ class HuntJobs(Jobs[Hunt]):
 
     def __init__(self, workers: WorkerPool, limits: ServerLimits, runtime: Runtime) -> None:
         super().__init__(runtime, limits.hunt_alone)
-        self._workers, self._limits = workers, limits
+        self._workers = workers
+        self._limits = limits
 
     def start(
         self,
@@ -108,11 +109,13 @@ class HuntJobs(Jobs[Hunt]):
         except ScenarioError as error:
             raise invalid(error.reason) from None
         worker = self._workers.reserve("hunts", for_guest=for_guest)
-        declared, kept = scenario.capabilities.assumptions, scenario.assumptions.declared
+        declared = scenario.capabilities.assumptions
+        kept = scenario.assumptions.declared
         assumptions = [
             Assumption(key, declared.describe(key), key not in kept) for key in declared.declared
         ]
-        node, text = scenario.code.reference if scenario.code else None, scenario.text
+        node = scenario.code.reference if scenario.code else None
+        text = scenario.text
         lacking = initial_coverage(scenario).lacking
         hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node, lacking=lacking)
         hunt = replace(hunt, subject=subject_of(scenario))
@@ -129,7 +132,8 @@ class HuntJobs(Jobs[Hunt]):
         hunt = super().find(job)
         if hunt.state == "running":
             return hunt
-        findings, last = list(hunt.findings), hunt.smallest
+        findings = list(hunt.findings)
+        last = hunt.smallest
         if (
             hunt.state == "cancelled"
             and last

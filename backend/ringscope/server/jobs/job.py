@@ -59,7 +59,8 @@ class Jobs(ABC, Generic[Job]):
     _AT_CLOSE: tuple[GradingState, str | None] = "cancelled", None
 
     def __init__(self, runtime: Runtime, max_silence: float = inf) -> None:
-        self._runtime, self._max_silence = runtime, max_silence
+        self._runtime = runtime
+        self._max_silence = max_silence
         self._running: dict[str, _Running[Job]] = {}
         self._ended: dict[str, Job] = {}
 
@@ -90,7 +91,8 @@ class Jobs(ABC, Generic[Job]):
 
         If `wanted()` returns False, the job is cancelled and `ClientDisconnectedError` is raised.
         """
-        deadline, last = self._runtime.now() + seconds, None
+        deadline = self._runtime.now() + seconds
+        last = None
         while True:
             current = self.find(job)
             if current != last:

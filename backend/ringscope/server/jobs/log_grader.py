@@ -183,7 +183,8 @@ class UploadArchiver:
     def __init__(
         self, grading: str, created: str, limits: ServerLimits, now: Callable[[], float]
     ) -> None:
-        self._id, self._created = grading, created
+        self._id = grading
+        self._created = created
         self._limits = limits
         self._now = now
         self.deadline = now() + limits.log_seconds
@@ -251,7 +252,8 @@ class UploadArchiver:
     def _chunks(self, log: UserFile) -> list[LogChunk]:
         """Split a log into compressed chunks of whole lines. Return [] if it is too large."""
         chunks: list[LogChunk] = []
-        first, rest = 1, b""
+        first = 1
+        rest = b""
         if log.size > self._limits.log_bytes:
             return []
         with log.open() as file:
@@ -260,7 +262,8 @@ class UploadArchiver:
                 end = rest.rfind(b"\n") + 1
                 if end:
                     chunks.append(_chunk(first, rest[:end]))
-                    first, rest = first + chunks[-1].lines, rest[end:]
+                    first = first + chunks[-1].lines
+                    rest = rest[end:]
         if rest:
             chunks.append(_chunk(first, rest))
         return chunks

@@ -94,7 +94,8 @@ class LogGradings:
             is_replaced = self._library._is_hidden_by_upload(stored.name)
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
         with self._receive({"log": files, **(tables or {})}, owner) as (worker, saved):
-            logs, staff = saved.pop("log"), (saved, choices or StaffChoices(), attempt)
+            logs = saved.pop("log")
+            staff = (saved, choices or StaffChoices(), attempt)
             upload = LogUpload(
                 new_id(), now(), logs, scenario, rubric, edition, *staff, can_add_class, is_replaced
             )
@@ -115,7 +116,8 @@ class LogGradings:
         self, files: Mapping[str, Sequence[UploadedFile]], owner: str
     ) -> Iterator[tuple[Worker, dict[str, dict[str, str]]]]:
         """Start a worker and save the files of each form field. Remove both after the block."""
-        folder, saved = self._folder / new_id(), {}
+        folder = self._folder / new_id()
+        saved = {}
         worker = self._workers.start("logs", for_guest=bool(owner))
         try:
             folder.mkdir(mode=0o700, parents=True)
@@ -144,7 +146,8 @@ class LogGradings:
         [graded] = [result for result in results if isinstance(result, GradedUpload)]
         logs = [result for result in results if isinstance(result, ArchivedLog)]
         caller = caller or Caller()
-        graded, origin = self._mark_omitted(graded, caller), ClassOrigin.of(names, caller.key)
+        graded = self._mark_omitted(graded, caller)
+        origin = ClassOrigin.of(names, caller.key)
         limits = self._limits.log_gradings, self._limits.log_room
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
         self._storage.save(graded, logs, *limits, owner, origin, can_add_class=can_add_class)
@@ -201,7 +204,8 @@ class LogGradings:
         `ProblemError` if the grading does not exist or is not of a class, or if the choices are
         invalid.
         """
-        content, book = self.find(grading).content, self._storage.book(grading)
+        content = self.find(grading).content
+        book = self._storage.book(grading)
         updated = self._update(apply_choices(content, book, choices), content)
         classes = [stored.id for stored in self._storage.classes.list_for(caller or Caller())]
         if grading not in classes:
@@ -223,7 +227,8 @@ class LogGradings:
 
     def settle(self, grading: str, decision: Decision) -> GzippedGrading:
         """Apply or decline the corrections that a class omits, and return the updated grades."""
-        content, book = self.find(grading).content, self._storage.book(grading)
+        content = self.find(grading).content
+        book = self._storage.book(grading)
         return self._update(settle_omitted(content, book, decision), content)
 
     def _update(self, work: Task[GradedUpload], content: bytes) -> GzippedGrading:

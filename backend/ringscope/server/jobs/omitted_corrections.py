@@ -173,7 +173,8 @@ def _list_omitted(
         replaced.difference_update(() if stored.omitted else _list_applied(stored))
     entered = set(sheet.bound_corrections)
     current = entered - replaced
-    omitted, declined = list[Correction](), set[Correction]()
+    omitted = list[Correction]()
+    declined = set[Correction]()
     for stored, known in history:
         rows = [row for row in (*known.corrections, *stored.omitted) if row not in declined]
         # A correction stays valid if staff stop exporting its assignment.
@@ -193,11 +194,13 @@ def offer_corrections(
 
     `before` and `after` are the stored content of that earlier upload.
     """
-    edited, stored = StaffDecisions.read(after), StaffDecisions.read(content)
+    edited = StaffDecisions.read(after)
+    stored = StaffDecisions.read(content)
     old_sheet = StaffDecisions.read(before).sheet
     if not (old_sheet and edited.sheet and stored.sheet):
         return
-    known, old = EarlierGrading.of(edited.sheet), set(old_sheet.bound_corrections)
+    known = EarlierGrading.of(edited.sheet)
+    old = set(old_sheet.bound_corrections)
     if not known.is_same_class(stored.sheet):
         return
     undone = old.difference(known.corrections)

@@ -53,7 +53,9 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         secrets: Sequence[Path],
     ) -> None:
         super().__init__(runtime)
-        self._storage, self._logs, self._workers = storage, logs, workers
+        self._storage = storage
+        self._logs = logs
+        self._workers = workers
         self._limits = limits
         self._secrets = [str(path.resolve()) for path in secrets]
         self._prefix = f"ringscope-{hashlib.sha256(self._secrets[0].encode()).hexdigest()[:12]}-"
@@ -77,7 +79,8 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
 
         Raises `ProblemError` if the upload is invalid or not allowed.
         """
-        job, limits = new_id(), self._limits
+        job = new_id()
+        limits = self._limits
         if owner and not limits.grades_guests:
             raise unauthorized(
                 "you need the server's token to grade a program, because the server executes its "

@@ -41,7 +41,9 @@ class Standings:
     def __init__(
         self, checks: NodeChecks, confirmations: Confirmations, files: ServedFiles
     ) -> None:
-        self._checks, self._confirmations, self._files = checks, confirmations, files
+        self._checks = checks
+        self._confirmations = confirmations
+        self._files = files
         # For each file, the version of the node that was last reported.
         self._reported_versions: dict[str, str] = {}
         # For each file, a reported grade that the course's driver has not confirmed yet.

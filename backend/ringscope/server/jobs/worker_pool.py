@@ -190,7 +190,8 @@ class WorkerPool:
     def _take_spare(self) -> ChildProcess:
         if self._spare and self._spare.process.poll() is not None:
             self._end_spare()
-        spare, self._spare = self._spare, None
+        spare = self._spare
+        self._spare = None
         return spare or start_process()
 
     def end_for(self, topic: str) -> None:
@@ -222,7 +223,8 @@ class WorkerPool:
             worker.close("the server is shutting down")
 
     def _end_spare(self) -> None:
-        spare, self._spare = self._spare, None
+        spare = self._spare
+        self._spare = None
         if spare is not None:
             end_process(spare.process)
             spare.channel.close()

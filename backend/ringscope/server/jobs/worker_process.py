@@ -163,7 +163,8 @@ class Worker:
                 raise
             self._channel.send(LIMITS, encode_limits(int(self.kind.seconds), self.kind.memory))
             if self._end_reason is not None:  # another thread closed it while the process started
-                reason, self._end_reason = self._end_reason, None
+                reason = self._end_reason
+                self._end_reason = None
                 self.close(reason)
                 raise WorkerDiedError(reason)
         return self._channel

@@ -32,14 +32,16 @@ _log = logging.getLogger(__name__)
 FRAME_SECONDS = 0.04
 #: After a frame that took t seconds to build and send, the pause is at least `_PAUSE_FACTOR` * t,
 #: and at least `_PAUSE_FACTOR_PER_RUN` * t for each watched run.
-_PAUSE_FACTOR, _PAUSE_FACTOR_PER_RUN = 4, 2.5
+_PAUSE_FACTOR = 4
+_PAUSE_FACTOR_PER_RUN = 2.5
 #: The bandwidth limit for the frames of one run, summed over all its viewers.
 _MAX_BYTES_PER_SECOND = 20_000_000
 #: The time between two grade updates of a run at full speed, in seconds.
 _GRADE_SECONDS = 1.0
 #: At a lower speed, the grade must keep up with the ring. After a grade that took t seconds, the
 #: pause is then `_GRADE_PAUSE_FACTOR` * t for each watched run, between this and `_GRADE_SECONDS`.
-_MIN_GRADE_SECONDS, _GRADE_PAUSE_FACTOR = 0.1, 20
+_MIN_GRADE_SECONDS = 0.1
+_GRADE_PAUSE_FACTOR = 20
 #: A client with this many unread messages is skipped until it catches up.
 _MAX_UNREAD = 4
 #: A frame of more bytes than this is only sent to clients that have no unread messages.
@@ -84,7 +86,8 @@ class _Viewers:
 
     def forget_grade(self) -> None:
         """Make the broadcaster send the grade with the next frame, even if it has not changed."""
-        self.grade, self.graded_at = None, float("-inf")
+        self.grade = None
+        self.graded_at = float("-inf")
 
 
 class Broadcaster:
@@ -210,7 +213,8 @@ class Broadcaster:
 
     def _send_grade(self, run: ViewableRun) -> None:
         """Send the grade if it has changed, unless it was checked only a moment ago."""
-        viewers, now = self._viewers.get(run.id), self._runtime.now()
+        viewers = self._viewers.get(run.id)
+        now = self._runtime.now()
         if viewers is None or now - viewers.graded_at < self._grade_pause(run, viewers):
             return
         viewers.graded_at = now

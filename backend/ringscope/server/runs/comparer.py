@@ -45,7 +45,8 @@ class Comparer:
         """
         until = min(a.tick, b.tick)
         # Read the sessions first, because a large run may be unloaded during the slow part below.
-        side_a, side_b = _side(a, until), _side(b, until)
+        side_a = _side(a, until)
+        side_b = _side(b, until)
         both = a.inputs.truncated(until), b.inputs.truncated(until)
         settings = changed_settings(*((inputs.scenario, inputs.seed) for inputs in both))
         ticks = range(until + 1) if settings else _candidate_ticks(*both, until)
@@ -77,7 +78,8 @@ class Comparer:
         both up to tick `until`. Unlike `compare`, this computes no measurements and no state
         hashes. The runs are assumed to differ from the tick after the first of these actions.
         """
-        side_b, other = _side(session, until), session.inputs.truncated(since)
+        side_b = _side(session, until)
+        other = session.inputs.truncated(since)
         [(history, grade)] = session.run_query(outcome_at(other, until), wanted)
         side_a = _compared("", other, history, grade)
         ticks = _candidate_ticks(other, session.inputs, until)

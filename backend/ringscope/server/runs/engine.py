@@ -92,8 +92,10 @@ def advance(
         engine.inject(line)
     began = now = context.now()
     end = engine.cluster.tick + ticks
-    error, max_ticks = None, 1
-    had_failed, failure = engine.node_failure is not None, None
+    error = None
+    max_ticks = 1
+    had_failed = engine.node_failure is not None
+    failure = None
     while not (error or failure) and engine.cluster.tick < end and now - began < seconds:
         error = engine.advance(min(end, engine.cluster.tick + max_ticks))
         if engine.cluster.scenario.code is None:
@@ -112,7 +114,8 @@ def draw(context: TaskContext, state: RunState, whole: bool = False) -> Iterator
 
     If `whole` is true, the complete state is included too. `state` is the status to report.
     """
-    frames, began = _engine(context).frames, context.now()
+    frames = _engine(context).frames
+    began = context.now()
     frame = frames.changes(state, began)
     changes = b"" if frame is None else _json(frame)
     full = _json(frames.full(state)) if whole else b""

@@ -99,7 +99,8 @@ class RunManager:
         return self._infos(family(run, self._storage.index.list_relatives(run), guest))
 
     def _infos(self, runs: Iterable[RunEntry]) -> list[RunInfo]:
-        infos, yield_now = [], self._runtime.time_slice()
+        infos = []
+        yield_now = self._runtime.time_slice()
         for run in runs:
             if info := self._find_summary(run.id):
                 infos.append(info)
@@ -419,7 +420,8 @@ class RunManager:
 
         Raises `ProblemError`, and deletes nothing, if too few runs are idle.
         """
-        size, weight_of = size_of(run), attrgetter("size")
+        size = size_of(run)
+        weight_of = attrgetter("size")
         of_guests = self._storage.index.list_owned(by_guests=True)
         of_owner = [old for old in of_guests if old.owner == run.owner]
         evicted: set[RunEntry] = set()

@@ -4,7 +4,8 @@
 _MAX_BACKLOG_SECONDS = 0.1
 #: The shortest and longest sleep, in seconds. A shorter sleep is not worth its overhead, and a
 #: longer one would delay the reaction to a change of speed.
-_MIN_PAUSE, _MAX_PAUSE = 0.0005, 0.05
+_MIN_PAUSE = 0.0005
+_MAX_PAUSE = 0.05
 #: A run has exactly the requested speed this many ticks after its last notable event (mark). It is
 #: slower before that and faster afterwards. The dashboard uses the same rule for playback.
 USUAL_QUIET_TICKS = 20
@@ -56,7 +57,8 @@ class Pacer:
         due = int((now - self._since) * self._speed) - self._done
         max_due = max(1, int(_MAX_BACKLOG_SECONDS * self._speed))
         if due > max_due:
-            self._since, self._done = now - max_due / self._speed, 0
+            self._since = now - max_due / self._speed
+            self._done = 0
             return max_due
         return max(0, due)
 

@@ -70,7 +70,8 @@ class ReplayedLog:
 
     def story(self) -> Iterator[bytes]:
         """Yield the log's story, a sequence of scenes with captions, as one line of JSON."""
-        run, grade = self._stored.run, self._stored.grade
+        run = self._stored.run
+        grade = self._stored.grade
         checks = [*grade.mp1.checks, *grade.mp2.checks]
         yield _json(build_log_story(run.events, run.replicas, run.name, checks)) + b"\n"
 

@@ -67,7 +67,8 @@ class SessionListener(Protocol):
 
 def _without_waiting_actions(stored: StoredRun) -> RunInputs:
     """Return the run's inputs without the actions that were last injected for its next tick."""
-    inputs, count = stored.inputs, len(stored.inputs.lines)
+    inputs = stored.inputs
+    count = len(stored.inputs.lines)
     # A broken run may have applied these actions in the tick that failed.
     while count and stored.state != "broken" and inputs.actions[count - 1].tick == stored.tick:
         count -= 1
@@ -424,7 +425,8 @@ class Session:
             if self.tick < self._hold_lines_until:
                 ticks = min(ticks, self._hold_lines_until - self.tick)
             else:
-                lines, self._pending_lines = self._pending_lines, []
+                lines = self._pending_lines
+                self._pending_lines = []
             if self.large:
                 # Other requests run while we wait for the worker. Counting the ticks in advance
                 # makes them schedule new actions after this batch.
@@ -447,7 +449,8 @@ class Session:
                 self._mark_broken(result.error)
                 return None
             if not self.large:
-                self.tick, ticks = result.tick, result.tick - start_tick
+                self.tick = result.tick
+                ticks = result.tick - start_tick
             if result.node_failure and self.state == "running" and self.tick < self.ticks:
                 self.pause(result.node_failure)
         if self.tick >= self.ticks:

@@ -344,7 +344,8 @@ def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> Scena
     """Return the library entry for a file. A node's summary is taken from its module docstring."""
     source = scenario.code.source if is_node and scenario.code else None
     summary = _first_paragraph(ast.parse(source or ""))
-    name, text = scenario.name, scenario.text
+    name = scenario.name
+    text = scenario.text
     return ScenarioInfo(name, text, True, summary or _summary(name, text), group)
 
 

@@ -80,7 +80,8 @@ class ServedFiles:
     """
 
     def __init__(self, offer: FileOffer, folder: Path) -> None:
-        self._offer, self.folder = offer, folder.absolute()
+        self._offer = offer
+        self.folder = folder.absolute()
         self.scenarios: dict[Path, Scenario] = {}
         self.listeners: dict[str, Callable[[ServedFileList], object]] = {}
         self.before_build: Callable[[], object] = lambda: None
@@ -252,7 +253,9 @@ class ServedFiles:
             changed = (path for path in stamps if stamps[path] != self._stamps.get(path))
             if not may_build and any(map(is_solution, changed)):
                 return
-            before, old, self._stamps = self.all(), self._stamps, stamps
+            before = self.all()
+            old = self._stamps
+            self._stamps = stamps
             for path in sorted(stamps, key=lambda path: not is_node_file(path)):
                 # Scenarios are always reloaded, after the nodes, because they depend on them.
                 if not is_node_file(path) or (
@@ -291,7 +294,9 @@ class ServedFiles:
         return False
 
     def _load(self, path: Path) -> None:
-        name, error, line = self._free_name(path), None, None
+        name = self._free_name(path)
+        error = None
+        line = None
         try:
             scenario = self._load_node(path) if is_node_file(path) else self._load_conf(path)
             self.scenarios[path] = scenario.with_(name=name)

@@ -23,14 +23,16 @@ C = TypeVar("C", bound=Hashable)
 #: Seconds without a request after which an address is forgotten.
 _FORGET_SECONDS = 60.0
 #: A body counts as one more request per `_BYTES_PER_REQUEST` bytes, up to `_MAX_COUNTED_BYTES`.
-_BYTES_PER_REQUEST, _MAX_COUNTED_BYTES = 1000, 100_000
+_BYTES_PER_REQUEST = 1000
+_MAX_COUNTED_BYTES = 100_000
 
 
 class RateLimiter:
     """Limits each client's requests per second and its number of unanswered commands."""
 
     def __init__(self, limits: ServerLimits, runtime: Runtime) -> None:
-        self._limits, self._runtime = limits, runtime
+        self._limits = limits
+        self._runtime = runtime
         #: For each address, the time that its requests have used up if they are spaced evenly at
         #: the allowed rate. A request waits if this time is in the future.
         self._due: dict[str, float] = {}
@@ -69,7 +71,9 @@ class RateLimiter:
         """
 
         def throttled(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
-            client, now, interval = address_of(environ), self._runtime.now(), 1 / self._limits.rate
+            client = address_of(environ)
+            now = self._runtime.now()
+            interval = 1 / self._limits.rate
             earliest = now - self._limits.burst * interval
             due = max(self._due.get(client, earliest), earliest) + interval
             self._due[client] = due + interval * _weight(environ)
@@ -105,7 +109,8 @@ class ConnectionLimiter(Generic[C]):
     """Keeps at most `max_connections` connections open, by calling `close` on old connections."""
 
     def __init__(self, max_connections: int, close: Callable[[C], object]) -> None:
-        self._max_connections, self._close = max_connections, close
+        self._max_connections = max_connections
+        self._close = close
         self._address: dict[C, str] = {}
         self._count: Counter[str] = Counter()  # Open connections, by address.
         # The connections of each address, with the most recently used one last.

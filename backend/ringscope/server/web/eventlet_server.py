@@ -169,7 +169,8 @@ class EventletServer:
         Eventlet does not switch threads while data is available, so the patched method does. A
         client that sends hundreds of messages without a pause is disconnected.
         """
-        receive, reads_in_a_row = connection.recv, 0
+        receive = connection.recv
+        reads_in_a_row = 0
 
         def receive_and_yield(size: int) -> bytes:
             nonlocal reads_in_a_row

@@ -64,8 +64,10 @@ class Metrics(Collector):
 
     def collect(self) -> Iterator[Metric]:
         """Yield the current metrics."""
-        server, clients = self._server, self._clients
-        runs, broadcast = server.runs, server.broadcast
+        server = self._server
+        clients = self._clients
+        runs = server.runs
+        broadcast = server.broadcast
         viewers = broadcast.viewers()
         unread = sum(map(broadcast.unread, viewers))
         yield _gauge("runs", "Runs in memory.", Counter(runs.states()), "state")

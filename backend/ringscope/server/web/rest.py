@@ -69,7 +69,8 @@ def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: Rate
 
     This also adds security headers to Flask's responses, and compresses large text responses.
     """
-    app.request_class, app.url_rule_class = StrictRequest, _LazyRule
+    app.request_class = StrictRequest
+    app.url_rule_class = _LazyRule
     for route in ROUTES:
         name = f"{route.method} {route.path}"
         handler = _handler(route, server, clients, auth.guests)

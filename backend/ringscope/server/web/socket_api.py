@@ -150,8 +150,10 @@ class SocketApi:
         If the server has a token, a client needs one of these credentials to change anything.
         """
         credentials = auth if isinstance(auth, dict) else {}
-        token, key = credentials.get("token"), key_digest(credentials.get("guest"))
-        client, address = _client(), address_of(request.environ)
+        token = credentials.get("token")
+        key = key_digest(credentials.get("guest"))
+        client = _client()
+        address = address_of(request.environ)
         self._callers[client] = Caller(
             client,
             address,

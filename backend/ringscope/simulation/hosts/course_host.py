@@ -33,7 +33,8 @@ class CourseHost(Host[NodeT]):
 
     def __init__(self, scenario: Scenario, group: MemberLists) -> None:
         super().__init__(scenario.capabilities, group)
-        self._has_course_schedule, self._defers_crashes = scenario.has_course_schedule, False
+        self._has_course_schedule = scenario.has_course_schedule
+        self._defers_crashes = False
         self._has_course_buffer = scenario.rules >= COURSE_BUFFER
         early = range(1, scenario.peers + 1) if self._has_course_buffer else ()
         self._start_ticks = list(map(scenario.start_tick, early))
@@ -83,7 +84,8 @@ class CourseHost(Host[NodeT]):
             if envelope[1] in inboxes:
                 inboxes[envelope[1]].append(envelope)
         network.send_gossip(now, self.membership_turns(now, inboxes))
-        queue, received = network.membership, sum(map(len, inboxes.values()))
+        queue = network.membership
+        received = sum(map(len, inboxes.values()))
         return TickResults([[queue.sent, received, queue.lost]], {})
 
     def _not_fetching(self, now: int, resting: PeerMask | None) -> PeerMask | None:

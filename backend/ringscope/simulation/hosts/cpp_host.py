@@ -84,24 +84,32 @@ class CppHost(CourseHost[CppPeer]):
         assert isinstance(code, CppCode)
         group = self.lists(scenario.peers, scenario, scenario.ticks, seed)
         super().__init__(scenario, group)
-        self.code, self._seed, self.conf = code, seed, _course_conf(scenario)
-        self._post, self._emit, self.clock = ports.post, ports.emit, ports.clock
+        self.code = code
+        self._seed = seed
+        self.conf = _course_conf(scenario)
+        self._post = ports.post
+        self._emit = ports.emit
+        self.clock = ports.clock
         self.clients = LoggedClients(scenario.operation_timeout, self.emit, self._is_held)
         self.requests: list[tuple[wire.Call, int]] = []
         self.launch = Launch()
         self.watched: Container[int] = ()
         self.watcher: Callable[[CppCall], object] = lambda call: None
-        self.tells_variables, self.splits_mp1 = False, True
+        self.tells_variables = False
+        self.splits_mp1 = True
         self._store_from = scenario.first_client_tick if code.operations else NEVER
-        self._last_tick, self._asks_replicas = scenario.ticks - 1, scenario.crud_test is not None
+        self._last_tick = scenario.ticks - 1
+        self._asks_replicas = scenario.crud_test is not None
         first, end = (tick + scenario.schedule_delay for tick in course_driver.LOSS_TICKS)
         self._lossy = range(first, end if scenario.drop_messages else 0)
         self._process: Process | None = None
-        self._is_closed, self._has_fine_clock = False, scenario.rules >= FINE_CLOCK
+        self._is_closed = False
+        self._has_fine_clock = scenario.rules >= FINE_CLOCK
         self._crashes: list[wire.Call] = []  # Crashes that have not been sent to the process yet.
         self._gossip: list[Envelope[Any]] = []
         self._scale = limit_scale(code, scenario)
-        self._watch, self._failures = RunawayWatch(code, self._scale), Failures(bool(self._scale))
+        self._watch = RunawayWatch(code, self._scale)
+        self._failures = Failures(bool(self._scale))
         self._events: list[AnyEvent] | None = None  # The current call's events, if it is watched.
         if code.operations:
             actions = (*course_driver.course_timeline(scenario, seed), *scenario.timeline)
@@ -133,13 +141,16 @@ class CppHost(CourseHost[CppPeer]):
         From the tick in which the key-value store starts, this also calls the student's
         `updateRing`.
         """
-        nodes, clock = self.nodes, self.clock
-        calls, self._crashes = self._crashes, []
+        nodes = self.nodes
+        clock = self.clock
+        calls = self._crashes
+        self._crashes = []
         loops: list[wire.Call] = []
         rings: list[wire.Call] = []
         received = cast(LoggedLists, self.group).arrived = [0] * len(nodes)
         for peer, inbox in inboxes.items():
-            node, time = nodes[peer - 1], clock(peer)
+            node = nodes[peer - 1]
+            time = clock(peer)
             if node.is_new:
                 calls.append(self._construction(peer))
                 loops.append((wire.NODE_START, peer, time, ()))
@@ -155,7 +166,8 @@ class CppHost(CourseHost[CppPeer]):
         if now >= self._store_from:
             calls += rings
         self._execute_calls(now, calls, inboxes)
-        sent, self._gossip = self._gossip, []
+        sent = self._gossip
+        self._gossip = []
         return sent
 
     def _construction(self, peer: int) -> wire.Call:
@@ -186,7 +198,8 @@ class CppHost(CourseHost[CppPeer]):
             loops.append((wire.CHECK_MESSAGES, peer, time, ()))
         calls += reversed(loops)
         operations = {}
-        requests, self.requests = self.requests, []
+        requests = self.requests
+        self.requests = []
         for call, transaction in requests:
             _, coordinator, _, _ = call
             if coordinator in inboxes:
@@ -252,17 +265,23 @@ class CppHost(CourseHost[CppPeer]):
         Returns the raw records in which the process reported what the peers did. `operations` maps
         the index of each call that starts a client operation to that operation's number.
         """
-        is_watched, code, nodes = now in self.watched, self.code, self.nodes
+        is_watched = now in self.watched
+        code = self.code
+        nodes = self.nodes
         records = self._exchange(now, calls, is_watched)
         stop = self._watch.find_stop(now, calls, inboxes, records) if self._scale else None
         if stop:
             # The records of the last calls are incomplete, but a crash among them may explain why
             # the process was stopped.
             records = [record for record in records if record[0] in (wire.CALL, wire.CRASHED)]
-        recent, posts = self.clients.recent, (self._gossip.append, self._post)
+        recent = self.clients.recent
+        posts = (self._gossip.append, self._post)
         watched: list[CppCall] = []
         # These variables describe the call that the following records belong to.
-        step, peer, transaction, handled = 0, 0, 0, None
+        step = 0
+        peer = 0
+        transaction = 0
+        handled = None
         for record in records:
             if record[0] == wire.SENT:
                 _, target, channel, payload, stack = record
@@ -284,14 +303,17 @@ class CppHost(CourseHost[CppPeer]):
                 if transaction not in recent:
                     transaction = 0
                 if is_watched:
-                    self._events, name = [], wire.FUNCTIONS[step]
+                    self._events = []
+                    name = wire.FUNCTIONS[step]
                     watched.append(
                         CppCall(now, peer, name, transaction, handled, [], [], self._events, index)
                     )
                 continue
             else:
                 node = nodes[peer - 1]
-                node.now, node.step, node.transaction = now, step, transaction
+                node.now = now
+                node.step = step
+                node.transaction = transaction
                 node.handled = handled
                 node.on_record(record)
             if is_watched:
@@ -299,7 +321,8 @@ class CppHost(CourseHost[CppPeer]):
         self._events = None
         stop = self._failures.stop or stop
         if stop:
-            self._failures.stop, code.has_run_away = stop, True
+            self._failures.stop = stop
+            code.has_run_away = True
         for call in watched:
             self.watcher(call)
         return records
@@ -362,7 +385,8 @@ class CppStoreHost(CppHost):
     arrives in the tick in which it was sent.
     """
 
-    lists, _options = MemberLists, wire.WITHOUT_MP1
+    lists = MemberLists
+    _options = wire.WITHOUT_MP1
     new_network = staticmethod(Host.new_network)  # type: ignore[assignment]
 
     def own_membership_turns(self, *_: Any) -> None:  # type: ignore[override]
@@ -376,9 +400,12 @@ class CppStoreHost(CppHost):
 
         Returns a (peer, tick of its next turn) pair for each peer in `inboxes`.
         """
-        calls, self._crashes = self._crashes, []
+        calls = self._crashes
+        self._crashes = []
         for peer in inboxes:
-            node, time, ring = self.nodes[peer - 1], self.clock(peer), self.group.ring(peer - 1)
+            node = self.nodes[peer - 1]
+            time = self.clock(peer)
+            ring = self.group.ring(peer - 1)
             if node.is_new:
                 calls.append(self._construction(peer))
             if ring is not None:

@@ -48,7 +48,8 @@ class ClaimChecker:
 
     def forget(self) -> None:
         """Drop all invariants and liveness conditions, so that nothing is checked from now on."""
-        self._invariants, self._eventualities = [], {}
+        self._invariants = []
+        self._eventualities = {}
 
     def on_crash(self, node: Node) -> None:
         """Save a copy of a crashing node in `crashed`, if any condition needs crashed nodes.

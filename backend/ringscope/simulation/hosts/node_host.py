@@ -56,7 +56,9 @@ class NodeHost(LocalHost[NodeRunner]):
         lists = NodeLists if scenario.membership == "NODE" else MemberLists
         group = lists(scenario.peers, scenario, scenario.ticks, seed)
         super().__init__(scenario.capabilities, group)
-        self.code, self.seed, self.peers = code, seed, range(1, scenario.peers + 1)
+        self.code = code
+        self.seed = seed
+        self.peers = range(1, scenario.peers + 1)
         self.node_class = _with_constants(code.cls, scenario.changed_constants)
         self.post, self.emit, self.clock, self._resting, self.crash_points = ports
         if code.layout:
@@ -93,7 +95,8 @@ class NodeHost(LocalHost[NodeRunner]):
                 layout.of_key(event.key)
             ports.emit(event)
 
-        self.post, self.emit = post, emit
+        self.post = post
+        self.emit = emit
 
     @classmethod
     def new_lean_network(cls, scenario: Scenario) -> EmulNet:
@@ -167,7 +170,9 @@ class NodeHost(LocalHost[NodeRunner]):
     def _recorded_turns(
         self, now: int, inboxes: Mapping[int, Inbox], branches: Mapping[int, set[int]]
     ) -> list[tuple[int, int]]:
-        nodes, ring, wake_ups = self.nodes, self.group.ring, []
+        nodes = self.nodes
+        ring = self.group.ring
+        wake_ups = []
         for peer, inbox in inboxes.items():
             RECORDER.add = branches[peer].add
             wake_ups.append((peer, nodes[peer - 1].turn(now, inbox, ring(peer - 1))))
@@ -188,11 +193,13 @@ class NodeHost(LocalHost[NodeRunner]):
 
     def record_handlers(self) -> None:
         """Start recording which handlers and branches of the user's code are executed."""
-        self.called, self._branches = set(), defaultdict(set)
+        self.called = set()
+        self._branches = defaultdict(set)
 
     def record_exercised(self, exercised: set[int]) -> None:
         """From now on, add an invariant's index to `exercised` once a value it reads changes."""
-        self._vacuity, self._records_exercised = VacuityTracker(self.code, exercised), True
+        self._vacuity = VacuityTracker(self.code, exercised)
+        self._records_exercised = True
 
     def has_exempted_pause(self) -> bool:
         """Return whether a violation of an invariant was ignored because a peer was paused."""
@@ -204,7 +211,8 @@ class NodeHost(LocalHost[NodeRunner]):
 
     def called_handlers(self) -> Sequence[str]:
         """Return the names of the user's handlers that were called since `record_handlers`."""
-        members, called = self.code.members.items(), self.called or ()
+        members = self.code.members.items()
+        called = self.called or ()
         return [name for name, member in members if callable(member) and member in called]
 
     def disks_for_hash(self) -> object:

@@ -105,7 +105,8 @@ class NodeLists(MemberLists):
         other_members = len(members) - 1 if peer in members else len(members)
         if other_members != len(listed):
             return False
-        row, first = [ABSENT] * self.size, now - self.t_fail if now > self.t_fail else 0
+        row = [ABSENT] * self.size
+        first = now - self.t_fail if now > self.t_fail else 0
         for member in listed:
             tick = members.get(member)
             if type(tick) is not int or not first <= tick <= now:
@@ -116,7 +117,8 @@ class NodeLists(MemberLists):
 
     def _write(self, now: int, peer: int, row: list[int]) -> None:
         row[peer - 1] = now if self.last_seen.item(peer - 1, peer - 1) >= 0 else REMOVED
-        self.last_seen[peer - 1], self.last_turn[peer - 1] = row, now
+        self.last_seen[peer - 1] = row
+        self.last_turn[peer - 1] = now
 
     def _heard(self, now: int, node: Node) -> dict[Any, int]:
         """Map each member to the tick in which the node last heard of it, corrected for clock skew.
@@ -125,7 +127,8 @@ class NodeLists(MemberLists):
         """
         if not isinstance(node.members, Mapping):
             return dict.fromkeys(node.members, now)
-        skew, members = node.now - now, node.members.items()
+        skew = node.now - now
+        members = node.members.items()
         return {
             member: min(tick - skew, now) if type(tick) is int else now for member, tick in members
         }

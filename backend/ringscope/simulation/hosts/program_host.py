@@ -50,8 +50,10 @@ class ProgramHost(NodeHost):
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         super().__init__(scenario, seed, ports)
-        self.make_runner, self.claims = ProgramRunner, _ViewClaims(self.code)
-        self._last_tick, self.rules = scenario.ticks - 1, scenario.rules
+        self.make_runner = ProgramRunner
+        self.claims = _ViewClaims(self.code)
+        self._last_tick = scenario.ticks - 1
+        self.rules = scenario.rules
         self.is_faithful = scenario.rules >= FAITHFUL_SYSTEM
         self.exited_peers: dict[int, ProgramRunner] = {}
         self._fault: Fault | None = None

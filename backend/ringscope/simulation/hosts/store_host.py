@@ -61,7 +61,8 @@ class StoreHost(LocalHost[KeyValueNode]):
         )
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> KeyValueNode:
-        late, ports = None, self._ports
+        late = None
+        ports = self._ports
         if self._is_in_use:
             saved = self.group.saved.get(peer, SavedMembers())
             late = LateStart(now, saved, had_disk, self._views.get(peer))
@@ -86,7 +87,8 @@ class StoreHost(LocalHost[KeyValueNode]):
         due = super().start(now, peer, keep)
         if keep:
             replica = self.nodes[peer - 1].replica
-            replica.promises, replica.contested = promises, set(contested)
+            replica.promises = promises
+            replica.contested = set(contested)
         return due
 
     def _prepare_view(self, peer: int, keep: bool) -> None:
@@ -94,7 +96,8 @@ class StoreHost(LocalHost[KeyValueNode]):
 
         They are discarded if the peer restarts without its old disk (`keep` is False).
         """
-        roster, has_disk = self._roster, keep and peer in self.disks
+        roster = self._roster
+        has_disk = keep and peer in self.disks
         if not has_disk:
             self.group.saved.pop(peer, None)
         if not roster.is_founded:  # Nothing has happened yet that the peer could have missed.

@@ -76,7 +76,8 @@ class BrowserEngine:
         _post("ready", body=(folder / "ringscope.sqlite").read_bytes())
 
     def _restore_nodes(self) -> None:
-        database, files = self._server.storage.database, self._server.files
+        database = self._server.storage.database
+        files = self._server.files
         database.write(commands.NODES_TABLE)
         for folder in (commands.NODES_FOLDER, files.folder):
             folder.mkdir(exist_ok=True)

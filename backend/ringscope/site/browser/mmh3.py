@@ -4,8 +4,10 @@ from functools import lru_cache
 from struct import iter_unpack
 from typing import Literal
 
-_WORD, _LONG = 2**32 - 1, 2**64 - 1
-_C1, _C2 = 0x87C37B91114253D5, 0x4CF5AD432745937F
+_WORD = 2**32 - 1
+_LONG = 2**64 - 1
+_C1 = 0x87C37B91114253D5
+_C2 = 0x4CF5AD432745937F
 
 
 def hash(key: bytes, seed: int = 0, *, signed: Literal[False]) -> int:

@@ -43,5 +43,6 @@ def _write(target: Path, root: str, files: Iterable[tuple[str, bytes]]) -> None:
                     # Level 2 removes docstrings.
                     else marshal.dumps(compile(content, name, "exec", optimize=2))
                 )
-                name, content = f"{name}c", MAGIC_NUMBER + bytes(12) + code
+                name = f"{name}c"
+                content = MAGIC_NUMBER + bytes(12) + code
             archive.writestr(ZipInfo(name), content)

@@ -47,5 +47,6 @@ class GreenLock:
         """Return whether the lock is held."""
         return self._locked
 
-    __enter__, __exit__ = acquire, release
+    __enter__ = acquire
+    __exit__ = release
     _at_fork_reinit = release  # The standard library expects locks to have this method.

@@ -56,7 +56,8 @@ class _RunningCopiesDurability:
             self.is_violated = any(map(self._is_missing, self._acknowledged_by_key))
 
     def _is_missing(self, key: str) -> bool:
-        write, newest = self._acknowledged_by_key[key], self._copies.newest(key)
+        write = self._acknowledged_by_key[key]
+        newest = self._copies.newest(key)
         _, has_value = write
         return has_value if newest is None else newest < write
 

@@ -45,7 +45,8 @@ def resolve_stored_lesson(lesson: ParsedLesson, node: str | None = None) -> Less
         except LessonError as error:
             if error.step is None or not may_be_outdated:
                 raise
-            steps, index = list(lesson.steps), error.step.number - 1
+            steps = list(lesson.steps)
+            index = error.step.number - 1
             simpler = _simplify(steps[index], is_never_reached=isinstance(error, _NeverTrueError))
             if simpler is None:
                 raise

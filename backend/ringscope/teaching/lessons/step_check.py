@@ -97,7 +97,8 @@ class _TestRun:
     """Runs one test of an exercise with one seed, and checks the results."""
 
     def __init__(self, test: StepTest, scenario: Scenario) -> None:
-        self._test, self._scenario = test, scenario
+        self._test = test
+        self._scenario = scenario
         self._state = ConditionState(scenario.placement)
         self._log = DebugLog(store=scenario.crud_test is not None)
         self._expected = {expected: parse_condition(expected.condition) for expected in test.expect}

@@ -225,7 +225,8 @@ def build_log_story(
     A log does not show messages, suspicions or causes, so the lesson has none of them. `checks` is
     the log's grade, which the last scene reports.
     """
-    run, first = StoryFacts(Placement(replicas)), None
+    run = StoryFacts(Placement(replicas))
+    first = None
     for event in events:
         if isinstance(event, CopyStored | CopyDropped):
             continue  # A log shows only some of the copies, so counts of copies would be wrong.

@@ -176,7 +176,8 @@ class ClientScenes:
     """
 
     def __init__(self, story: StoryContext, trace: TraceOperation, failure: str) -> None:
-        self._story, self._run = story, story.run
+        self._story = story
+        self._run = story.run
         self._trace = trace
         self._failure = failure
         self._starts = Counter(
@@ -306,7 +307,8 @@ class ClientScenes:
         if operation.started in story.crowds:
             keys = count(self._starts[operation.started, operation.kind] - 1, "other key")
             note = f"{note} At the same moment, clients {_verb(operation)} {keys}.".strip()
-        start, highlights = operation.started + 1, story.highlights()
+        start = operation.started + 1
+        highlights = story.highlights()
         return Scene(
             start, end, title, note, weight, chapter, highlights, (operation,), reveals_outcome=True
         )
@@ -361,14 +363,18 @@ class ClientScenes:
         return f"{position} The next {number_word(len(replicas))} peers clockwise {keep}."
 
     def _read_scene(self, operation: OperationView, is_repeated: bool) -> Scene:
-        story, trace, end = self._story, self._trace(operation), (operation.ended or 0) + 1
+        story = self._story
+        trace = self._trace(operation)
+        end = (operation.ended or 0) + 1
         answered = {answer.peer for answer in trace.answers}
         silent = [peer for peer in trace.replicas if peer not in answered]
         quorum = f"{number_word(operation.quorum)} {verb(operation.quorum, 'is', 'are')}"
         weight = NORMAL if operation.key == story.key and story.is_new("read") else OMITTED
-        key, value = quote_names(operation.key), quote_names(operation.value)
+        key = quote_names(operation.key)
+        value = quote_names(operation.value)
         if not self._run.offered.shows_rounds:  # The number of required answers is unknown.
-            title, note = f"A client {describe_request(operation)}. It gets {value}.", ""
+            title = f"A client {describe_request(operation)}. It gets {value}."
+            note = ""
         elif is_repeated:
             title = f"A client asks for {key} once more. It gets {value}."
             peers = capitalize(count(len(answered), "peer has", "peers have"))
@@ -389,7 +395,8 @@ class ClientScenes:
         else:
             title = f"A client asks peer {operation.coordinator} for {key}. It gets {value}."
             note = _explain_read(operation, trace.replicas)
-        start, highlights = operation.started + 1, story.highlights()
+        start = operation.started + 1
+        highlights = story.highlights()
         return Scene(
             start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
         )
@@ -397,9 +404,12 @@ class ClientScenes:
     # --- other operations ------------------------------------------------------------------------
 
     def _unsuccessful(self, operation: OperationView, is_repeated: bool) -> Iterator[Scene]:
-        start, end = operation.started + 1, (operation.ended or 0) + 1
+        start = operation.started + 1
+        end = (operation.ended or 0) + 1
         highlights = (("key", operation.key),) if operation.key == self._story.key else ()
-        title, note, weight = f"A client {describe_request(operation)}.", "", NORMAL
+        title = f"A client {describe_request(operation)}."
+        note = ""
+        weight = NORMAL
         if operation.outcome == "timeout" and not is_repeated:
             yield from self._timeout_scenes(operation, title, highlights)
             return
@@ -428,7 +438,8 @@ class ClientScenes:
         They show that too few replicas reply, that the operation times out, and that a write was
         stored anyway.
         """
-        start, end = operation.started + 1, (operation.ended or 0) + 1
+        start = operation.started + 1
+        end = (operation.ended or 0) + 1
         trace = self._trace(operation)
         replied = min(trace.since + 3, end)
         replies = sum(answer.tick <= replied for answer in trace.answers)
@@ -446,7 +457,8 @@ class ClientScenes:
                 start, replied, f"{request} {clause}.", note, MAJOR, "", highlights, (operation,)
             )
             start = replied
-            title, note = f"{after}, the operation times out: the client gets no answer.", ""
+            title = f"{after}, the operation times out: the client gets no answer."
+            note = ""
         else:
             title = f"{request} {after}, the client still has no answer."
             if is_few:

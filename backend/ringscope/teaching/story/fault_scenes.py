@@ -41,12 +41,14 @@ class FaultScenes:
     """Builds the captioned steps (scenes) that narrate the start and the end of a fault."""
 
     def __init__(self, story: StoryContext) -> None:
-        self._story, self._run = story, story.run
+        self._story = story
+        self._run = story.run
         self._reactions = Reactions(story)
 
     def began(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes that show the start of a fault and the peers' reactions to it."""
-        fault, tick = change.fault, change.tick
+        fault = change.fault
+        tick = change.tick
         assert fault is not None
         if change.sides:
             yield from self._partition_scenes(change)
@@ -202,7 +204,8 @@ class FaultScenes:
 
     def ended(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes that show the end of a fault, unless a similar fault is still active."""
-        fault, tick = change.fault, change.tick
+        fault = change.fault
+        tick = change.tick
         assert fault is not None
         others = active_faults(self._run, tick)
         if isinstance(fault, Split) and any(isinstance(other, Split) for other in others):
@@ -234,7 +237,8 @@ class FaultScenes:
         `complete` is the time at which all peers list each other again. It is None if that does not
         happen soon. `note` is the default second sentence of the first caption.
         """
-        story, key = self._story, quote_names(self._story.key)
+        story = self._story
+        key = quote_names(self._story.key)
         settled = self._settled_since(tick)
         time = min(complete or tick + 1, settled - 1 if settled else self._run.tick)
         copies = story.values(time)
@@ -275,7 +279,8 @@ class FaultScenes:
         last = max(writers, key=lambda writer: writer.started)
         won = quote_names(winner.value)
         lost = quote_names(*dict.fromkeys(copy.value for copy in losers))
-        title, note = f"The newest value wins: {won} replaces {lost}.", ""
+        title = f"The newest value wins: {won} replaces {lost}."
+        note = ""
         if losers[-1].version > winner.version:
             title = f"Only {won} is left: all copies of {quote_names(losers[-1].value)} are gone."
         elif last.started > self._writer(winner).started:

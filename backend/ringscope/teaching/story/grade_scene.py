@@ -35,7 +35,8 @@ def with_grade(scenes: Sequence[Scene], checks: Sequence[Check], subject: str) -
     earned = sum(check.points for check in checks)
     possible = sum(check.max for check in checks)
     points = f"{earned} of {possible} points"
-    title, notes = f"The {subject} gets {points}.", []
+    title = f"The {subject} gets {points}."
+    notes = []
     if lost := [check for check in checks if check.passed is False]:
         costs = (
             f"{pluralize(check.max - check.points, 'point')} in “{check.title}”" for check in lost

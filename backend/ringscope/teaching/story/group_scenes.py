@@ -48,7 +48,9 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
 
     Also yields the scenes in which the store waits for missing peers.
     """
-    run, peers, faults = story.run, PeerScenes(story), FaultScenes(story)
+    run = story.run
+    peers = PeerScenes(story)
+    faults = FaultScenes(story)
     first_change = min((change.tick for change in run.changes), default=run.tick)
     yield from faults.false_suspicions(run.complete or first_change, first_change)
     makers = {
@@ -69,7 +71,8 @@ def _describe_unchecked(story: StoryContext) -> Iterator[str]:
 
     An example is an invariant whose inputs never changed.
     """
-    monitor, names = story.run.properties, {"invariant", "eventually"}
+    monitor = story.run.properties
+    names = {"invariant", "eventually"}
     if story.run.offered.may_crash and any(not operation.writes for operation in story.operations):
         names.add("consistency")
     for verdict in summarize_properties(monitor.changes if monitor else ()):

@@ -73,7 +73,8 @@ def _scene(group: Sequence[NodeSaid], notes: Sequence[str]) -> Scene:
         _escape_markup(quote(sorted(peers), f"“{text}”")) for text, peers in by_text.items()
     )
     note = " ".join([*notes, *others[:_MAX_QUOTED]])
-    since, time = max(0, group[0].tick + 1 - _LEAD_IN_TICKS), group[-1].tick + 1
+    since = max(0, group[0].tick + 1 - _LEAD_IN_TICKS)
+    time = group[-1].tick + 1
     speakers = highlight_peers(sorted({said.peer for said in group}))
     return Scene(since, time, title, note, MAJOR, "", speakers, is_said=True)
 

@@ -10,7 +10,8 @@ from ringscope.teaching.story.narration_scenes import said_scenes
 from ringscope.teaching.story.scene import MAJOR, MINOR, Scene, StoryContext, highlight_peers
 
 #: The number of state change scenes that are always kept, and the maximum number.
-_MAIN_CHANGES, _MAX_CHANGES = 6, 12
+_MAIN_CHANGES = 6
+_MAX_CHANGES = 12
 #: Changes to the same value within this many ticks are combined into one scene.
 _TOGETHER_TICKS = 8
 
@@ -60,7 +61,9 @@ def _shared_assignments(run: StoryFacts, group: Sequence[StateChange]) -> list[s
 
 
 def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scene:
-    first, time, peers = group[0], group[-1].time, sorted({change.peer for change in group})
+    first = group[0]
+    time = group[-1].time
+    peers = sorted({change.peer for change in group})
     assignment = _format_assignment(first.name, first.value)
     title = f"{capitalize(name_peers(peers))} now {verb(len(peers))} {assignment}."
     notes = []
@@ -80,7 +83,8 @@ def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: i
     if len(same) == 1:
         notes.append(f"Peer {same[0]} has {assignment}, too.")
     shown = (assignment, *shared[:3])
-    note, highlights = " ".join(notes), highlight_peers(peers)
+    note = " ".join(notes)
+    highlights = highlight_peers(peers)
     return Scene(first.since - 1, time, title, note, weight, "", highlights, states=shown)
 
 

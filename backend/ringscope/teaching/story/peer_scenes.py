@@ -32,7 +32,8 @@ class PeerScenes:
     """Builds the scenes of peers that crash, leave, join or return."""
 
     def __init__(self, story: StoryContext) -> None:
-        self._story, self._run = story, story.run
+        self._story = story
+        self._run = story.run
         self._reactions = Reactions(story)
         self._main_crash = self._choose_main_crash()
 
@@ -158,7 +159,8 @@ class PeerScenes:
                 f" After this, peer {member} is added to a member list {times}. The last time is "
                 f"at tick {later[-1]}."
             )
-        shown, chapter = highlight_peers((observer, member)), chapter_title(change)
+        shown = highlight_peers((observer, member))
+        chapter = chapter_title(change)
         yield Scene(
             removed, tick + 1, title, note, MAJOR, "", shown, part_of=chapter, is_wrong=True
         )
@@ -166,7 +168,8 @@ class PeerScenes:
     def left(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes of peers that leave, and of any copies that are made as a result."""
         _, removed = self._reactions.detection_times(change)
-        peers, tick = change.peers, change.tick
+        peers = change.peers
+        tick = change.tick
         leave = verb(len(peers), "begins to leave", "begin to leave")
         title = f"{capitalize(name_peers(peers))} {leave}."
         note = ""
@@ -175,15 +178,19 @@ class PeerScenes:
         was_holder = bool(set(peers) & self._story.values(tick).keys())
         weight = NORMAL if was_holder or self._story.is_new("left") else OMITTED
         if self._ends_group(change):
-            note, weight = _NOBODY, MAJOR
-        chapter, highlights = f"Departure of {short_list(peers)}", self._story.highlights(peers)
+            note = _NOBODY
+            weight = MAJOR
+        chapter = f"Departure of {short_list(peers)}"
+        highlights = self._story.highlights(peers)
         end = removed or tick + 1
         yield Scene(tick, end, title, note, weight, chapter, highlights, change=change)
         yield from self._reactions.copied(tick, (removed or tick) + AFTERMATH_TICKS)
 
     def joined(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes of peers that join or restart, and of any copies made as a result."""
-        story, peers, tick = self._story, change.peers, change.tick
+        story = self._story
+        peers = change.peers
+        tick = change.tick
         next_change = min(
             (later.tick for later in self._run.changes if later.tick > tick), default=self._run.tick
         )

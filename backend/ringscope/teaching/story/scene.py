@@ -20,7 +20,10 @@ _CROWD_THRESHOLD = 8
 AFTERMATH_TICKS = 20
 #: The weights of scenes. An `OMITTED` scene is never shown, and a `MAJOR` one always is. `NORMAL`
 #: is mainly for scenes about the story's key, and `MINOR` is for all others.
-OMITTED, MINOR, NORMAL, MAJOR = 0, 1, 2, 3
+OMITTED = 0
+MINOR = 1
+NORMAL = 2
+MAJOR = 3
 
 #: The things that the page highlights in a scene, such as `("peer", 3)`.
 Highlights = tuple[tuple[str, object], ...]

@@ -21,7 +21,8 @@ class WorkloadScenes(ClientScenes):
 
     def scenes(self) -> Iterator[Scene]:
         """Yield the scenes in the order of the operations."""
-        story, unanswered = self._story, 0
+        story = self._story
+        unanswered = 0
         seen: set[tuple[str, str | None, str | None]] = set()
         for operation in filter(story.is_followed, story.operations):
             if operation.outcome in ("success", "failure"):

@@ -32,7 +32,8 @@ class Evidence:
     """The events of a finished run, with queries on whether extreme faults explain a violation."""
 
     def __init__(self, scenario: Scenario, events: Sequence[AnyEvent]) -> None:
-        self.scenario, self.events = scenario, events
+        self.scenario = scenario
+        self.events = events
 
     def show(self, observer: _Observer, until: int | None = None) -> _Observer:
         """Pass the events up to and including tick `until` to `observer`, and return the observer.
@@ -126,7 +127,8 @@ class Group:
         #: it.
         self._removed: set[tuple[int, int]] = set()
         self._lists: dict[int, set[int]] = defaultdict(set)  # The member list of each peer.
-        self._scenario, self._placement = scenario, scenario.placement
+        self._scenario = scenario
+        self._placement = scenario.placement
         self._outsiders: set[int] = set()  # Running peers that have not joined the group yet.
         self._ring: Ring | None = None
 
@@ -191,7 +193,9 @@ class Group:
             self._faults.on_disturbance(event)
         else:
             self.presence.on_event(event)
-        members, outsiders, scenario = self.members, self._outsiders, self._scenario
+        members = self.members
+        outsiders = self._outsiders
+        scenario = self._scenario
         match event:
             case PeerStarted():
                 self._on_start(event)

@@ -92,8 +92,10 @@ class KeyRisk:
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
-        self.scenario, self.key = scenario, key
-        self.group, self.copies = Group(scenario), _Copies()
+        self.scenario = scenario
+        self.key = key
+        self.group = Group(scenario)
+        self.copies = _Copies()
         kinds: list[Any] = [*self.group.handlers, *_KEY_EVENTS]
         self.handlers = dict.fromkeys(kinds, self.on_event)
         self.is_used = False  # Whether any operation on the key has started.
@@ -111,7 +113,8 @@ class KeyRisk:
 
     def is_restored(self) -> bool:
         """Return whether a write quorum of replicas has the newest version that clients saw."""
-        replicas, copies = self.group.replicas(self.key or ""), self.copies
+        replicas = self.group.replicas(self.key or "")
+        copies = self.copies
         up_to_date = sum(copies.held.get(peer, OLDEST_VERSION) >= copies.seen for peer in replicas)
         return up_to_date >= max(1, min(self.scenario.write_quorum, len(replicas)))
 
@@ -129,7 +132,8 @@ class KeyRisk:
             return
         self.copies.on_event(event)
         self.observe(event)
-        now, written = event.tick, self._follow_clients(event)
+        now = event.tick
+        written = self._follow_clients(event)
         if self.has_cause():
             if self.since is None:
                 self.since = now
@@ -153,7 +157,9 @@ class KeyRisk:
 
     def forget(self) -> None:
         """Discard the current period in which the key is at risk, as if it had never begun."""
-        self.since, self._restored_since, self._needs_write = None, None, False
+        self.since = None
+        self._restored_since = None
+        self._needs_write = False
 
     def _follow_clients(self, event: AnyEvent) -> int:
         """Track pending operations. Return the start tick of a write that `event` confirms, or -1.
@@ -258,7 +264,8 @@ class SecondQuorum(KeyRisk):
 
         Cut off means separated from a peer that holds the key or has answered a client about it.
         """
-        group, running = self.group, self.group.presence.running
+        group = self.group
+        running = self.group.presence.running
         holders = running & {*self.copies.held, *self._answerers}
         return any(
             group.were_separated(peer, holder) and self._needs_strangers(peer, holder)
@@ -272,7 +279,8 @@ class SecondQuorum(KeyRisk):
         Such a member is new or has lost its disk. It started no earlier than `holder`, a peer that
         knows the key. The result is False if `peer` itself is such a member.
         """
-        group, lives = self.group, self.group.presence.lives
+        group = self.group
+        lives = self.group.presence.lives
         side = {peer} | (group.listed_by(peer) & group.presence.running)
         strangers = {
             member
@@ -383,7 +391,8 @@ class LastHolderCrashed(KeyRisk):
 
     def observe(self, event: AnyEvent) -> None:
         """Detect whether `event` is the crash of the key's last holder, or leaves no peer up."""
-        presence, held = self.group.presence, self.copies.held
+        presence = self.group.presence
+        held = self.copies.held
         was_last = isinstance(event, PeerFailed) and self._holders > 0 and not held
         self._is_lost = was_last or (self.is_used and not presence.up)
         self._holders = len(held)

@@ -42,7 +42,8 @@ class QuorumsMissed(KeyRisk):
 
     def has_cause(self) -> bool:
         """Return whether clients use the key during another write, or while its copies differ."""
-        pending, held = self._in_progress, self.copies.held
+        pending = self._in_progress
+        held = self.copies.held
         if len(pending) > 1 and any(operation.writes for operation in pending.values()):
             return True
         peers = _replicas_and_holders(self).union(
@@ -73,7 +74,8 @@ class Turnover(KeyRisk):
 
     def observe(self, event: AnyEvent) -> None:
         """Update the member lists, and the record of peers that left or returned, from `event`."""
-        lives, moved = self.group.presence.lives, self.moved
+        lives = self.group.presence.lives
+        moved = self.moved
         match event:
             case MembersJoined():
                 for observer, member in zip(event.observers, event.members, strict=True):
@@ -103,7 +105,8 @@ class Turnover(KeyRisk):
 
     def is_restored(self) -> bool:
         """Return whether only the replicas hold the key, and they all have the same version."""
-        held, replicas = self.copies.held, self.group.replicas(self.key or "")
+        held = self.copies.held
+        replicas = self.group.replicas(self.key or "")
         return set(held) == set(replicas) and len(set(held.values())) == 1
 
     def needs_write(self) -> bool:
@@ -116,7 +119,8 @@ class Turnover(KeyRisk):
         If it is running, it and all other running peers must list each other. Otherwise no running
         peer may list it.
         """
-        others, lists = self.group.presence.running - {peer}, self._lists
+        others = self.group.presence.running - {peer}
+        lists = self._lists
         if peer not in self.group.presence.running:
             return not any(peer in lists[other] for other in others)
         return all(peer in lists[other] and other in lists[peer] for other in others)

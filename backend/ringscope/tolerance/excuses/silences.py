@@ -33,7 +33,8 @@ class Silences:
     """
 
     def __init__(self, run: Evidence) -> None:
-        self._run, self._patience = run, recovery_ticks(run.scenario)
+        self._run = run
+        self._patience = recovery_ticks(run.scenario)
         self._peers = list(run.disturbances.presence.lives)
         self._has_own_lists = run.scenario.membership == "NODE"
         self._assumed = run.scenario.assumptions if self._has_own_lists else Assumptions()
@@ -69,7 +70,8 @@ class Silences:
         may be late. Returns the tick at which the cause began, or None if there is none. Too short
         timeouts are a cause from tick 0 on. A user's own membership protocol always gets None.
         """
-        scenario, first = self._run.scenario, tick - self._patience
+        scenario = self._run.scenario
+        first = tick - self._patience
         if self._has_own_lists:
             return None
         if _has_tight_timing(scenario):

@@ -30,7 +30,8 @@ class ClientAsked(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        peer, size = peer_list(self.peers), len(self.replicas)
+        peer = peer_list(self.peers)
+        size = len(self.replicas)
         replicas = f"{verb(size, 'the only replica', 'the replicas')} ({peer_list(self.replicas)})"
         if self.request:
             return f"A client sent “{self.request}” to {peer}."

@@ -155,7 +155,8 @@ class MaybeLuck(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        lines, more = " or without ".join(self.lines[:_FEW]), len(self.lines) - _FEW
+        lines = " or without ".join(self.lines[:_FEW])
+        more = len(self.lines) - _FEW
         rest = verb(more, "one other line", f"any one of {more} other lines")
         others = f", or without {rest}" if more > 0 else ""
         also = "also " if self.has_roots else ""
@@ -192,7 +193,8 @@ class WithDisks(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        lines, done = join_words(self.lines, NAMED), OUTCOME_WORDS[self.outcome].participle
+        lines = join_words(self.lines, NAMED)
+        done = OUTCOME_WORDS[self.outcome].participle
         return (
             f"If you add KEEP to {lines}, the disks are kept. The operation would then have "
             f"{done} at tick {self.tick}."

@@ -269,7 +269,8 @@ class Headline(NamedTuple):
         found = [fact for fact in (*self.steps, *self.said) if isinstance(fact, MemberDetected)]
         if not found:
             return ""
-        last, how = found[-1], ""
+        last = found[-1]
+        how = ""
         if last.by_goodbye:
             how = " when its goodbye message arrived"
         elif last.since is not None:
@@ -352,13 +353,15 @@ class Headline(NamedTuple):
         return f"peer {fact.peers[0]} sent nothing {_when(fact.trigger)}, and {end}"
 
     def _tally(self, fact: RoundTally) -> str:
-        asked, replies = self._asked, len(fact.replied)
+        asked = self._asked
+        replies = len(fact.replied)
         noun = "answer" if fact.round == "query" else "confirmation"
         got = pluralize(replies, noun)
         if fact.outcome is None:
             return f"{asked} has not ended: it has {got} and needs {fact.quorum}"
         if (waits := self._find(StoreWaits)) and waits.peers:
-            whom, awaited = name_peers(waits.peers), set(waits.peers)
+            whom = name_peers(waits.peers)
+            awaited = set(waits.peers)
             if awaited == self._named:
                 whom = verb(len(awaited), "it", "them")
             elif awaited < self._named:

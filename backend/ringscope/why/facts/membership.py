@@ -61,8 +61,10 @@ class NoHeartbeat(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        observer, member = f"peer {self.observer}", f"peer {self.member}"
-        newer, fates = f"newer heartbeat of {member}", self.fates.clause if self.fates else ""
+        observer = f"peer {self.observer}"
+        member = f"peer {self.member}"
+        newer = f"newer heartbeat of {member}"
+        fates = self.fates.clause if self.fates else ""
         shun = (
             f"peers with a {newer} suspected {observer} or did not have it in their member "
             f"lists. So these peers sent no gossip to {observer}"

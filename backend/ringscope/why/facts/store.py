@@ -35,7 +35,8 @@ class RoundBegan(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        peer, name = peer_list(self.peers), "query" if self.round == "query" else "write"
+        peer = peer_list(self.peers)
+        name = "query" if self.round == "query" else "write"
         again = f"So {peer} began the {name} round again"
         unconfirmed = (
             f"No quorum had confirmed the newest copy. To repair that copy, {peer} began the "
@@ -98,7 +99,8 @@ class ReplicasDown(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        it, was = verb(len(self.replicas), "it", "they"), verb(len(self.replicas), "was", "were")
+        it = verb(len(self.replicas), "it", "they")
+        was = verb(len(self.replicas), "was", "were")
         why = (
             f"{it} went down before {it} could reply"
             if self.went_later
@@ -268,7 +270,8 @@ class RoundTally(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        clause, when = self._clause, f"at tick {self.tick}"
+        clause = self._clause
+        when = f"at tick {self.tick}"
         if self.outcome is None:
             return f"The operation is still running: {clause}."
         if self.outcome == "failure":  # Only a buggy store fails without a quorum.

@@ -26,7 +26,9 @@ _FOLLOWED_PEERS = 4
 #: A condition that counts may need hundreds of entries. We follow this many of the latest writers.
 _FOLLOWED_CALLS = 8
 #: The most steps for calls before an exception, for stuck peers, and for missing messages.
-_BEFORE, _STUCK, _MISSING = 3, 2, 2
+_BEFORE = 3
+_STUCK = 2
+_MISSING = 2
 
 
 def claim_steps(
@@ -93,7 +95,8 @@ def _is_recognizable(write: Write) -> bool:
 
     That is not so for a flag, an empty value, or a counter with one digit.
     """
-    old, new = write.old, write.new
+    old = write.old
+    new = write.new
     is_counter = isinstance(old, int) and isinstance(new, int) and abs(new) < 10
     return bool(new) and new is not True and new is not ABSENT and not is_counter
 
@@ -213,7 +216,8 @@ def error_steps(
     `roots` are the proven root causes among the `incidents`.
     The list is empty if no call of `peer` failed in `tick`.
     """
-    ticks, scenario = story_ticks(rerun, tick), rerun.scenario
+    ticks = story_ticks(rerun, tick)
+    scenario = rerun.scenario
     handlers = record_story(rerun, ticks, [peer])
     calls = handlers.calls(ticks.start, tick)
     failed = [call for call in calls if call.peer == peer and call.tick == tick and _raised(call)]

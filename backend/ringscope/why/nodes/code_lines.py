@@ -54,7 +54,8 @@ _NOTHING = LineMentions(frozenset(), frozenset(), writes=False, tests=False)
 
 @lru_cache(maxsize=1024)
 def _mentions(code: CodeType) -> dict[int, LineMentions]:
-    starts, number = dict(dis.findlinestarts(code)), code.co_firstlineno
+    starts = dict(dis.findlinestarts(code))
+    number = code.co_firstlineno
     by_line: dict[int, list[dis.Instruction]] = defaultdict(list)
     for instruction in dis.get_instructions(code):
         number = starts.get(instruction.offset) or number

@@ -128,7 +128,8 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
     is narrowed down to the peers and keys that turn it false.
     """
     after = _Scene(claim, _cluster_after(rerun, tick), tick, was_true)
-    peers, kept = list(after.nodes), None
+    peers = list(after.nodes)
+    kept = None
     error = after.refute(peers, kept)
     # The condition behaves differently with proxies, so show all attributes of all peers.
     if error is None or (error and error != after.refute_directly()):
@@ -160,7 +161,9 @@ class _Scene:
 
     def __init__(self, claim: Claim, cluster: Cluster, tick: int, is_invariant: bool) -> None:
         host = _host(cluster)
-        self._claim, self._code, self._is_invariant = claim, host.code, is_invariant
+        self._claim = claim
+        self._code = host.code
+        self._is_invariant = is_invariant
         paused = self._paused = cluster.active_faults.resting_peers(tick)
         running = [runner for runner in host.nodes if runner.is_running]
         if is_invariant and not claim.sees_pauses:
@@ -207,7 +210,9 @@ class _NodeProxy:
     """A proxy that logs reads of a node's attributes, and limits dicts and sets to `kept` keys."""
 
     def __init__(self, node: Node, kept: _Kept, read: dict[str, list[object]]) -> None:
-        self.__node, self.__kept, self.__read = node, kept, read
+        self.__node = node
+        self.__kept = kept
+        self.__read = read
 
     def __getattr__(self, name: str) -> object:
         value = getattr(self.__node, name)
@@ -323,7 +328,8 @@ class _View:
     """
 
     def __init__(self, names: Sequence[str], kept: _Kept, nodes: Sequence[Node]) -> None:
-        self._names, self._kept = names, kept
+        self._names = names
+        self._kept = kept
         self.sets: dict[str, str] = {}
         self._starts = {name: _first_difference([_get(n, name) for n in nodes]) for name in names}
 
@@ -331,9 +337,11 @@ class _View:
         """Return the current values of `node` as text, by variable or entry."""
         found: dict[str, str] = {}
         for name in self._names:
-            value, start = _get(node, name), self._starts[name]
+            value = _get(node, name)
+            start = self._starts[name]
             if start and isinstance(value, list | tuple):
-                name, value = f"{name}[{start}:]", value[start:]
+                name = f"{name}[{start}:]"
+                value = value[start:]
             if value is not _MISSING:
                 found |= self._entries(name, value, _DEPTH)
         return found

@@ -145,7 +145,8 @@ class DataFlow:
         """
         # A small number may equal an id or a counter by chance. So we search, depth first, for a
         # trail that begins at a client. If there is none, we take the most direct trail.
-        waiting, seen = [[call]], set()
+        waiting = [[call]]
+        seen = set()
         direct: list[HandlerCall] = []
         while waiting:
             trail = waiting.pop()

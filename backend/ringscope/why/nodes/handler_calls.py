@@ -134,7 +134,9 @@ class HandlerTracker:
     def __init__(
         self, watched: Container[int], detailed: Container[int] = (), with_lines: bool = False
     ) -> None:
-        self.watched, self.detailed, self.with_lines = watched, detailed, with_lines
+        self.watched = watched
+        self.detailed = detailed
+        self.with_lines = with_lines
         self.last_states: dict[int, NodeState] = {}
         self.timers: dict[tuple[int, int], Sequence[str]] = {}
         self.started: set[int] = set()
@@ -197,7 +199,8 @@ class HandlerTracker:
             places = {member: host.code.lines.origin(stack) for member, _, stack in logged}
             self.record(HandlerCall(*call[:5], changes, call.events, places=places), call.sent)
 
-        host.watched, host.watcher = self.watched, watch
+        host.watched = self.watched
+        host.watcher = watch
         # Link membership messages only if the student's code sends them.
         if cluster.scenario.capabilities.gossip:
             self._messages = MessageTracker(all_message_numbers)
@@ -208,7 +211,9 @@ class HandlerTracker:
 
         def watch(step: WatchedStep) -> None:
             call = HandlerCall(*step[:5], [], step.events, before=step.before, after=step.after)
-            call.changes, call.is_routine, call.is_handler = _changes(call), step.is_routine, False
+            call.changes = _changes(call)
+            call.is_routine = step.is_routine
+            call.is_handler = False
             self.last_states[step.peer] = step.after
             self.record(call, step.sent)
 
@@ -245,7 +250,8 @@ class HandlerTracker:
         This includes the chain of calls that led to the answer, even if they belong to no
         operation. An example is a timer that sends several clients' writes in one message.
         """
-        calls, number = self.calls(started.tick, last), started.transaction
+        calls = self.calls(started.tick, last)
+        number = started.transaction
         answers = (
             call
             for call in calls
@@ -322,7 +328,8 @@ class _WatchedRunner(NodeRunner):
         self, tracker: HandlerTracker, events: list[AnyEvent], host: NodeEnvironment, peer: int
     ) -> None:
         super().__init__(host, peer)
-        self._tracker, self._events = tracker, events
+        self._tracker = tracker
+        self._events = events
         self._before_crash = tracker.last_states.get(peer, {})
         self._file_name = cache(self._code.file_name)
         self._is_back = peer in tracker.started
@@ -338,7 +345,8 @@ class _WatchedRunner(NodeRunner):
         arguments: tuple[Any, ...] = (),
         fields: dict[str, Any] | None = None,
     ) -> None:
-        tracker, name = self._tracker, getattr(handler, "__name__", "a timer")
+        tracker = self._tracker
+        name = getattr(handler, "__name__", "a timer")
         is_restart = name == "start" and self._is_back and self._envelope is None
         if name == "start":
             self._is_back = False  # A timer may call `start` again, which is no restart.
@@ -350,12 +358,14 @@ class _WatchedRunner(NodeRunner):
         old = self._seen[1] if self._seen[0] == self._now else self._state()
         call = HandlerCall(self._now, self._peer, name, 0, self._envelope, [], [])
         self._current_call = call
-        call.is_restart, call.is_complete = is_restart, self._peer in tracker.detailed
+        call.is_restart = is_restart
+        call.is_complete = self._peer in tracker.detailed
         call.before = self._before_crash if is_restart else old
         if not self._envelope:
             call.arguments = _arguments_by_name(handler, arguments)
             call.setter = self._setters.pop(_timer_key(handler, arguments), None)
-        sent, events = len(self._outbox), len(self._events)
+        sent = len(self._outbox)
+        events = len(self._events)
         has_lines = tracker.with_lines and call.is_complete
         try:
             with tracing(self._is_user_code, self._on_line) if has_lines else nullcontext():
@@ -364,8 +374,10 @@ class _WatchedRunner(NodeRunner):
             new = self._state()
             call.after = old if new == old else new
             tracker.last_states[self._peer] = call.after
-            self._seen, self._current_call = (self._now, call.after), None
-            call.transaction, call.events = self._transaction, self._events[events:]
+            self._seen = (self._now, call.after)
+            self._current_call = None
+            call.transaction = self._transaction
+            call.events = self._events[events:]
             if call.after is not call.before:
                 call.changes = _changes(call)
             tracker.record(call, self._outbox[sent:])

@@ -38,7 +38,8 @@ from ringscope.why.outcome import ExplainedOutcome
 from ringscope.why.traced_operation import TracedOperation
 
 #: The most steps about missing messages in a story, and about the copies of a key.
-_MAX_MISSING, _MAX_COPIES = 2, 6
+_MAX_MISSING = 2
+_MAX_COPIES = 6
 #: Of the operations that a wrong answer contradicts, this many are followed.
 _MAX_CONTRADICTED = 2
 #: This many calls at the end of an answer's trail are always shown. Typically they are the answer,
@@ -76,7 +77,8 @@ def _missing(traced: TracedOperation) -> MissingMessages:
 
 
 def _no_result(traced: TracedOperation) -> NoResult:
-    started, calls = traced.started, traced.lineage.calls
+    started = traced.started
+    calls = traced.lineage.calls
     words = traced.run.rerun.scenario.capabilities.words
     is_unclear = traced.ended is not None and traced.ended.logged
     no_answer = "No peer logged a valid result" if is_unclear else words.no_answer
@@ -99,7 +101,8 @@ class NodeOutcome(ExplainedOutcome):
         return list(dict.fromkeys(incident for group in missing for incident in group.incidents))
 
     def _mechanism(self) -> OutcomeFact:
-        ended, (calls, answer) = self._ended, self._traced.lineage
+        ended = self._ended
+        (calls, answer) = self._traced.lineage
         if ended.outcome != "success" and self._logged:
             return self._logged
         if answer is None:
@@ -141,7 +144,8 @@ class NodeOutcome(ExplainedOutcome):
         if self._is_plain:
             return []
         events = [event for call in self._traced.lineage.calls for event in call.events]
-        near, known = self._suspects(), self._traced.incidents.until(self._ended.tick)
+        near = self._suspects()
+        known = self._traced.incidents.until(self._ended.tick)
         crashes = [
             incident
             for incident in known
@@ -155,7 +159,8 @@ class NodeOutcome(ExplainedOutcome):
 
         None if they logged nothing, or if this kind of peer writes no log.
         """
-        traced, started = self._traced, self._traced.started
+        traced = self._traced
+        started = self._traced.started
         capabilities = self._run.rerun.scenario.capabilities
         events = (event for call in traced.lineage.calls for event in call.events)
         reports = {
@@ -274,7 +279,8 @@ class NodeOutcome(ExplainedOutcome):
     def _waiting(self) -> Iterator[ExplanationStep]:
         if not self.wrong and self._traced.lineage.calls:
             handlers = self._run.story_handlers
-            peer, last = self._ended.coordinator, self._ended.tick
+            peer = self._ended.coordinator
+            last = self._ended.tick
             yield from waiting_step(handlers, peer, self._started, last)
 
     # --- beyond its lineage ----------------------------------------------------------------------
@@ -287,7 +293,9 @@ class NodeOutcome(ExplainedOutcome):
           value holds that write's messages.
         - For a timeout, the key 0 may hold messages to and from the last peer that worked on it.
         """
-        traced, run, until = self._traced, self._run, self._ended.tick
+        traced = self._traced
+        run = self._run
+        until = self._ended.tick
         if self.wrong:
             writes = run.contradicted_writes(traced.started)
             return {write.transaction: self._missing_of(write) for write in writes}
@@ -362,7 +370,8 @@ class NodeOutcome(ExplainedOutcome):
         They begin with the last write before this operation. If its answer was wrong, they begin
         with the operations that the answer contradicts.
         """
-        traced, key = self._traced, self._traced.started.key
+        traced = self._traced
+        key = self._traced.started.key
         since = self._copies_since()
         in_lineage = {event for call in traced.lineage.calls for event in call.events}
         stored = [

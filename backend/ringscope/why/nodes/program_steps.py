@@ -47,7 +47,9 @@ class WatchedProgram(ProgramRunner):
         peer: int,
     ) -> None:
         super().__init__(host, peer)
-        self._report, self._watched, self._events = report, watched, events
+        self._report = report
+        self._watched = watched
+        self._events = events
 
     def _take_step(
         self, step: Step, handled: Envelope[Packet] | None, asked: Sequence[Any]
@@ -55,9 +57,11 @@ class WatchedProgram(ProgramRunner):
         if self._now not in self._watched:
             return super()._take_step(step, handled, asked)
         cause, number, threads, _ = step
-        before, known = self._state(), len(self._events)
+        before = self._state()
+        known = len(self._events)
         sent = super()._take_step(step, handled, asked)
-        events, after = self._events[known:], self._state()
+        events = self._events[known:]
+        after = self._state()
         if cause == "client":
             name = next(kind for client, kind, _ in asked if client == number)
         else:

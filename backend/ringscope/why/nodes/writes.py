@@ -47,7 +47,8 @@ def _is_within(inner: str, outer: str) -> bool:
 
 def writes_of(call: HandlerCall) -> list[Write]:
     """Return the writes of a call. Those of a restart include all that the crash erased."""
-    before, after = call.before, call.after
+    before = call.before
+    after = call.after
     if before is after:
         return []
     writes: list[Write] = []
@@ -64,13 +65,15 @@ def writes_of(call: HandlerCall) -> list[Write]:
 
 def _split(write: Write) -> Iterator[Write]:
     """Yield the changes of the innermost entries that exist both before and after `write`."""
-    old, new = write.old, write.new
+    old = write.old
+    new = write.new
     if isinstance(old, list) and isinstance(new, list):
         moved = _count_moved_items(old, new)
         items = zip_longest(old[: len(old) - moved], new[: len(new) - moved], fillvalue=ABSENT)
         parts = [(("index", index), was, now) for index, (was, now) in enumerate(items)]
     elif type(old) is type(new) and isinstance(old, dict | frozenset | _Record):
-        before, after = _entries(old), _entries(new)
+        before = _entries(old)
+        after = _entries(new)
         parts = [(k, before.get(k, ABSENT), after.get(k, ABSENT)) for k in {**before, **after}]
     else:
         yield write

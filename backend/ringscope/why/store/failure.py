@@ -28,10 +28,12 @@ def failure_reasons(traced: TracedOperation) -> list[FailureReason]:
     Usually there is one: an earlier write, such as a delete before a read, or a key that was never
     written. If the key should have existed, there is one for each replica that had no copy.
     """
-    started, last = traced.started, traced.rounds[-1]
+    started = traced.started
+    last = traced.rounds[-1]
     if isinstance(last.message, WriteRequest):
         return [_written_before(traced, last.message.copy)]
-    replies, allows = last.counted_replies(), OPERATIONS[started.kind].allows
+    replies = last.counted_replies()
+    allows = OPERATIONS[started.kind].allows
     preventing = {
         replica: reply.reply.copy
         for replica, reply in replies.items()
@@ -54,7 +56,8 @@ def _value(copy: Copy | None) -> str | None:
 
 def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
     """Blame a refused operation on the earlier write, such as a delete, that produced `copy`."""
-    started, value = traced.started, copy.value
+    started = traced.started
+    value = copy.value
     state: KeyState = "absent" if value is None else "differs"
     if value is not None and not OPERATIONS[started.kind].compares:
         state = "exists"

@@ -88,7 +88,8 @@ def _absence(traced: TracedOperation, requests: Iterable[TracedMessage]) -> Inci
 def possible_causes(traced: TracedOperation, missing: Iterable[MissingReply]) -> list[Incident]:
     """Return the incidents that may have caused these replies to be late or missing."""
     found: list[Incident] = []
-    incidents, last = traced.incidents, traced.last_tick
+    incidents = traced.incidents
+    last = traced.last_tick
     for entry in missing:
         exchange = entry.exchange
         peers = {peer for why in exchange.no_replies for peer in _involved(exchange.replica, why)}

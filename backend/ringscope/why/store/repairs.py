@@ -45,7 +45,8 @@ def find_repair(
     Returns None if a client's write created that version, or if no repair is found. This computes
     the run again up to the repair, and calls `on_tick` after each tick.
     """
-    key, copy = stored.key, Copy(stored.version, stored.value)
+    key = stored.key
+    copy = Copy(stored.version, stored.value)
     queries: dict[Version, _RepairQuery] = {}
     outcomes: dict[int, Outcome] = {}
     for tick in rerun.ticks(stored.tick):

@@ -21,8 +21,10 @@ def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
 
     It begins with the client's request. `part` labels that entry, for example as the "root" cause.
     """
-    rounds, started = traced.rounds, traced.started
-    peers, number = (started.coordinator,), started.transaction
+    rounds = traced.rounds
+    started = traced.started
+    peers = (started.coordinator,)
+    number = started.transaction
     asked = ClientAsked(
         started.tick, peers, number, started.kind, started.key,
         replicas=started.replicas, quorum=started.quorum,
@@ -43,7 +45,8 @@ def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
 
 def tally(traced: TracedOperation) -> RoundTally:
     """Report how many replicas answered the operation's last request, and how many were needed."""
-    last, started = traced.rounds[-1], traced.started
+    last = traced.rounds[-1]
+    started = traced.started
     return RoundTally(
         traced.last_tick,
         tuple(last.exchanges),
@@ -92,7 +95,8 @@ def _has_willing_quorum(round_: Round) -> bool:
 def _reply_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
     """Describe the replies that counted towards the quorum, merging equal replies of one tick."""
     alike: dict[ReplicasReplied, list[TracedMessage]] = defaultdict(list)
-    number, key = traced.started.transaction, traced.started.key
+    number = traced.started.transaction
+    key = traced.started.key
     for message, reply in round_.counted_replies().values():
         copy = reply.copy if round_.is_query else None
         about = round_.is_query, copy is not None, copy.value if copy else None

@@ -82,12 +82,14 @@ class Round:
         all_replies: Mapping[int, list[DeliveredReply]],
         counts_declines: bool,
     ) -> None:
-        self.message, self.quorum = message, quorum
+        self.message = message
+        self.quorum = quorum
         self.discarded: set[EventPosition] = set()
         self.wait: Wait | None = None
         self.since = self.until = since
         self.exchanges = {replica: ReplicaExchange(replica) for replica in replicas}
-        self._all_replies, self._counts_declines = all_replies, counts_declines
+        self._all_replies = all_replies
+        self._counts_declines = counts_declines
 
     @property
     def is_query(self) -> bool:
@@ -208,7 +210,8 @@ class RoundTracker:
     def _of_operation(self, event: MessagesSent) -> list[int]:
         # A replica that repairs this operation's copy uses the same transaction number, so also
         # check that the coordinator is the sender or the receiver.
-        wanted, coordinator = self._started.transaction, self._started.coordinator
+        wanted = self._started.transaction
+        coordinator = self._started.coordinator
         return [
             number
             for number, other in enumerate(event.transactions)
@@ -220,12 +223,15 @@ class RoundTracker:
 
         A resent request to the same replicas uses the last one. Any other request gets a new one.
         """
-        replicas, quorum = self._started.replicas, self._started.quorum
+        replicas = self._started.replicas
+        quorum = self._started.quorum
         if self._pending:
-            replicas, quorum = self._pending.request.replicas, self._pending.quorum
+            replicas = self._pending.request.replicas
+            quorum = self._pending.quorum
         if isinstance(message, QueryRequest):
             # A query with `insists` set is a retry within the same round.
-            replicas, message = message.replicas, replace(message, insists=False)
+            replicas = message.replicas
+            message = replace(message, insists=False)
         if self.rounds:
             last = self.rounds[-1]
             if last.message == message and list(last.exchanges) == list(replicas):

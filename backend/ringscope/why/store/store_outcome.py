@@ -55,7 +55,8 @@ class StoreOutcome(ExplainedOutcome):
     @property
     def _delay(self) -> OperationSlow | None:
         ended = self._ended
-        took, usual = ended.tick - self._started, ROUND_TICKS * OPERATIONS[ended.kind].rounds
+        took = ended.tick - self._started
+        usual = ROUND_TICKS * OPERATIONS[ended.kind].rounds
         return (
             OperationSlow(ended.tick, (), ended.transaction, took, usual) if took > usual else None
         )
@@ -65,7 +66,8 @@ class StoreOutcome(ExplainedOutcome):
         return super()._is_plain and self._delay is None
 
     def _suspects(self) -> list[Incident]:
-        traced, ended = self._traced, self._ended
+        traced = self._traced
+        ended = self._ended
         if self._missed:
             return self._missed.incidents
         if ended.outcome == "lost":
@@ -91,7 +93,9 @@ class StoreOutcome(ExplainedOutcome):
         return super().summary()
 
     def _mechanism(self) -> OutcomeFact:
-        traced, ended, last = self._traced, self._ended, self._traced.rounds[-1]
+        traced = self._traced
+        ended = self._ended
+        last = self._traced.rounds[-1]
         if self._reasons:
             return self._refusal()
         if ended.outcome == "success" and self._delay and not last.is_repair:
@@ -107,7 +111,8 @@ class StoreOutcome(ExplainedOutcome):
         return tally(traced)
 
     def _refusal(self) -> RefusalDecided:
-        ended, fact = self._ended, self._reasons[0].fact
+        ended = self._ended
+        fact = self._reasons[0].fact
         about = ended.tick, (ended.coordinator,), ended.transaction, ended.key
         if isinstance(fact, KeyInTheWay):
             return RefusalDecided(*about, fact.state, fact.writer)

@@ -96,7 +96,8 @@ def cite(statement: Statement, code: Instrumented) -> str:
 
 def describe(branch: Branch, code: Instrumented) -> str:
     """Return a clause such as "`n < 2` (MP2Node.cpp:74) is true, with `n` = 1"."""
-    statement, jump = branch.statement, branch.jump
+    statement = branch.statement
+    jump = branch.jump
     if jump is None:
         if statement.kind == "loop":
             return f"the loop {cite(statement, code)} runs zero times{_describe_values(branch)}"

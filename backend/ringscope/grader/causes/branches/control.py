@@ -40,7 +40,8 @@ class ControlFlow:
     """Searches a trace for the reasons why a C++ statement did or did not run."""
 
     def __init__(self, trace: Trace, calls: CallGraph) -> None:
-        self._trace, self._calls = trace, calls
+        self._trace = trace
+        self._calls = calls
 
     def has_run(self, statement: Statement) -> bool:
         """Return whether `statement` or any statement nested in it ran.
@@ -93,7 +94,8 @@ class ControlFlow:
             for earlier in _earlier_siblings(inner):
                 if jump := next(self._jumps_out_of(earlier), None):
                     return self._jump_branch(jump)
-            parent, counts = inner.parent, self._trace.counts
+            parent = inner.parent
+            counts = self._trace.counts
             if parent and parent.kind == "if" and counts[parent] > counts[inner]:
                 return self._branch(parent, outcome=inner is not parent.children[0])
         return None
@@ -180,7 +182,8 @@ class ControlFlow:
         Only the part of the trace up to the position `before` is considered.
         """
         starts = (index for index, ran in self._trace.order if ran is guard and index < before)
-        start, evaluations = max(starts, default=before), self._trace.evaluations[guard]
+        start = max(starts, default=before)
+        evaluations = self._trace.evaluations[guard]
         first = bisect_left(evaluations, start, key=lambda tested: tested.position)
         end = bisect_left(evaluations, before, key=lambda tested: tested.position)
         return evaluations[first:end]

@@ -306,7 +306,8 @@ def _find_sites(statement: Statement, step: MissingStep, calls: CallGraph) -> li
     arguments = statement.arguments_of(step.logger) if step.logger else []
     if len(arguments) < 2:
         return [statement]
-    role, parameters = arguments[1], statement.body.parameters
+    role = arguments[1]
+    parameters = statement.body.parameters
     other_role = "true" if step.is_upon_request else "false"
     if role not in parameters:
         return [] if role == other_role else [statement]
@@ -407,7 +408,8 @@ def _has_tested_old_entry(branch: Branch) -> bool:
 
 
 def _describe_blockers(blockers: Sequence[_Blocker], code: Instrumented, step: MissingStep) -> str:
-    start, end = step.ticks[0], step.ticks[-1]
+    start = step.ticks[0]
+    end = step.ticks[-1]
     when = f"At tick {start}" if start == end else f"From tick {start} to {end}"
     first, *others = blockers
     text = (

@@ -12,7 +12,8 @@ _RESULT_TICKS = 49
 #: The ticks until a result is due: one for the request, one for the reply and one for counting.
 _REPLY_TICKS = 3
 
-_LOGS_REMOVAL, _LOGS_JOIN = r"[.>]\s*logNodeRemove\b", r"[.>]\s*logNodeAdd\b"
+_LOGS_REMOVAL = r"[.>]\s*logNodeRemove\b"
+_LOGS_JOIN = r"[.>]\s*logNodeAdd\b"
 _SENDS = r"[.>]\s*ENsend\b"
 _STORES_TIME = r"(?i)\bset_?timestamp\b|timestamp\s*=(?!=)"
 _TAKES_MESSAGE = r"\bmp[12]q\s*\.\s*pop\b"
@@ -112,7 +113,9 @@ def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None
     """
     if cause.peer is None or cause.tick is None or cause.kind:
         return None
-    peer, tick, kind = cause.peer, cause.tick, live.log.test
+    peer = cause.peer
+    tick = cause.tick
+    kind = live.log.test
     at_once = range(tick, tick + 1)
     if cause.id in _DUE_AT_ONCE:
         step = MissingStep(peer, at_once, *_DUE_AT_ONCE[cause.id])
@@ -145,7 +148,8 @@ def _find_coordinator_step(
     started = [op for op in started if cause.key in ("", op.key)]
     if not started:
         return None
-    start, kind = started[-1].tick, started[-1].kind.title()
+    start = started[-1].tick
+    kind = started[-1].kind.title()
     first_reply = start + 2
     upon_replies = range(first_reply, start + _REPLY_TICKS + 1)
     if cause.id == defects.QUORUM_IGNORED.id and cause.line and tick <= first_reply:

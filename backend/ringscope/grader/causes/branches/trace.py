@@ -96,7 +96,8 @@ class CallGraph:
 
     def reachable_from(self, function: str) -> set[str]:
         """Return `function` and all functions that it calls directly or indirectly."""
-        found, waiting = {function}, [function]
+        found = {function}
+        waiting = [function]
         while waiting:
             new = self._callees[waiting.pop()] - found
             found |= new

@@ -53,7 +53,8 @@ def trace_value(trace: Trace, step: int, expression: str) -> Origin:
 
 
 def _find_assigned(trace: Trace, use: Origin) -> Origin | None:
-    name, body = re.escape(use.expression), use.statement.body
+    name = re.escape(use.expression)
+    body = use.statement.body
     for step in trace.earlier_steps(use.step):
         statement = trace.order[step][1]
         if statement.kind != "simple":

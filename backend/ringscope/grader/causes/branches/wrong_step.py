@@ -74,8 +74,12 @@ class _LogCall:
     """The execution of the call that wrote a wrong log line. `step` is its index in the trace."""
 
     def __init__(self, cause: Cause, live: LiveRun, trace: Trace, step: int) -> None:
-        self._cause, self._live, self._trace, self._step = cause, live, trace, step
-        self._code, self._statement = trace.code, trace.order[step][1]
+        self._cause = cause
+        self._live = live
+        self._trace = trace
+        self._step = step
+        self._code = trace.code
+        self._statement = trace.order[step][1]
         self._flow = ControlFlow(trace, CallGraph(trace.code.statements))
 
     def explain(self, record: Record | None) -> Cause:
@@ -92,7 +96,8 @@ class _LogCall:
 
     def explain_time(self, *, is_success: bool) -> Cause:
         """Explain a line that is logged too early, too late or again."""
-        cause, guards = self._cause, self._guards(self._step)
+        cause = self._cause
+        guards = self._guards(self._step)
         limits = [guard for guard in guards if conditions.is_threshold(guard)]
         if not limits:
             return cause
@@ -145,7 +150,8 @@ class _LogCall:
 
     def explain_kind(self, record: ResultRecord) -> Cause:
         """Explain a line that reports another kind of operation."""
-        kind, call = record.kind.upper(), self._trace.find_call(self._step)
+        kind = record.kind.upper()
+        call = self._trace.find_call(self._step)
         if call is not None:
             caller = self._trace.order[call][1]
             if caller.kind == "simple" and _KIND.findall(caller.code) == [kind]:

@@ -25,10 +25,14 @@ class Program:
     environment: Any = None
 
     def __init__(self, setup: dict[str, Any]) -> None:
-        self.id, self.peers = NETWORK.me, setup["peers"]
-        self._ports, self._found = setup["ports"], dict[str, object]()
-        self.host, self.ip = self.host_of(self.id), self.ip_of(self.id)
-        self.port, self.main = self.port_of(self.id), ModuleType("__main__")
+        self.id = NETWORK.me
+        self.peers = setup["peers"]
+        self._ports = setup["ports"]
+        self._found = dict[str, object]()
+        self.host = self.host_of(self.id)
+        self.ip = self.ip_of(self.id)
+        self.port = self.port_of(self.id)
+        self.main = ModuleType("__main__")
 
     def host_of(self, peer: int) -> str:
         """Return the host name of `peer`."""

@@ -96,7 +96,8 @@ class Guard:
             if arguments[0] >= FIRST_FD:
                 unsupported(f"call {event} on a socket")
         elif event == "open":
-            file, flags = arguments[0], arguments[2]
+            file = arguments[0]
+            flags = arguments[2]
             if file in ("/dev/stdin", *self.virtual_files):
                 _check_opening_virtual(file)
             if flags & (os.O_WRONLY | os.O_RDWR):

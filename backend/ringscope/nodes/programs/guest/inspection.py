@@ -29,7 +29,8 @@ def variables() -> Iterator[tuple[object, dict[str, Any]]]:
     `holder` is a module or an object, or None for the local variables of a running function. The
     search is breadth-first, starting at `__main__` and the threads.
     """
-    waiting, seen = deque[Any]([sys.modules["__main__"]]), set[int]()
+    waiting = deque[Any]([sys.modules["__main__"]])
+    seen = set[int]()
     for task in SCHEDULER.tasks:
         user_frames = (
             frame for frame in frames(task.gr_frame) if frame.f_code.co_filename in OWN_FILES
@@ -134,7 +135,8 @@ class MemberLists:
     """
 
     def __init__(self, name: str) -> None:
-        self._name, self._searched = name, -1.0
+        self._name = name
+        self._searched = -1.0
         self._holders: dict[str, tuple[dict[str, Any], str]] = {}
         self._last: dict[str, tuple[bytes, Listed]] = {}
         self._peers = {str(port): peer for port, peer in NETWORK.owners.items()}
@@ -151,7 +153,8 @@ class MemberLists:
         Returns `(the peer that it names or 0, whether it means gone, whether it means suspected)`.
         """
         found = self._pattern.search(word)
-        is_gone, is_suspected = bool(_GONE.match(word)), bool(_SUSPECTED.match(word))
+        is_gone = bool(_GONE.match(word))
+        is_suspected = bool(_SUSPECTED.match(word))
         return self._peers[found[1]] if found else 0, is_gone, is_suspected
 
     def peers_in(self, values: Any) -> list[int]:

@@ -34,7 +34,9 @@ _WRAPPERS = (
 )  # fmt: skip
 _DEFAULT_FIX = "replace that call in the method prepare() of your Program class"
 
-real_exit, _read, _write = os._exit, os.read, os.write
+real_exit = os._exit
+_read = os.read
+_write = os.write
 _noted: set[tuple[str, str]] = set()
 
 
@@ -63,7 +65,8 @@ class Pipe:
     code.
     """
 
-    fd, home = -1, ""
+    fd = -1
+    home = ""
 
     def receive(self) -> Any:
         """Wait for the next request from Ringscope, and return it."""

@@ -28,7 +28,8 @@ from .journal import OWN_FILES, observe
 from .threads import SCHEDULER
 
 #: The iterations after which a loop is checked for polling: at first, and once it is known to poll.
-_CHECK_INTERVAL, _POLLING_CHECK_INTERVAL = 1_000, 3
+_CHECK_INTERVAL = 1_000
+_POLLING_CHECK_INTERVAL = 3
 #: The iterations that a loop which is not polling may run in one tick.
 _MAX_ITERATIONS_PER_TICK = 100_000
 _SIZED = (list, dict, set, deque, bytearray)

@@ -36,7 +36,8 @@ _RANGES = {
 _LAYOUTS = {"SO_RCVTIMEO": "ll", "SO_SNDTIMEO": "ll", "SO_LINGER": "ii"}
 #: The minimum buffer sizes and the largest size that can be requested, in bytes. As on Linux, a
 #: requested size is doubled.
-_SMALLEST, _LARGEST = {"SO_RCVBUF": 2304, "SO_SNDBUF": 4608}, 4 * 2**20
+_SMALLEST = {"SO_RCVBUF": 2304, "SO_SNDBUF": 4608}
+_LARGEST = 4 * 2**20
 
 _LEVELS = {"SO": _socket.SOL_SOCKET, "IP": _socket.IPPROTO_IP, "TCP": _socket.IPPROTO_TCP}
 #: The option names by `(level, number)`. Some names share a number, so the supported ones come last
@@ -52,7 +53,8 @@ def _flags(*names: str) -> int:
     return sum(getattr(_socket, f"MSG_{name}", 0) for name in names)
 
 
-NO_SIGNAL, _MORE = _flags("NOSIGNAL"), _flags("MORE")
+NO_SIGNAL = _flags("NOSIGNAL")
+_MORE = _flags("MORE")
 #: Ignoring one of these flags would give the program other data than it gets on Linux.
 _REFUSED_FLAGS = _flags("OOB", "ERRQUEUE", "FASTOPEN")
 

@@ -50,12 +50,15 @@ class Peer:
     """
 
     def __init__(self, setup: dict[str, Any]) -> None:
-        self._setup, self._length, self._home = setup, setup["tick_ms"] / 1000, PIPE.home
+        self._setup = setup
+        self._length = setup["tick_ms"] / 1000
+        self._home = PIPE.home
         self._steps: list[tuple[Any, ...]] = []
         # The last reported view and member lists, by record tag.
         self._seen: dict[str, object] = {}
         self._has_ended = self._is_leaving = self._has_view = self._has_joined = False
-        self._turns, self._has_begun = 0, False
+        self._turns = 0
+        self._has_begun = False
         for name, generator in {"own": random, "os": CHANCE, "threads": SCHEDULER.random}.items():
             generator.seed(f"{setup['seed']}/{name}")  # type: ignore[attr-defined]
         SCHEDULER.now = (setup["tick"] + SCHEDULER.random.random() / 2) * self._length
@@ -73,8 +76,10 @@ class Peer:
     # --- files ----------------------------------------------------------------------------------
 
     def _make_home(self) -> None:
-        home, setup = self._home, self._setup
-        GUARD.folders, GUARD.virtual_files = (home, COMPILER.cache), NETWORK.open
+        home = self._home
+        setup = self._setup
+        GUARD.folders = (home, COMPILER.cache)
+        GUARD.virtual_files = NETWORK.open
         GUARD.left_out = {os.path.join(home, path) for path in setup["left_out"]}
         shutil.copytree(setup["folder"], home, copy_function=_copy)
         os.chdir(home)
@@ -130,7 +135,8 @@ class Peer:
         for words in helpers:
             _spawn(partial(self._run, words, ModuleType("__main__")), "main")
             wait(None, _STARTUP_SECONDS)
-        self._has_begun, self._has_joined = True, not typed
+        self._has_begun = True
+        self._has_joined = not typed
         _spawn(partial(self._type, typed), "")
         try:
             self._run(command, adapter.main)
@@ -164,7 +170,8 @@ class Peer:
         return list(words)
 
     def _run(self, words: list[str], module: ModuleType) -> None:
-        command, words = shlex.join(words), self._enter(words)
+        command = shlex.join(words)
+        words = self._enter(words)
         if words[:1] == ["-m"] and words[1:]:
             words[:2] = [_locate_module(words[1], module)]
         if not (words and os.path.isfile(words[0]) and COMPILER.name_of(words[0])):
@@ -186,7 +193,8 @@ class Peer:
     def _on_error(self, error: BaseException, thread: str) -> None:
         """Report an uncaught exception in `thread`. The other threads keep running."""
         give_up_if_unsupported(error)
-        where, text = place_of(error), describe(error)
+        where = place_of(error)
+        text = describe(error)
         if where.rpartition(":")[0] == self._setup["file"]:
             give_up(
                 f"{text}; this error is in your Program class, not in the program itself", where
@@ -240,10 +248,13 @@ class Peer:
             requests: `(client, operation, arguments)` triples. `(0, "leave", [])` makes the peer
                 leave the group, and `(0, "kill", [])` kills its program.
         """
-        length, scheduler = self._length, SCHEDULER
-        scheduler.now, scheduler.skew = max(scheduler.now, tick * length), skew * length
+        length = self._length
+        scheduler = SCHEDULER
+        scheduler.now = max(scheduler.now, tick * length)
+        scheduler.skew = skew * length
         until = scheduler.until = (tick + 1) * length
-        gap, self._steps = min(_MAX_PACKET_GAP_SECONDS, length / (2 * len(packets) + 2)), []
+        gap = min(_MAX_PACKET_GAP_SECONDS, length / (2 * len(packets) + 2))
+        self._steps = []
         if self._has_ended or (0, "kill", []) in requests:
             return self._tick_of(self._answer(packets), tick), self._steps
         # Let the program run after each packet, as if it were fast enough to keep up.
@@ -274,7 +285,8 @@ class Peer:
 
     def _end(self) -> None:
         """Stop all threads and close all sockets, as the system does when a process exits."""
-        self._has_ended, NETWORK.is_up = True, False
+        self._has_ended = True
+        NETWORK.is_up = False
         SCHEDULER.tasks.clear()
         for end in list(NETWORK.open.values()):
             end.close()
@@ -362,7 +374,8 @@ def _spawn(function: Callable[[], object], title: str, daemon: bool = True) -> N
 
 def _call_hook(error: BaseException) -> None:
     """Pass an exception that ends a thread to the program's own `excepthook`, if it has set one."""
-    thread, parts = threading.current_thread(), (type(error), error, error.__traceback__)
+    thread = threading.current_thread()
+    parts = (type(error), error, error.__traceback__)
     with suppress(Exception, SystemExit):
         if thread is threading.main_thread():
             if sys.excepthook is not _SYSTEM_HOOK:

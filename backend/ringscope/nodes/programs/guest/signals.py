@@ -31,7 +31,8 @@ def _set_handler(number: int, handler: Any) -> Any:
         )
     if number in (_signal.SIGKILL, _signal.SIGSTOP):
         raise failure(errno.EINVAL)
-    before, _HANDLERS[number] = get_handler(number), handler
+    before = get_handler(number)
+    _HANDLERS[number] = handler
     return before
 
 

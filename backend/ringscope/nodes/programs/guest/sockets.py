@@ -56,7 +56,8 @@ _SEGMENT = 65_536
 _SEND_SECONDS = 5e-5
 #: A peer causes a storm if it exceeds either limit within one second: the first for repeated
 #: datagrams, or the second for all datagrams.
-_STORM_REPEATS, _STORM_DATAGRAMS = 2_000, 15_000
+_STORM_REPEATS = 2_000
+_STORM_DATAGRAMS = 15_000
 _INVALID = 32  # The value of `POLLNVAL`.
 _PROTOCOLS = {TCP: _socket.IPPROTO_TCP, UDP: _socket.IPPROTO_UDP}
 _MULTIPATH_TCP = 262  # A program cannot distinguish this protocol from TCP.
@@ -68,11 +69,15 @@ class _StormWatch:
     """Stops a peer that floods the network with datagrams, which would stall the run."""
 
     def __init__(self) -> None:
-        self._second, self._count, self._different = 0, 0, set[tuple[int, bytes]]()
+        self._second = 0
+        self._count = 0
+        self._different = set[tuple[int, bytes]]()
 
     def count(self, peer: int, data: bytes) -> None:
         if (second := int(SCHEDULER.now)) != self._second:
-            self._second, self._count, self._different = second, 0, set()
+            self._second = second
+            self._count = 0
+            self._different = set()
         self._count += 1
         self._different.add((peer, data))
         if self._count > min(_STORM_DATAGRAMS, len(self._different) + _STORM_REPEATS):
@@ -97,7 +102,8 @@ def _address(address: Any) -> Address:
 
 def _new_end(family: int, type: int, proto: int) -> End:
     if not NETWORK.is_faithful:
-        type, proto = type & 0xF, 0
+        type = type & 0xF
+        proto = 0
     elif (type, proto) == (TCP, _MULTIPATH_TCP):
         proto = _socket.IPPROTO_TCP
     is_known = type in _PROTOCOLS and proto in (0, *_PROTOCOLS.values())
@@ -111,7 +117,8 @@ def _new_end(family: int, type: int, proto: int) -> End:
     if proto not in (0, _PROTOCOLS[type]):
         raise failure(errno.EPROTONOSUPPORT)
     end = End() if type == UDP else Stream()
-    end.proto, NETWORK.open[end.fd] = proto, end
+    end.proto = proto
+    NETWORK.open[end.fd] = end
     return end
 
 
@@ -201,7 +208,8 @@ class Socket:
         if not end.is_listening() or not self._await(READ).queue:
             raise failure(errno.EINVAL)
         stream = end.queue.popleft()
-        stream.proto, NETWORK.open[stream.fd] = end.proto, stream
+        stream.proto = end.proto
+        NETWORK.open[stream.fd] = stream
         note_progress()
         return stream.fd, stream.remote
 
@@ -245,7 +253,9 @@ class Socket:
         old = self._end
         old.close()
         fresh = self._end = NETWORK.open[old.fd] = Stream()
-        fresh.fd, fresh.options, fresh.proto = old.fd, old.options, old.proto
+        fresh.fd = old.fd
+        fresh.options = old.options
+        fresh.proto = old.proto
         if old.chosen_at is None:
             fresh.bind(old.host, old.port)
         return fresh
@@ -312,7 +322,8 @@ class Socket:
         return len(data)
 
     def send(self, data: Any, flags: int = 0) -> int:
-        end, data = self._open, _bytes(data)
+        end = self._open
+        data = _bytes(data)
         if flags:
             options.check_flags(flags, end.type == TCP)
         if end.type == UDP and end.partner:
@@ -446,7 +457,8 @@ class Socket:
             end.close()
 
     def detach(self) -> int:
-        fd, self._end = self.fileno(), None
+        fd = self.fileno()
+        self._end = None
         return fd
 
     def fileno(self) -> int:
@@ -475,7 +487,8 @@ class Socket:
     def getsockopt(self, level: int, number: int, size: int = 0) -> Any:
         if not NETWORK.is_faithful:
             return rules9.get_option(self._open, level, number)
-        end, name = self._open, self._option(level, number, errno.EOPNOTSUPP)
+        end = self._open
+        name = self._option(level, number, errno.EOPNOTSUPP)
         facts = {
             "SO_TYPE": end.type, "SO_ERROR": end.error, "SO_ACCEPTCONN": end.is_listening(),
             "SO_DOMAIN": self._kind[0], "SO_PROTOCOL": 0 if end.partner else _PROTOCOLS[end.type],
@@ -488,7 +501,8 @@ class Socket:
         if not NETWORK.is_faithful:
             rules9.set_option(self._open, level, number, value)
             return
-        end, name = self._open, self._option(level, number, errno.ENOPROTOOPT)
+        end = self._open
+        name = self._option(level, number, errno.ENOPROTOOPT)
         end.options[name] = options.decode(name, value)
         end.on_option()
 
@@ -529,19 +543,22 @@ def socketpair(
     family: int = _socket.AF_UNIX, type: int = TCP, proto: int = 0
 ) -> tuple[Socket, ...]:
     if not NETWORK.is_faithful:  # Release 0.10 always created a TCP connection.
-        listener, client = Socket(), Socket()
+        listener = Socket()
+        client = Socket()
         listener.listen()
         client.connect((LOOPBACK, listener.getsockname()[1]))
         return client, Socket(fileno=listener._accept()[0])
     if family != _socket.AF_UNIX:
         raise failure(errno.EOPNOTSUPP)
-    other, first = Socket(type=type, proto=proto), Socket(type=type, proto=proto)
+    other = Socket(type=type, proto=proto)
+    first = Socket(type=type, proto=proto)
     if first.type == TCP:
         other.timeout = first.timeout = None
         other.listen()
         first.connect((LOOPBACK, other.getsockname()[1]))
         other = Socket(fileno=other._accept()[0])
-    first._end.partner, other._end.partner = other._end, first._end
+    first._end.partner = other._end
+    other._end.partner = first._end
     return tuple(Socket(type=type, fileno=each.detach()) for each in (first, other))
 
 

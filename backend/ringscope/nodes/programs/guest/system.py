@@ -39,9 +39,11 @@ from .network import NETWORK, READ, End
 from .threads import SCHEDULER, Lock, note_progress, wait
 
 #: The values of the wall clock and the monotonic clock at the start of a run, in seconds.
-EPOCH, _UPTIME = 1_760_000_000, 86_400
+EPOCH = 1_760_000_000
+_UPTIME = 86_400
 #: The ids of Linux clocks that Python has no constants for, such as the coarse and alarm clocks.
-_MORE_WALL_CLOCKS, _MORE_STEADY_CLOCKS = (5, 8, 11), (6, 9)
+_MORE_WALL_CLOCKS = (5, 8, 11)
+_MORE_STEADY_CLOCKS = (6, 9)
 #: The name of the threads that Ringscope starts in a peer.
 HELPER = "Ringscope"
 #: The seeded generator that replaces the system's source of randomness.
@@ -149,7 +151,8 @@ def _install_time() -> None:
         _set(time, **{name: staticmethod(clock), f"{name}_ns": in_ns})
     for name in ("localtime", "gmtime", "ctime"):
         setattr(time, name, staticmethod(partial(at_now, getattr(time, name))))
-    strftime, asctime = time.strftime, time.asctime
+    strftime = time.strftime
+    asctime = time.asctime
     _set(
         time,
         sleep=staticmethod(sleep),
@@ -280,7 +283,10 @@ def _install_network() -> None:
 
 
 def _install_process() -> None:
-    seed, listdir, read, uname = random.Random.seed, os.listdir, os.read, os.uname()
+    seed = random.Random.seed
+    listdir = os.listdir
+    read = os.read
+    uname = os.uname()
 
     def seeded(self: random.Random, a: Any = None, version: int = 2) -> None:
         seed(self, CHANCE.random() if a is None else a, version)
@@ -441,10 +447,13 @@ class _Keyboard(End):
 class Terminal(io.TextIOBase):
     """A virtual stdin, stdout or stderr, for `fd` 0, 1 or 2. The input never ends."""
 
-    encoding, errors, line_buffering = "utf-8", "strict", True
+    encoding = "utf-8"
+    errors = "strict"
+    line_buffering = True
 
     def __init__(self, fd: int) -> None:
-        self._fd, self._typed = fd, NETWORK.open.setdefault(0, _Keyboard())
+        self._fd = fd
+        self._typed = NETWORK.open.setdefault(0, _Keyboard())
         self.name = ("<stdin>", "<stdout>", "<stderr>")[fd]
 
     def type(self, text: str) -> None:

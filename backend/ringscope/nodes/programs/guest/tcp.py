@@ -17,7 +17,8 @@ from .threads import SCHEDULER
 #: The seconds without an acknowledgement after which a connection times out, as on Linux.
 _SEND_TIMEOUT_SECONDS = 924
 #: The maximum sizes of the send buffer and the receive buffer in bytes, as on Linux.
-_SEND_BUFFER_BYTES, _UNREAD = 4 * 2**20, 6 * 2**20
+_SEND_BUFFER_BYTES = 4 * 2**20
+_UNREAD = 6 * 2**20
 #: The seconds for which a port stays reserved on the side that closed the connection first.
 _TIME_WAIT = 60
 #: The maximum seconds between retransmissions. Linux waits up to 120, so it would recover later.
@@ -46,18 +47,25 @@ class Stream(End):
     type = TCP
     #: The seconds until the first retransmission of a packet.
     timeout = 0.2
-    is_pending, backlog, wanted = False, 0, 0
+    is_pending = False
+    backlog = 0
+    wanted = 0
 
     def __init__(self) -> None:
         super().__init__()
-        self.state, self.buffer = "new", bytearray()
+        self.state = "new"
+        self.buffer = bytearray()
         self._is_closed = self._owes_ack = self._has_fin = False
-        self._heard_at, self._probes = SCHEDULER.now, 0
+        self._heard_at = SCHEDULER.now
+        self._probes = 0
         self._peer = self._token = self._other = self._written = self._received = 0
         # Each entry is `(sequence number, data)`. Empty data means FIN.
         self._unconfirmed: deque[tuple[int, bytes]] = deque()
         self._early: dict[int, bytes] = {}  # Data that arrived out of order, by sequence number.
-        self._retry_at, self._since, self._pause, self._place = inf, 0.0, 0.0, ""
+        self._retry_at = inf
+        self._since = 0.0
+        self._pause = 0.0
+        self._place = ""
 
     def events(self) -> int:
         """Return the `poll` event bits that are ready, such as `READ | WRITE`."""
@@ -126,7 +134,10 @@ class Stream(End):
         `state` is "connecting" on the client, which sends SYN. It is "greeted" on the server, which
         sends SYN-ACK.
         """
-        self.state, self._peer, self.remote, self._place = state, peer, (ip, port), place()
+        self.state = state
+        self._peer = peer
+        self.remote = (ip, port)
+        self._place = place()
         self._token = SCHEDULER.random.getrandbits(60) + 1
         _STREAMS[self._token] = self
         self._start_retry_timer(max(1.0, self.timeout))
@@ -134,7 +145,9 @@ class Stream(End):
 
     def write(self, data: bytes) -> None:
         """Send `data`, or send FIN if `data` is empty."""
-        number, self.is_shut, self._place = self._written, not data, place() or self._place
+        number = self._written
+        self.is_shut = not data
+        self._place = place() or self._place
         self._written += len(data) or 1
         if not self._unconfirmed:
             self._start_retry_timer(self.timeout)
@@ -168,17 +181,22 @@ class Stream(End):
         if _STREAMS.pop(self._token, None):
             _GREETED.pop(self._other, None)
             _BUSY.pop(self._token, None)
-            self.state, self.error, self.at_end = "over", 0 if self.at_end else error, True
+            self.state = "over"
+            self.error = 0 if self.at_end else error
+            self.at_end = True
             if tell:
                 self._send("reset")
 
     def _start_retry_timer(self, pause: float) -> None:
-        self._since, self._pause, self._retry_at = SCHEDULER.now, pause, SCHEDULER.now + pause
+        self._since = SCHEDULER.now
+        self._pause = pause
+        self._retry_at = SCHEDULER.now + pause
         _BUSY[self._token] = self
 
     def _send(self, kind: str, number: int = 0, data: bytes = b"") -> None:
         assert self.remote
-        self._owes_ack, header = False, (self._token, self._other, number, self._received)
+        self._owes_ack = False
+        header = (self._token, self._other, number, self._received)
         where = "" if kind == "ack" else self._place
         _transmit(self._peer, (kind, self.port, self.remote[1], data, header), where)
 
@@ -239,7 +257,8 @@ class Stream(End):
             number: The sequence number of `data`.
             confirmed: The acknowledgement number.
         """
-        self._heard_at, self._probes = SCHEDULER.now, 0
+        self._heard_at = SCHEDULER.now
+        self._probes = 0
         if kind == "reset":
             is_refused = self.state == "connecting"
             return self.abort(errno.ECONNREFUSED if is_refused else errno.ECONNRESET, tell=False)
@@ -248,7 +267,9 @@ class Stream(End):
                 return self.abort(0)
             listener.queue.append(self)
         if self.state != "open":
-            self.state, self._other, self._retry_at = "open", other, inf
+            self.state = "open"
+            self._other = other
+            self._retry_at = inf
         self._confirm(confirmed)
         if data and self._is_closed and number + len(data) > self._received:
             return self.abort(0)
@@ -256,7 +277,8 @@ class Stream(End):
         if kind in ("data", "fin") and has_room:
             self._take(number, data)
         if kind != "ack":
-            self._owes_ack, _BUSY[self._token] = True, self
+            self._owes_ack = True
+            _BUSY[self._token] = self
             if self._peer == NETWORK.me:
                 self._send("ack")
         return self._end_if_done()
@@ -315,7 +337,9 @@ def receive(peer: int, packet: Packet) -> None:
         if len(listener.queue) > listener.backlog and NETWORK.is_faithful:
             return  # The backlog is full. The other side will try again.
         stream = _GREETED[other] = Stream()
-        stream.port, stream._other, stream.options = port, other, {**listener.options}
+        stream.port = port
+        stream._other = other
+        stream.options = {**listener.options}
         stream.begin("greeted", peer, LOOPBACK if peer == NETWORK.me else NETWORK.ips[peer], source)
     elif kind not in ("reset", "ack"):
         _transmit(peer, ("reset", port, source, b"", (token, other, 0, 0)), "")

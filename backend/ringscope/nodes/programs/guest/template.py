@@ -35,7 +35,9 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
         scripts: The program's main files. Their libraries are imported in advance, to save time.
     """
     pid = os.getpid()
-    channel, alarm, children = _socket.socket(fileno=channel_fd), signal.alarm, set[int]()
+    channel = _socket.socket(fileno=channel_fd)
+    alarm = signal.alarm
+    children = set[int]()
     os.set_blocking(channel_fd, True)
     signal.signal(signal.SIGALRM, lambda _, frame: _on_hang(patience, frame))
     system.install()
@@ -46,7 +48,9 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
     user_files: dict[str, None] = {}
     for script in scripts:
         _preload_imports(script, [os.path.dirname(script), *roots], user_files)
-    COMPILER.roots, COMPILER.cache, GUARD.is_on = roots, os.path.join(root, "compiled"), False
+    COMPILER.roots = roots
+    COMPILER.cache = os.path.join(root, "compiled")
+    GUARD.is_on = False
     for file in user_files:
         with suppress(Exception):  # The peer will hit the same error, and report it.
             COMPILER.code_of(file)
@@ -65,7 +69,8 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
             os.close(0)
             os.open(os.devnull, os.O_RDWR)  # Reopen stdin, so that peers do not share its flags.
             os.set_blocking(fd, True)
-            PIPE.fd, PIPE.home = fd, os.path.join(root, f"{pid}-{number}")
+            PIPE.fd = fd
+            PIPE.home = os.path.join(root, f"{pid}-{number}")
             GUARD.is_on = True
             _serve(Peer, alarm, patience)
         os.close(fd)

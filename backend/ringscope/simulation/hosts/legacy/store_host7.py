@@ -39,7 +39,8 @@ class StoreHost7(StoreHost8):
         """
         super().admit_clients(started_at)
         self._roster.is_founded = True
-        group, oldest = self.group, min(started_at, key=started_at.__getitem__)
+        group = self.group
+        oldest = min(started_at, key=started_at.__getitem__)
         # Under rules 6, lists are not saved and the store needs no founding.
         founding = group.ring(oldest - 1) if group.are_saved else None
         if founding is None:
