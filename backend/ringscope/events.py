@@ -545,11 +545,10 @@ class InvariantViolated(Event, frozen=True, gc=False, tag=True):
     @property
     def text(self) -> str:
         """A sentence that describes the violation."""
-        predicate = (
-            f"failed at tick {self.tick}: {self.error}"
-            if self.error
-            else f"is false at tick {self.tick}"
-        )
+        if self.error:
+            predicate = f"failed at tick {self.tick}: {self.error}"
+        else:
+            predicate = f"is false at tick {self.tick}"
         return f"“{self.invariant.removesuffix('.')}” {predicate}."
 
 

@@ -286,9 +286,10 @@ class OrdinalType(ParamType):
         return line.take_int(1, MAX_TICKS, self.expected)
 
     def describe(self, value: int) -> str:
-        ending = (
-            "th" if value // 10 % 10 == 1 else {1: "st", 2: "nd", 3: "rd"}.get(value % 10, "th")
-        )
+        if value // 10 % 10 == 1:
+            ending = "th"
+        else:
+            ending = {1: "st", 2: "nd", 3: "rd"}.get(value % 10, "th")
         return "next" if value == 1 else f"{value}{ending}"
 
 

@@ -149,11 +149,10 @@ def _cell(figure: Measurement | None) -> str:
     if figure is None:
         return "not measured"
     unit = "" if figure.unit == "times" else f" {figure.unit}"
-    spread = (
-        f" ({number(figure.low, 3)}\N{EN DASH}{number(figure.high, 3)})"
-        if figure.repeats > 1
-        else ""
-    )
+    if figure.repeats > 1:
+        spread = f" ({number(figure.low, 3)}\N{EN DASH}{number(figure.high, 3)})"
+    else:
+        spread = ""
     return f"{number(figure.median, 3)}{unit}{spread}"
 
 

@@ -261,9 +261,10 @@ def _table(title: str, figures: Sequence[Measurement]) -> Table:
     for figure in figures:
         colour = {True: "green", False: "red", None: "default"}[figure.met]
         median = f"[{colour}]{number(figure.median)} {figure.unit}[/]"
-        spread = (
-            f"{number(figure.low, 3)} to {number(figure.high, 3)}" if figure.repeats > 1 else "once"
-        )
+        if figure.repeats > 1:
+            spread = f"{number(figure.low, 3)} to {number(figure.high, 3)}"
+        else:
+            spread = "once"
         target = f"[{colour}]{figure.target or ''}[/]"
         table.add_row(figure.name, median, spread, target, escape(figure.note))
     return table

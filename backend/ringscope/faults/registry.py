@@ -253,11 +253,10 @@ def _unknown_operation(word: str, workload: "DeclaredWorkload") -> ScenarioError
     faults = {other: verb for other, verb in _SYNONYMS.items() if verb in _fault_words()}
     meant = suggest(word, [*map(str.upper, workload.operations), *_fault_words()], faults)
     forms = join_words(map(workload.usage, workload.operations))
-    advice = (
-        f"did you mean {meant}?"
-        if meant
-        else f"the operations of the workload {workload.name} are {forms}"
-    )
+    if meant:
+        advice = f"did you mean {meant}?"
+    else:
+        advice = f"the operations of the workload {workload.name} are {forms}"
     return ScenarioError(f"unknown verb {shown(word)}; {advice}")
 
 

@@ -587,11 +587,10 @@ def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
     capabilities = scenario.capabilities
     declared = capabilities.assumptions.declared
     if unknown := [name for name in names if name not in (*declared, "all")]:
-        choice = (
-            f"choose from {', '.join(declared)}"
-            if declared
-            else "it declares no assumptions, so all faults are already allowed"
-        )
+        if declared:
+            choice = f"choose from {', '.join(declared)}"
+        else:
+            choice = "it declares no assumptions, so all faults are already allowed"
         raise ScenarioError(
             f"{capabilities.name} has no assumption {unknown[0]!r} to switch off; {choice}"
         )

@@ -285,9 +285,10 @@ def _unpack(
     added: dict[str, UserFile] = {}
     links = []
     for member in members:
-        member_path = (
-            f"{folder}/{member.path}".lstrip("/") if member.path else _unpacked_path(tree, path)
-        )
+        if member.path:
+            member_path = f"{folder}/{member.path}".lstrip("/")
+        else:
+            member_path = _unpacked_path(tree, path)
         if member.is_broken_link:
             links.append(member_path)
             continue

@@ -30,11 +30,10 @@ class Toolchain(NamedTuple):
     has_dwarf_file: bool
 
 
-TOOLCHAIN = (
-    Toolchain("run `xcode-select --install`", "lldb", (), has_dwarf_file=True)
-    if IS_MAC
-    else Toolchain("install g++ or clang", "gdb", ("-no-pie",), has_dwarf_file=False)
-)
+if IS_MAC:
+    TOOLCHAIN = Toolchain("run `xcode-select --install`", "lldb", (), has_dwarf_file=True)
+else:
+    TOOLCHAIN = Toolchain("install g++ or clang", "gdb", ("-no-pie",), has_dwarf_file=False)
 
 
 def missing_posix(what: str) -> str | None:

@@ -128,9 +128,10 @@ class Converges(Checker):
 
     def _check_growth(self, read: Operation, old: Any, new: Any) -> None:
         if isinstance(old, set) != isinstance(new, set) or not old <= new:
-            lost = (
-                f"lost {_names(old - new)}" if type(old) is type(new) is set else f"fell to {new}"
-            )
+            if type(old) is type(new) is set:
+                lost = f"lost {_names(old - new)}"
+            else:
+                lost = f"fell to {new}"
             raise WorkloadError(
                 f"The workload {self._workload.name} is derived from Convergent, so the result of "
                 f"“{read.request}” may only grow. But the result {lost}; derive the class from "

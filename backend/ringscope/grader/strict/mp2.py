@@ -103,9 +103,10 @@ def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     A full set of live replicas must answer with success, and none may lack the key.
     """
     if len(request.accepted) != log.copies or request.refused:
-        lacking = (
-            f", and {peer_set(request.refused)} did not have the key" if request.refused else ""
-        )
+        if request.refused:
+            lacking = f", and {peer_set(request.refused)} did not have the key"
+        else:
+            lacking = ""
         return f"was answered by {peer_set(request.accepted)}{lacking}"
     return _reply_mistake(log, request)
 

@@ -58,9 +58,10 @@ class StrictRule(NamedTuple):
         points = self._score(found.earned)
         # A program that does nothing breaks few rules, but must not earn points for that.
         if points and log.is_idle:
-            activity = (
-                "adds another peer" if log.test in MEMBERSHIP_TESTS else "answers an operation"
-            )
+            if log.test in MEMBERSHIP_TESTS:
+                activity = "adds another peer"
+            else:
+                activity = "answers an operation"
             points = 0
             found = RuleResult(False, f"at least one peer that {activity}", "none")
         passed = points == self.points

@@ -35,11 +35,10 @@ class Gap(msgspec.Struct, frozen=True):
 
     def __str__(self) -> str:
         lines = f"{self.line}-{self.last_line}" if self.last_line > self.line else self.line
-        text = (
-            self.text
-            if len(self.text) <= _MAX_QUOTED_CHARACTERS
-            else self.text[: _MAX_QUOTED_CHARACTERS - 1] + "…"
-        )
+        if len(self.text) <= _MAX_QUOTED_CHARACTERS:
+            text = self.text
+        else:
+            text = self.text[: _MAX_QUOTED_CHARACTERS - 1] + "…"
         name = self.function.rpartition(".")[2]
         kind = self.kind.replace("-", " ")
         return f"{self.file}:{lines} in {name}, {kind}: {text}"

@@ -78,11 +78,9 @@ class CppMessage:
         A key is only recognised in a request that `Message::toString` has formatted.
         """
         found = _COURSE_TEXT.match(self.payload) if self.channel == MP2 else None
-        return (
-            (found[3].decode(errors="replace"),)
-            if found and int(found[2]) < _KINDS_WITH_KEY
-            else ()
-        )
+        if found and int(found[2]) < _KINDS_WITH_KEY:
+            return (found[3].decode(errors="replace"),)
+        return ()
 
     @property
     def own_transaction(self) -> int | None:

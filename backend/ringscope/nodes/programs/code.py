@@ -280,9 +280,10 @@ class ProgramCode(NodeCode):
         other = "If the program is not a failure detector, write keeps_members = False."
         if not pace.member_list:
             return f"No member list was found, so member lists are not checked; {how}. {other}"
-        lacks = (
-            "never contained all peers" if pace.settled is None else "did not drop a crashed peer"
-        )
+        if pace.settled is None:
+            lacks = "never contained all peers"
+        else:
+            lacks = "did not drop a crashed peer"
         return (
             f"The variable {pace.member_list} {lacks} in a trial run, so it is not checked. If "
             f'this variable is the member list, write member_list = "{pace.member_list}". {other}'

@@ -193,6 +193,6 @@ def _end(process: "subprocess.Popen[bytes]", kind: TaskKind) -> str:
             return f"took more than {kind.seconds:g} seconds of processor time"
         case "memory":
             return f"took more than {kind.memory / 1e9:g} GB of memory"
-    return (
-        f"{describe_exit(code)}: {last_error}" if code > 0 and last_error else describe_exit(code)
-    )
+    if code > 0 and last_error:
+        return f"{describe_exit(code)}: {last_error}"
+    return describe_exit(code)

@@ -214,11 +214,10 @@ class ScenarioLibrary:
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario. Raises `ProblemError` if `name` is not an upload."""
         if (found := self.find(name)).shipped:
-            origin = (
-                "is a file that was passed to `ringscope serve`"
-                if found.group == "served"
-                else "is included with Ringscope"
-            )
+            if found.group == "served":
+                origin = "is a file that was passed to `ringscope serve`"
+            else:
+                origin = "is included with Ringscope"
             raise conflict(f"{name} {origin} and cannot be deleted", "shipped-scenario")
         self._storage.delete_scenario(found.name)
 

@@ -136,9 +136,9 @@ class NodeHost(LocalHost[NodeRunner]):
         These are the running members, or all peers if the node uses a fixed ring that ignores
         crashes.
         """
-        return (
-            list(range(1, self.group.size + 1)) if self._is_ring_fixed else super().ring_members()
-        )
+        if self._is_ring_fixed:
+            return list(range(1, self.group.size + 1))
+        return super().ring_members()
 
     def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
         """Return the replicas of `key` if the node uses a fixed ring of all peers, else None."""

@@ -104,9 +104,10 @@ class StoreHost(LocalHost[KeyValueNode]):
             self._views.pop(peer, None)
         elif peer not in roster.peers:  # The operator is putting the peer into service.
             is_new = peer > roster.highest
-            view = (
-                self._views.get(peer, SavedView()) if has_disk else SavedView(is_wiped=not is_new)
-            )
+            if has_disk:
+                view = self._views.get(peer, SavedView())
+            else:
+                view = SavedView(is_wiped=not is_new)
             assert isinstance(view, SavedView)
             self._views[peer] = replace(view, is_witness=False)
         elif peer in self.disks and not keep:

@@ -418,9 +418,10 @@ class ClientScenes:
             # In a log a timeout looks like a failure.
             answers = len(self._trace(operation).answers)
             if answers < operation.quorum and self._run.offered.shows_rounds:
-                subject = (
-                    f"Only {count(answers, 'peer has', 'peers have')}" if answers else "No peer has"
-                )
+                if answers:
+                    subject = f"Only {count(answers, 'peer has', 'peers have')}"
+                else:
+                    subject = "No peer has"
                 note = f"{subject} answered, and {_describe_quorum(operation)}."
         elif operation.outcome == "lost":
             title = f"{title} But peer {operation.coordinator} stops, so there will be no answer."

@@ -70,11 +70,10 @@ class ClientGot(Fact, frozen=True):
         if self.got:
             return f"The client got {self.got}."
         if self.logged:
-            what = (
-                "a failure where a success was expected"
-                if self.logged == "fail"
-                else "no clear result"
-            )
+            if self.logged == "fail":
+                what = "a failure where a success was expected"
+            else:
+                what = "no clear result"
             return f"The log has {what}. So the operation counts as timed out."
         return {
             "success": "The client was told that the operation had succeeded.",

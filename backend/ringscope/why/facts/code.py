@@ -375,9 +375,10 @@ class ReplicasLogged(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        lack = (
-            f"did not have key {self.key} and " if list(self.lacking) == list(self.refused) else ""
-        )
+        if list(self.lacking) == list(self.refused):
+            lack = f"did not have key {self.key} and "
+        else:
+            lack = ""
         did = {
             "reported success": self.agreed,
             f"{lack}reported failure": self.refused,

@@ -382,6 +382,6 @@ def _did(changes: Sequence[PeersChanged]) -> str:
 
 
 def _when(trigger: Trigger) -> str:
-    return (
-        f"when it handled the message {trigger.name}" if trigger.sender else f"in {trigger.handler}"
-    )
+    if trigger.sender:
+        return f"when it handled the message {trigger.name}"
+    return f"in {trigger.handler}"

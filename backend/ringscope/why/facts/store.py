@@ -101,14 +101,13 @@ class ReplicasDown(Fact, frozen=True):
     def text(self) -> str:
         it = verb(len(self.replicas), "it", "they")
         was = verb(len(self.replicas), "was", "were")
-        why = (
-            f"{it} went down before {it} could reply"
-            if self.went_later
-            else (
+        if self.went_later:
+            why = f"{it} went down before {it} could reply"
+        else:
+            why = (
                 f"{it} {was} down, but still in the member list. A peer is removed only after "
                 f"more than T_cleanup = {self.t_cleanup} ticks without a new heartbeat"
             )
-        )
         return f"{self.who} got no reply from {peer_list(self.replicas)}: {why}."
 
 
@@ -127,9 +126,10 @@ class RoundHindered(Fact, frozen=True):
         is_resent = set(self.fates.counts) <= {"lost", "cut off"}
         late = "only when it was sent again" if is_resent else "late"
         if self.what == "reply":
-            got = (
-                f"the reply from {replicas} {late}" if self.is_late else f"no reply from {replicas}"
-            )
+            if self.is_late:
+                got = f"the reply from {replicas} {late}"
+            else:
+                got = f"no reply from {replicas}"
             return f"{self.who} got {got}: {self.fates.clause}."
         reached = f"reached {replicas} {late}" if self.is_late else f"did not reach {replicas}"
         return f"The {self.what} {reached}: {self.fates.clause}."

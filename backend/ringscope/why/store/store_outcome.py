@@ -57,9 +57,9 @@ class StoreOutcome(ExplainedOutcome):
         ended = self._ended
         took = ended.tick - self._started
         usual = ROUND_TICKS * OPERATIONS[ended.kind].rounds
-        return (
-            OperationSlow(ended.tick, (), ended.transaction, took, usual) if took > usual else None
-        )
+        if took > usual:
+            return OperationSlow(ended.tick, (), ended.transaction, took, usual)
+        return None
 
     @property
     def _is_plain(self) -> bool:

@@ -106,11 +106,10 @@ def _on_round(where: str) -> None:
     if (loop := loops.get(where)) is None:
         loop = loops[where] = [0, None]
     rounds = loop[0] = loop[0] + 1
-    every = (
-        _POLLING_CHECK_INTERVAL
-        if where in _polling and rounds < _CHECK_INTERVAL
-        else _CHECK_INTERVAL
-    )
+    if where in _polling and rounds < _CHECK_INTERVAL:
+        every = _POLLING_CHECK_INTERVAL
+    else:
+        every = _CHECK_INTERVAL
     if rounds < every or rounds % every > 1:
         return
     frame = sys._getframe(1)

@@ -216,11 +216,10 @@ class Stream(End):
         """
         now = SCHEDULER.until
         if now > self._retry_at:
-            default_timeout = (
-                _SEND_TIMEOUT_SECONDS
-                if self.state == "open"
-                else 2 * 2 ** self.option("TCP_SYNCNT") - 1
-            )
+            if self.state == "open":
+                default_timeout = _SEND_TIMEOUT_SECONDS
+            else:
+                default_timeout = 2 * 2 ** self.option("TCP_SYNCNT") - 1
             if now - self._since > (self.option("TCP_USER_TIMEOUT") / 1000 or default_timeout):
                 self.abort(errno.ETIMEDOUT, tell=False)
                 return now
