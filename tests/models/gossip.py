@@ -146,7 +146,7 @@ class GossipModel:
         """Return the messages of the table in docs/explanation/protocol.md, "Finding the group"."""
         number, age = peer.number, now - peer.since
         suspected = len(peer.listed) - len(row)
-        if 4 * suspected > len(peer.listed) and suspected > 2 * self.fanout:  # noqa: SIM102
+        if 4 * suspected > len(peer.listed) and suspected > 2 * self.fanout:
             if _passed(2, peer.last - peer.since, age):
                 stretch = _stretch(number, size, {*row}, now // 2, overlap=64)
                 return [("join-request", number, other) for other in stretch if other != number]

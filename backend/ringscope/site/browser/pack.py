@@ -37,12 +37,11 @@ def _write(target: Path, root: str, files: Iterable[tuple[str, bytes]]) -> None:
         for name, content in sorted(files):
             if name.endswith(".py") and (module := imported.get(f"{root}/{name}")):
                 cached = Path(getattr(module, "__cached__", None) or "")
-                code = (
-                    cached.read_bytes()[16:]
-                    if cached.is_file()
+                if cached.is_file():
+                    code = cached.read_bytes()[16:]
+                else:
                     # Level 2 removes docstrings.
-                    else marshal.dumps(compile(content, name, "exec", optimize=2))
-                )
+                    code = marshal.dumps(compile(content, name, "exec", optimize=2))
                 name = f"{name}c"
                 content = MAGIC_NUMBER + bytes(12) + code
             archive.writestr(ZipInfo(name), content)
