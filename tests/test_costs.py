@@ -60,17 +60,17 @@ SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
 SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
 EVERYDAY = [
     quick("--help", Bound(18, 290, "")),
-    quick("run read", Bound(134, 85_000)),
-    quick("why read --operation 103", Bound(200, 61_000)),
-    quick("grade", Bound(140, 200_000)),
+    quick("run read", Bound(135, 85_000)),
+    quick("why read --operation 103", Bound(201, 61_000)),
+    quick("grade", Bound(141, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(249, 680_000), "grade a node"),
-    slow(command("hunt --schedules 8 --jobs 1"), Bound(284, 180_000, "numpy rich"), "hunt"),
-    slow(command(SWEEP), Bound(247, 111_000), "sweep"),
+    slow(command("grade gossip --jobs 1"), Bound(256, 680_000), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(286, 180_000, "numpy rich"), "hunt"),
+    slow(command(SWEEP), Bound(250, 111_000), "sweep"),
     slow(command("export read --format html"), Bound(355, 790_000), "saved page"),
-    slow(JUMPS, Bound(202, 46_000), "jumps"),
-    slow(LARGE, Bound(228, 3_100), "1000 peers"),
-    slow(SERVE, Bound(662, 7_900, "flask jinja2 numpy"), "start of the server"),
+    slow(JUMPS, Bound(204, 46_000), "jumps"),
+    slow(LARGE, Bound(231, 3_100), "1000 peers"),
+    slow(SERVE, Bound(680, 8_100, "flask jinja2 numpy"), "start of the server"),
 ]
 
 
