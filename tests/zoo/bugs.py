@@ -162,8 +162,8 @@ BUGS: dict[str, Bug] = {
         "An answer that arrives twice counts twice.",
         "consistency",
         Coordinator._count,
-        "operation.held[source], replies",
-        "operation.quorum -= source in operation.held\n    operation.held[source], replies",
+        "operation.held[source] = reply.copy",
+        "operation.quorum -= source in operation.held\n    operation.held[source] = reply.copy",
         faults="disorder,delay",
     ),
     "any-reply-confirms": bug(
