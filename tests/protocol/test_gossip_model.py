@@ -407,7 +407,12 @@ def without_needless_lines(lines: list[str]) -> list[str]:
     "numbers", [range(150), pytest.param(range(150, 500), marks=pytest.mark.release)]
 )
 @pytest.mark.parametrize(
-    ("all_rules", "expected"), [((6, 7, 7), EXPECTED), ((12,), EXPECTED_IN_12)], ids=["6-7", "12"]
+    ("all_rules", "expected"),
+    [
+        # In the quick tests, the golden runs protect the old rules.
+        pytest.param((6, 7, 7), EXPECTED, id="6-7", marks=pytest.mark.slow),
+        pytest.param((12,), EXPECTED_IN_12, id="12"),
+    ],
 )
 def test_gossip_kernels_produce_the_same_events_and_messages_as_the_model(
     numbers, all_rules, expected
