@@ -8,12 +8,16 @@ A book is named after the download, but a name proves nothing. So there are thre
    another hand-in of the same assignment, so staff have to decide.
 
 A command that writes no book, such as `grade-log`, leaves a hidden receipt of its corrections
-and exports beside the download. Rules 2 and 3 apply to receipts, too.
+and exports beside the download. Rules 2 and 3 apply to receipts, too. A receipt has
+the same format as a book's record, so it is also read as a `StoredBook`.
+
+In this module, the *kinds* of a book are its assignments, "mp1" or "mp2", and a *row* is a
+correction. A *sheet* is the grading that is being made.
 """
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from glob import glob
 from itertools import count
@@ -42,7 +46,7 @@ from ringscope.nodes.loading.files import MAX_SOURCE
 from ringscope.output import replace_file
 from ringscope.phrasing import join_words
 
-_RECEIPTS = ".ringscope-grading"
+_RECEIPTS_FOLDER = ".ringscope-grading"
 #: The file among the receipts that lists the books which are not beside the download.
 _BOOK_LIST = ".books"
 
@@ -70,7 +74,7 @@ def _guess_kind(work: Submission) -> Assignment | None:
 
 def check_same_assignment(book: StoredBook, sheet: MarkSheet) -> None:
     """Raise `IntakeError` if `book` belongs to another assignment than `sheet`."""
-    if book.kinds and sheet.assignments and book.kinds.isdisjoint(sheet.assignments):
+    if book.kinds and sheet.assignments and not _shares_assignment(book, sheet):
         raise IntakeError(
             f"{book.folder} is the grade book of {join_words(map(str.upper, sorted(book.kinds)))}, "
             f"so it is not overwritten with {join_words(map(str.upper, sheet.assignments))}; "
@@ -87,44 +91,49 @@ class NearbyBooks:
 
     def __init__(self, inputs: Sequence[Path]) -> None:
         paths = [path.resolve() for path in inputs]
-        self._stem = paths[0].stem
+        download = paths[0]
+        self._download_name = download.stem
+        self._receipts_folder = download.parent / _RECEIPTS_FOLDER  # New receipts go here.
+
+        receipts_folders = _list_receipts_folders(paths)
         self.named = _find_named_books(paths)
-        homes = sorted({Path.cwd() / _RECEIPTS, *(path.parent / _RECEIPTS for path in paths)})
-        folders = _search_book_folders(paths)
-        folders |= {(home / path).resolve() for home in homes for path in _read_book_list(home)}
-        folders -= {book.folder.resolve() for book in self.named}
-        self._books = self.named + [StoredBook(_shorten(folder)) for folder in sorted(folders)]
-        self._receipts_folder = paths[0].parent / _RECEIPTS
-        self._receipts = [
-            StoredBook(home / name) for home in homes for name in sorted(glob("*", root_dir=home))
-        ]
+        self._books = self.named + _find_other_books(paths, receipts_folders, self.named)
+        self._receipts = _find_receipts(receipts_folders)
 
     def choose(self, sheet: MarkSheet) -> StoredBook:
         """Return the named book of the assignment and class of `sheet`, or else a new book."""
-        kinds = set(sheet.assignments)
-        fitting = [
-            book
-            for book in self.named
-            if (kinds <= book.kinds or not book.kinds) and book.grading.is_same_class(sheet)
-        ]
-        if fitting:
-            return min(fitting, key=lambda book: book.kinds != kinds)
-        return StoredBook(next(path for path in self._list_names(sheet) if not path.exists()))
+        candidates = [book for book in self.named if _can_continue(book, sheet)]
+        for book in candidates:
+            if _has_same_assignments(book, sheet):
+                return book
+        if candidates:
+            return candidates[0]
+        return StoredBook(_first_unused(self._propose_book_names(sheet)))
 
-    def _list_names(self, sheet: MarkSheet) -> Iterator[Path]:
-        longer = f"{self._stem}-{'-'.join(sheet.assignments) or 'new'}"
-        yield from (Path(f"{self._stem}-grades"), Path(f"{longer}-grades"))
-        yield from (Path(f"{longer}-{number}-grades") for number in count(2))
+    def _propose_book_names(self, sheet: MarkSheet) -> Iterator[Path]:
+        """Yield names without end: `hw-grades`, `hw-mp1-grades`, `hw-mp1-2-grades`, and so on."""
+        kinds = "-".join(sheet.assignments) or "new"
+        yield Path(f"{self._download_name}-grades")
+        yield Path(f"{self._download_name}-{kinds}-grades")
+        for number in count(2):
+            yield Path(f"{self._download_name}-{kinds}-{number}-grades")
 
     def list_others(self, book: StoredBook | None, sheet: MarkSheet) -> list[StoredBook]:
         """Return the books of the class of `sheet` except `book`, those of its assignment first."""
-        others = (
-            other
-            for other in self._books
-            if other.kinds and other.grading.is_same_class(sheet)
-            if book is None or other.folder.resolve() != book.folder.resolve()
-        )
-        return sorted(others, key=lambda other: other.kinds.isdisjoint(sheet.assignments))
+        others = []
+        for other in self._books:
+            is_of_class = other.kinds and other.grading.is_same_class(sheet)
+            if is_of_class and not _is_same_book(other, book):
+                others.append(other)
+        return _same_assignment_first(others, sheet)
+
+    def _list_receipts(self, sheet: MarkSheet) -> list[StoredBook]:
+        return [receipt for receipt in self._receipts if receipt.grading.is_same_class(sheet)]
+
+    def _list_others_and_receipts(
+        self, book: StoredBook | None, sheet: MarkSheet
+    ) -> list[StoredBook]:
+        return self.list_others(book, sheet) + self._list_receipts(sheet)
 
     def collect_corrections(
         self,
@@ -137,34 +146,42 @@ class NearbyBooks:
         """Return the corrections for `sheet` from its `book`, and from the staff's own `table`.
 
         A book of both assignments also gets the corrections of the named book of one assignment.
-        The `table` overrides the book only if it `is_given` on the command line.
+        A later row of the result overrides an earlier one. The `table` overrides the book only if
+        it `is_given` on the command line.
         """
-        rows = []
+        book_rows = []
         if book:
             for other in self.list_others(book, sheet):
-                if other in self.named and other.kinds < set(sheet.assignments):
-                    rows += _read_book(other)
-            rows += _read_rows_for_sheet(book, sheet)
+                if other in self.named and _has_only_part_of_assignments(other, sheet):
+                    book_rows += _read_book(other)
+            book_rows += _read_rows_for_sheet(book, sheet)
         if table is None:
-            return rows
-        table_rows = self._read_own_table(table, book, sheet)
-        return rows + table_rows if is_given else table_rows + rows
+            return book_rows
+        table_rows = self._read_staff_table(table, book, sheet)
+        if is_given:
+            return book_rows + table_rows
+        return table_rows + book_rows
 
-    def _read_own_table(
+    def _read_staff_table(
         self, table: Path, book: StoredBook | None, sheet: MarkSheet
     ) -> list[Correction]:
         """Read a table from outside the book, which may have rows for the whole term."""
+        # The table belongs to the book whose options name it, or else to the folder that it is in.
         if book and book.options.get("corrections") == table.resolve():
-            home = book
+            owner = book
         else:
-            home = StoredBook(table.parent)
-        known = [book] if book else []
-        known += self.list_others(book, sheet) + self._list_receipts(sheet)
-        known.sort(key=lambda other: other.kinds.isdisjoint(sheet.assignments))
+            owner = StoredBook(table.parent)
+
+        # The first of these books that has recorded a row decides its assignment and maximum.
+        books = self._list_others_and_receipts(book, sheet)
+        if book:
+            books.insert(0, book)
+        books = _same_assignment_first(books, sheet)
+
         return [
-            _bind(row, home, known)
+            _complete_row(row, owner, books)
             for row in read_corrections(table)
-            if not _is_settled_elsewhere(row, sheet, known)
+            if not _is_settled_elsewhere(row, sheet, books)
         ]
 
     def recall(self, book: StoredBook | None, sheet: MarkSheet) -> GradingMemory:
@@ -173,47 +190,59 @@ class NearbyBooks:
         For corrections and columns, `book` prevails. For the exports, the newest grading does,
         because the platform has only one gradebook, whichever book wrote the table.
         """
-        books = self.list_others(book, sheet) + self._list_receipts(sheet)
+        books = self._list_others_and_receipts(book, sheet)
         if book:
             books.append(book)
+
+        # Each merge overrides the earlier ones, so we go from the oldest grading to the newest.
         memory = GradingMemory()
         for stored in sorted(books, key=_find_time_of_record):
-            if stored.kinds.isdisjoint(sheet.assignments):
-                memory = memory.merge(GradingMemory(sent=stored.memory.sent))
-            else:
+            if _shares_assignment(stored, sheet):
                 memory = memory.merge(stored.memory)
+            else:
+                only_exports = GradingMemory(sent=stored.memory.sent)
+                memory = memory.merge(only_exports)
         if book:
-            memory = memory.merge(replace(book.memory, sent={}))
+            without_exports = replace(book.memory, sent={})
+            memory = memory.merge(without_exports)
         return memory
-
-    def _list_receipts(self, sheet: MarkSheet) -> list[StoredBook]:
-        return [receipt for receipt in self._receipts if receipt.grading.is_same_class(sheet)]
 
     def save_location(self, book: StoredBook) -> None:
         """Record beside the download where `book` is, for commands that start in another folder."""
-        home = self._receipts_folder
-        folder = book.folder.resolve()
-        if folder.parent != home.parent:
-            paths = {*_read_book_list(home), os.path.relpath(folder, home)}
-            with suppress(OSError):
-                home.mkdir(exist_ok=True)
-                replace_file(home / _BOOK_LIST, os.fsencode("\n".join(sorted(paths))))
+        receipts_folder = self._receipts_folder
+        book_folder = book.folder.resolve()
+        is_beside_download = book_folder.parent == receipts_folder.parent
+        if is_beside_download:
+            return
+        paths = set(_read_book_list(receipts_folder))
+        paths.add(os.path.relpath(book_folder, receipts_folder))
+        with suppress(OSError):
+            receipts_folder.mkdir(exist_ok=True)
+            replace_file(receipts_folder / _BOOK_LIST, os.fsencode("\n".join(sorted(paths))))
 
     def save_receipt(self, sheet: MarkSheet, *, has_table: bool = True) -> None:
         """Record the grading `sheet`, unless the download's folder is read-only.
 
         If the command has no table of corrections, the receipt keeps its earlier corrections.
         """
-        kinds = sheet.assignments
-        paths = (self._receipts_folder / f"{'-'.join(kinds)}-{number}" for number in count(1))
+        kinds = "-".join(sheet.assignments)
+        numbered_folders = (self._receipts_folder / f"{kinds}-{number}" for number in count(1))
         with suppress(OSError):
-            new = StoredBook(next(path for path in paths if not path.exists()))
-            known = (old for old in self._list_receipts(sheet) if old.kinds == set(kinds))
-            receipt = next(known, new)
-            if has_table or receipt is new:
+            unused_folder = _first_unused(numbered_folders)
+            receipt = self._find_receipt(sheet)
+            if receipt is None:
+                StoredBook(unused_folder).save_record(sheet)
+            elif has_table:
                 receipt.save_record(sheet)
             else:
                 receipt.save_memory(sheet)
+
+    def _find_receipt(self, sheet: MarkSheet) -> StoredBook | None:
+        """Return the receipt for the class and the assignments of `sheet`, if there is one."""
+        for receipt in self._list_receipts(sheet):
+            if _has_same_assignments(receipt, sheet):
+                return receipt
+        return None
 
     def list_warnings(self, book: StoredBook | None, sheet: MarkSheet) -> Iterator[str]:
         """Yield warnings if `sheet` lacks a receipt's corrections, or contradicts another book."""
@@ -226,7 +255,7 @@ class NearbyBooks:
                     f"delete {receipt.folder}."
                 )
         for other in self.list_others(book, sheet):
-            if other.kinds.intersection(sheet.assignments):
+            if _shares_assignment(other, sheet):
                 earlier = replace(other.grading, corrections=_read_book(other))
                 for old, new in earlier.list_changed(sheet):
                     yield (
@@ -239,16 +268,17 @@ class NearbyBooks:
 
         They may have been copied with the table. But a student can also be late twice.
         """
-        elsewhere = {
-            replace(row, assignment=None, max=None)
-            for other in (*self.list_others(book, sheet), *self._list_receipts(sheet))
-            for row in other.grading.corrections
-            if row.assignment and row.assignment not in sheet.assignments
-        }
-        if not elsewhere or not book.corrections.exists():
+        # Rows are compared by student, points and reason. So we clear what a grading has filled in.
+        rows_elsewhere = set()
+        for other in self._list_others_and_receipts(book, sheet):
+            for row in other.grading.corrections:
+                if row.assignment and row.assignment not in sheet.assignments:
+                    rows_elsewhere.add(replace(row, assignment=None, max=None))
+        if not rows_elsewhere or not book.corrections.exists():
             return []
+        # Here the assignment is not cleared, so a row that names one never matches.
         rows = read_corrections(book.corrections)
-        return [row for row in rows if replace(row, max=None, work=()) in elsewhere]
+        return [row for row in rows if replace(row, max=None, work=()) in rows_elsewhere]
 
     def find_omitted(
         self, book: StoredBook | None, sheet: MarkSheet
@@ -258,12 +288,61 @@ class NearbyBooks:
             try:
                 rows = _read_book(other)
             except IntakeError as error:
-                if other.kinds.isdisjoint(sheet.assignments):
-                    continue
+                if not _shares_assignment(other, sheet):
+                    continue  # An invalid table of another assignment must not stop this grading.
                 raise IntakeError(f"in the grade book {other.folder}: {error}") from None
-            if omitted := replace(other.grading, corrections=rows).list_omitted(sheet):
+            earlier = replace(other.grading, corrections=rows)
+            if omitted := earlier.list_omitted(sheet):
                 return other, omitted
         return None
+
+
+def _shares_assignment(book: StoredBook, sheet: MarkSheet) -> bool:
+    return not book.kinds.isdisjoint(sheet.assignments)
+
+
+def _has_same_assignments(book: StoredBook, sheet: MarkSheet) -> bool:
+    return book.kinds == set(sheet.assignments)
+
+
+def _has_only_part_of_assignments(book: StoredBook, sheet: MarkSheet) -> bool:
+    """Return whether `sheet` grades all assignments of `book`, and at least one more."""
+    return book.kinds < set(sheet.assignments)
+
+
+def _can_continue(book: StoredBook, sheet: MarkSheet) -> bool:
+    """Return whether `sheet` may be written to `book`, according to rule 1."""
+    is_new = not book.kinds
+    has_all_assignments = book.kinds.issuperset(sheet.assignments)
+    return (is_new or has_all_assignments) and book.grading.is_same_class(sheet)
+
+
+def _is_same_book(book: StoredBook, other: StoredBook | None) -> bool:
+    return other is not None and book.folder.resolve() == other.folder.resolve()
+
+
+def _same_assignment_first(books: Sequence[StoredBook], sheet: MarkSheet) -> list[StoredBook]:
+    same = [book for book in books if _shares_assignment(book, sheet)]
+    different = [book for book in books if not _shares_assignment(book, sheet)]
+    return same + different
+
+
+def _first_unused(paths: Iterable[Path]) -> Path:
+    return next(path for path in paths if not path.exists())
+
+
+def _list_receipts_folders(inputs: Sequence[Path]) -> list[Path]:
+    """Return the folders that may contain receipts: beside each input, and in the current one."""
+    parents = [Path.cwd(), *(path.parent for path in inputs)]
+    return sorted({parent / _RECEIPTS_FOLDER for parent in parents})
+
+
+def _find_receipts(receipts_folders: Sequence[Path]) -> list[StoredBook]:
+    receipts = []
+    for folder in receipts_folders:
+        for name in sorted(glob("*", root_dir=folder)):
+            receipts.append(StoredBook(folder / name))
+    return receipts
 
 
 def _find_named_books(inputs: Sequence[Path]) -> list[StoredBook]:
@@ -275,15 +354,34 @@ def _find_named_books(inputs: Sequence[Path]) -> list[StoredBook]:
     return [StoredBook(Path(name)) for name in names]
 
 
+def _find_other_books(
+    inputs: Sequence[Path], receipts_folders: Sequence[Path], named: Sequence[StoredBook]
+) -> list[StoredBook]:
+    """Return the books that are nearby or that `save_location` has listed, except the `named`."""
+    folders = _search_book_folders(inputs)
+    for receipts_folder in receipts_folders:
+        for relative_path in _read_book_list(receipts_folder):
+            folders.add((receipts_folder / relative_path).resolve())
+    for book in named:
+        folders.discard(book.folder.resolve())
+    return [StoredBook(_shorten(folder)) for folder in sorted(folders)]
+
+
 def _search_book_folders(inputs: Sequence[Path]) -> set[Path]:
-    searches = {(Path(), "*"), (Path(), "*/*"), *((path.parent, "*") for path in inputs)}
+    """Return the books one or two levels below the current folder, and those beside an input."""
+    searches = {(Path(), "*"), (Path(), "*/*")}
+    searches.update((path.parent, "*") for path in inputs)
     folders = set()
     for root, pattern in searches:
         for state in glob(f"{pattern}/{BOOK_STATE}", root_dir=root):
             folders.add((root / state).parent.resolve())
     # A student could submit a book. So one inside the inputs counts only if we have listed it.
-    given = set(inputs)
-    return {folder for folder in folders if given.isdisjoint((folder, *folder.parents))}
+    input_paths = set(inputs)
+    return {folder for folder in folders if not _is_inside_any(folder, input_paths)}
+
+
+def _is_inside_any(folder: Path, paths: set[Path]) -> bool:
+    return folder in paths or any(parent in paths for parent in folder.parents)
 
 
 def _shorten(folder: Path) -> Path:
@@ -298,16 +396,20 @@ def _find_time_of_record(book: StoredBook) -> float:
         return 0
 
 
-def _read_book_list(home: Path) -> list[str]:
+def _read_book_list(receipts_folder: Path) -> list[str]:
     try:
-        return os.fsdecode((home / _BOOK_LIST).read_bytes()).splitlines()
+        return os.fsdecode((receipts_folder / _BOOK_LIST).read_bytes()).splitlines()
     except OSError:
         return []
 
 
 def _read_book(book: StoredBook) -> list[Correction]:
-    tables = filter(None, (book.options.get("corrections"), book.corrections))
-    return [row for table in tables for row in _read_table(table, book)]
+    """Read the staff's table that the options of `book` name, and then the book's own table."""
+    rows = []
+    if staff_table := book.options.get("corrections"):
+        rows += _read_table(staff_table, book)
+    rows += _read_table(book.corrections, book)
+    return rows
 
 
 def _read_rows_for_sheet(book: StoredBook, sheet: MarkSheet) -> list[Correction]:
@@ -319,8 +421,10 @@ def _read_rows_for_sheet(book: StoredBook, sheet: MarkSheet) -> list[Correction]
     return [row for row in rows if row.assignment not in ungraded]
 
 
-def _read_table(table: Path, home: StoredBook) -> list[Correction]:
-    return [_bind(row, home) for row in read_corrections(table)] if table.exists() else []
+def _read_table(table: Path, owner: StoredBook) -> list[Correction]:
+    if not table.exists():
+        return []
+    return [_complete_row(row, owner) for row in read_corrections(table)]
 
 
 def _is_settled_elsewhere(row: Correction, sheet: MarkSheet, books: Sequence[StoredBook]) -> bool:
@@ -334,13 +438,16 @@ def _is_settled_elsewhere(row: Correction, sheet: MarkSheet, books: Sequence[Sto
     return False
 
 
-def _bind(row: Correction, home: StoredBook, others: Sequence[StoredBook] = ()) -> Correction:
-    """Add to `row` the assignment and maximum that any of the books has recorded.
+def _complete_row(
+    row: Correction, owner: StoredBook, others: Sequence[StoredBook] = ()
+) -> Correction:
+    """Add to `row` the assignment and maximum from the first book that has recorded the row.
 
-    Staff entered a new row while they looked at the last grading in `home`, so that grading's
-    assignment and maximum apply.
+    `owner` is the book that the row's table belongs to. Staff entered a new row while they looked
+    at the last grading in `owner`, so that grading's assignment and maximum apply.
     """
-    for book in (home, *others):
+    for book in (owner, *others):
         if recorded := book.find_recorded(row):
             return recorded
-    return replace(row.bind(home.grading.maxima), work=row.work)
+    completed = row.bind(owner.grading.maxima)
+    return replace(completed, work=row.work)  # `bind` drops the work that staff have confirmed.
