@@ -5,10 +5,11 @@ from functools import cached_property
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.events import MembersJoined, MembersRemoved, MessagesSent
 from ringscope.history.incidents import ABSENCES, STARTS, Incident
-from ringscope.history.message_tracker import MessageTracker
+from ringscope.history.message_tracker import MessageTracker, TracedMessage
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
 from ringscope.why.causes import CauseTracker, incident_steps, lines_of
 from ringscope.why.explanation import (
@@ -29,9 +30,10 @@ from ringscope.why.nodes.handler_steps import call_steps, trigger_of, unhandled
 from ringscope.why.nodes.node_detection import last_update_step
 from ringscope.why.nodes.story import place_of, story_ticks
 
-#: The most list changes that get a step, and the most handler calls in a join attempt's chain.
-_CHANGES = 4
-_TRAIL = 4
+#: The most list changes that get a step in the explanation.
+_MAX_CHANGES = 4
+#: The most handler calls in the trail of an attempt to join.
+_MAX_TRAIL_CALLS = 4
 #: A peer's attempt to join is traced for this many ticks after its start.
 _JOINING_TICKS = 20
 
@@ -59,13 +61,20 @@ class WhyListed(msgspec.Struct, frozen=True, tag=True):
         lists = "list" if state.is_listed else "not list"
         question = f"Why does peer {self.observer} {lists} peer {self.member}?"
         steps = in_order(incident_steps(roots), listing.between())
-        about = state.tick, state.peers, self.member
         answer: list[AnyFact] = [state]
         if roots:
-            answer.append(ListOtherwise(*about, not state.is_listed, lines_of(roots)))
+            without_roots = ListOtherwise(
+                state.tick,
+                state.peers,
+                member=self.member,
+                is_listed=not state.is_listed,
+                lines=lines_of(roots),
+            )
+            answer.append(without_roots)
         else:
             answer += listing.trail_end()
-        effect = new_step(ListSeen(*about, state.is_listed), "effect")
+        seen = ListSeen(state.tick, state.peers, member=self.member, is_listed=state.is_listed)
+        effect = new_step(seen, "effect")
         return new_explanation(rerun, question, answer, [*steps, effect], without=lines_of(roots))
 
 
@@ -112,9 +121,16 @@ class Listing:
         self._changes = [change for change in changes if change.tick >= start.began]
         since, is_listed = self._changes[-1] if self._changes else (None, False)
         is_up = not self._is_down(member)
-        undid = self._find_undone_change() if is_listed != is_up else None
+        is_list_wrong = is_listed != is_up
         self.state = ListState(
-            last, (observer,), member, is_listed, is_up, since, undid, start.began
+            tick=last,
+            peers=(observer,),
+            member=member,
+            is_listed=is_listed,
+            is_up=is_up,
+            since=since,
+            undid=self._find_undone_change() if is_list_wrong else None,
+            started=start.began,
         )
 
     def _find_undone_change(self) -> int | None:
@@ -139,23 +155,30 @@ class Listing:
         The list is also empty if the search finds no cause.
         """
         state = self.state
-        every = [
-            incident
-            for incident in self._incidents.all
-            if state.is_up or incident.peer != self._member
-        ]
         if state.is_listed == state.is_up:
             return []
-        return minimal_causes(self._is_so_without, self._missing.incidents, every)
+        candidates = list(self._incidents.all)
+        if not state.is_up:
+            # The question is why the member is listed although it is down, not why it is down.
+            candidates = [incident for incident in candidates if incident.peer != self._member]
+        likely_causes = self._join_attempt.missing_messages.incidents
+        return minimal_causes(self._has_same_result_without, likely_causes, candidates)
 
-    def _is_so_without(self, actions: Actions) -> bool:
+    def _has_same_result_without(self, actions: Actions) -> bool:
+        """Rerun without `actions`, and return whether the member is listed, or not, as before.
+
+        The result is also true if the rerun cannot show a difference, because a peer is missing.
+        """
         for tick in self._rerun.spans_without(actions, self._last, self._last + 1):
-            if tick.number == self._last:
-                cluster = tick.cluster
-                pair = (self._observer - 1, self._member - 1)
-                if max(pair) >= cluster.size or cluster.state_of(self._observer) == "failed":
-                    break
-                return bool(cluster.group.last_seen[pair] >= 0) == self.state.is_listed
+            if tick.number != self._last:
+                continue
+            cluster = tick.cluster
+            has_both_peers = max(self._observer, self._member) <= cluster.size
+            if not has_both_peers or cluster.state_of(self._observer) == "failed":
+                return True
+            last_seen = cluster.group.last_seen[self._observer - 1, self._member - 1]
+            is_listed = bool(last_seen >= 0)
+            return is_listed == self.state.is_listed
         return True
 
     def between(self) -> list[ExplanationStep]:
@@ -166,12 +189,13 @@ class Listing:
         """
         last_change = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
         steps = list(incident_steps([last_change] if last_change else [], "cause"))
-        first = max(0, len(self._changes) - _CHANGES)
+        first = max(0, len(self._changes) - _MAX_CHANGES)
         steps += [self._change_step(index) for index in range(first, len(self._changes))]
         if self._handlers and self.state.is_listed and self.state.undid is None:
             ticks = story_ticks(self._rerun, self._last)
             steps.append(last_update_step(self._handlers, self._observer, self._member, ticks))
-        return in_order(steps, call_steps(self._trail), self._missing.steps())
+        attempt = self._join_attempt
+        return in_order(steps, call_steps(attempt.trail), attempt.missing_messages.steps())
 
     def trail_end(self) -> list[AnyFact]:
         """Return a fact that names the handler call at which a peer's attempt to join got stuck.
@@ -179,24 +203,46 @@ class Listing:
         The list has one fact if a user's code sent a message to join and a peer handled it, but the
         member is still not listed. Otherwise it is empty.
         """
-        if len(self._trail) < 2:
+        trail = self._join_attempt.trail
+        if len(trail) < 2:
             return []
-        call = self._trail[-1]
-        return [TrailEnded(call.tick, (call.peer,), self._member, trigger_of(call), not call.sent)]
+        call = trail[-1]
+        fact = TrailEnded(
+            call.tick,
+            (call.peer,),
+            member=self._member,
+            trigger=trigger_of(call),
+            sent_nothing=not call.sent,
+        )
+        return [fact]
 
     @cached_property
     def _handlers(self) -> HandlerTracker | None:
         """The recorded handler calls, or None if a built-in protocol keeps the member lists."""
         if self._rerun.scenario.membership != "NODE":
             return None
-        ticks = {*story_ticks(self._rerun, self._last), *self._joining}
-        ticks.update(tick - back for tick, _ in self._changes[-_CHANGES:] for back in (0, 1))
+        ticks = {*story_ticks(self._rerun, self._last), *self._joining_ticks}
+        for change in self._changes[-_MAX_CHANGES:]:
+            ticks.update((change.tick, change.tick - 1))
         handlers = HandlerTracker(ticks, [self._observer], with_lines=True)
         handlers.play(self._rerun, self._last + 1)
         return handlers
 
+    @cached_property
+    def _join_attempt(self) -> "_JoinAttempt":
+        _, newcomer = max((start.began, start.peer or 0) for start in self._last_starts())
+        return _JoinAttempt(
+            rerun=self._rerun,
+            incidents=self._incidents,
+            handlers=self._handlers,
+            peers=(self._observer, self._member),
+            newcomer=newcomer,
+            ticks=self._joining_ticks,
+            last_tick=self._last,
+        )
+
     @property
-    def _joining(self) -> range:
+    def _joining_ticks(self) -> range:
         """The first `_JOINING_TICKS` ticks after both peers have started, in which one should join.
 
         The range ends early at `self._last`. It is empty unless the join failed: `self._member` is
@@ -204,7 +250,8 @@ class Listing:
         """
         first = max(start.began for start in self._last_starts())
         is_missing = self.state.is_up and not self.state.is_listed
-        if not is_missing or (self.state.since or 0) > first:
+        was_removed_later = (self.state.since or 0) > first
+        if not is_missing or was_removed_later:
             return range(first, first)
         return range(first, min(self._last + 1, first + _JOINING_TICKS))
 
@@ -215,14 +262,20 @@ class Listing:
         return [start for start in starts if start]
 
     def _change_step(self, index: int) -> ExplanationStep:
-        tick, is_added = self._changes[index]
-        again = any(change.is_added == is_added for change in self._changes[:index])
-        about = tick, (self._observer,), self._member, is_added, again
-        call = self._find_call(self._changes[index])
+        change = self._changes[index]
+        is_repeated = any(earlier.is_added == change.is_added for earlier in self._changes[:index])
+        fact = ListChanged(
+            change.tick,
+            (self._observer,),
+            member=self._member,
+            is_added=change.is_added,
+            again=is_repeated,
+        )
+        call = self._find_call(change)
         if call is None:
-            return new_step(ListChanged(*about))
+            return new_step(fact)
         place = call.places.get(self._member) or place_of(call, "members")
-        fact = ListChanged(*about, trigger_of(call).clause, place)
+        fact = replace(fact, trigger=trigger_of(call).clause, place=place)
         return new_step(fact, "cause", [call.cause.traced] if call.cause else [])
 
     def _find_call(self, change: _ListChange) -> HandlerCall | None:
@@ -235,53 +288,90 @@ class Listing:
                 return call
         return None
 
+
+class _JoinAttempt:
+    """The handler calls and the messages with which a peer tried in vain to join the group.
+
+    Args:
+        handlers: The recorded handler calls, or None if a built-in protocol keeps the member lists.
+        peers: The observer and the member.
+        newcomer: The one of the two `peers` that started later.
+        ticks: The ticks of the attempt. If no attempt has failed, it is empty, as are all results.
+        last_tick: The last tick that the explanation covers.
+    """
+
+    def __init__(
+        self,
+        rerun: Rerun,
+        incidents: CauseTracker,
+        handlers: HandlerTracker | None,
+        peers: tuple[int, int],
+        newcomer: int,
+        ticks: range,
+        last_tick: int,
+    ) -> None:
+        self._rerun = rerun
+        self._incidents = incidents
+        self._handlers = handlers
+        self._peers = peers
+        self._newcomer = newcomer
+        self._ticks = ticks
+        self._last_tick = ticks[-1] if ticks else last_tick
+
     @cached_property
-    def _trail(self) -> list[HandlerCall]:
-        """The chain of handler calls of a join attempt, starting at the newcomer's first send."""
-        ticks = self._joining
-        calls = self._handlers.calls(ticks.start, ticks.stop - 1) if self._handlers else []
-        trail = [call for call in calls if call.peer == self._newcomer and call.sent][:1]
-        while trail and len(trail) < _TRAIL:
-            receivers = [message.receiver for message in trail[-1].sent if message.receiver]
-            if not receivers:
+    def trail(self) -> list[HandlerCall]:
+        """The newcomer's first call that sends a message, and the chain of calls that it causes."""
+        if not self._handlers:
+            return []
+        calls = self._handlers.calls(self._ticks.start, self._ticks.stop - 1)
+        sending_calls = [call for call in calls if call.peer == self._newcomer and call.sent]
+        if not sending_calls:
+            return []
+        trail = [sending_calls[0]]
+        while len(trail) < _MAX_TRAIL_CALLS:
+            next_calls = [message.receiver for message in trail[-1].sent if message.receiver]
+            if not next_calls:
                 break
-            involved = [call for call in receivers if call.peer in (self._observer, self._member)]
-            trail.append(involved[0] if involved else receivers[0])
+            # Where the chain branches, we prefer the two peers that the question is about.
+            preferred = [call for call in next_calls if call.peer in self._peers]
+            trail.append(preferred[0] if preferred else next_calls[0])
         return trail
 
-    @property
-    def _newcomer(self) -> int:
-        """The one of the two peers that started later."""
-        _, peer = max((start.began, start.peer or 0) for start in self._last_starts())
-        return peer
-
     @cached_property
-    def _missing(self) -> MissingMessages:
-        """The messages of an attempt to join that did not arrive."""
-        ticks = self._joining
-        peer = self._newcomer
-        if self._handlers or not ticks:
-            sent = [
-                message
-                for call in self._trail
-                for message in call.sent
-                if message.traced.tick < ticks[-1]
-            ]
-            last = ticks[-1] if ticks else self._last
-            return MissingMessages(unhandled(sent, last), self._incidents, last)
+    def missing_messages(self) -> MissingMessages:
+        """The messages of the attempt that did not arrive."""
+        if not self._ticks:
+            messages = []
+        elif self._handlers:
+            messages = self._list_unhandled_on_trail()
+        else:
+            messages = self._list_unreceived_of_built_in_protocol()
+        return MissingMessages(messages, self._incidents, self._last_tick)
 
-        def select(event: MessagesSent) -> list[int]:
-            if event.layer != "membership":
-                return []
-            links = zip(event.sources, event.targets, strict=True)
-            return [number for number, link in enumerate(links) if peer in link]
+    def _list_unhandled_on_trail(self) -> list[TracedMessage]:
+        # A message from the last tick has had no time to arrive.
+        sent = [
+            message
+            for call in self.trail
+            for message in call.sent
+            if message.traced.tick < self._last_tick
+        ]
+        return unhandled(sent, self._last_tick)
 
-        tracker = MessageTracker(select)
-        tracked = []
-        received = set()
+    def _list_unreceived_of_built_in_protocol(self) -> list[TracedMessage]:
+        tracker = MessageTracker(self._select_messages_of_newcomer)
+        ticks = self._ticks
+        sent = []
+        received_ids = set()
         for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
             messages = tracker.on_tick(tick)
-            tracked += messages.sent
-            received |= {message.id for message in messages.received}
-        missed = [message for message in tracked if message.id not in received]
-        return MissingMessages(missed, self._incidents, ticks[-1])
+            sent += messages.sent
+            received_ids |= {message.id for message in messages.received}
+        return [message for message in sent if message.id not in received_ids]
+
+    def _select_messages_of_newcomer(self, event: MessagesSent) -> list[int]:
+        """Return the indexes of the membership messages from or to the newcomer."""
+        if event.layer != "membership":
+            return []
+        links = zip(event.sources, event.targets, strict=True)
+        return [index for index, link in enumerate(links) if self._newcomer in link]
