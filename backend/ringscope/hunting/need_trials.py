@@ -4,13 +4,18 @@ That run may contain a lost message, although another run would show the same bu
 module looks for such runs. It tries a fixed number of them, so that the result is the same on every
 machine unless time runs out.
 
-The search runs the same clients without faults, with up to 100 other seeds. It also runs up to 30
-schedules for each assumption that forbids the finding's faults, such as `loss=False`.
+The search runs the same clients without faults, with up to 100 other seeds. It also runs schedules
+under each assumption that forbids the finding's faults, such as `loss=False`. These assumptions
+share 30 schedules, but each gets at least 10. That number is then divided by the cost of a run.
+
+A *need* is a kind of fault that the bug seems to need. It is *refuted* if the same kind of
+violation also occurs without that kind of fault.
 """
 
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from dataclasses import replace
+from typing import NamedTuple
 
 from ringscope.actions.action import Action
 from ringscope.faults.fault import Fault
@@ -40,6 +45,13 @@ FAULTLESS_SEEDS = 100
 FAULTLESS_TICKS = 6_000
 
 
+class _TrialResult(NamedTuple):
+    """How many schedules passed under an assumption, and whether the bug still occurred."""
+
+    passed: int
+    is_refuted: bool
+
+
 def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | None:
     """Look for a seed with which the violation in `state` occurs without any faults.
 
@@ -50,16 +62,18 @@ def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | No
     Args:
         judge: Runs a scenario with a seed, and returns its violation or None.
     """
-    clients = [action for action in state.actions if not isinstance(action, Fault)]
-    if len(clients) == len(state.actions) or not profile_of(state.scenario).draws_timeouts:
+    client_actions = [action for action in state.actions if not isinstance(action, Fault)]
+    has_faults = len(client_actions) < len(state.actions)
+    if not has_faults or not profile_of(state.scenario).draws_timeouts:
         return None
     with suppress(ScenarioError):  # A client may use a peer whose JOIN was removed.
         ticks = 2 * state.scenario.ticks
-        fault_free = state.scenario.with_(ticks=ticks, timeline=clients)
-        for seed in range(1, min(FAULTLESS_SEEDS, FAULTLESS_TICKS // ticks) + 1):
-            broken = judge(fault_free, seed)
-            if broken and violation_kind(broken) == violation_kind(state.broken):
-                return ShrinkState(fault_free, seed, broken, judge)
+        fault_free = state.scenario.with_(ticks=ticks, timeline=client_actions)
+        seed_count = min(FAULTLESS_SEEDS, FAULTLESS_TICKS // ticks)
+        for seed in range(1, seed_count + 1):
+            violation = judge(fault_free, seed)
+            if violation and _is_same_kind(violation, state.broken):
+                return ShrinkState(fault_free, seed, violation, judge)
     return None
 
 
@@ -80,44 +94,73 @@ def tried_needs(
         plan: The generator of test scenarios that found the run.
         promise: The properties that must hold even under extreme faults.
     """
-    declared = found.scenario.capabilities.assumptions
-    cost = profile_of(found.scenario).run_cost
-    if dropped := [need for need in needs if need.is_dropped]:
-        groups = [(declared, dropped)]
-    else:
-        groups = [(replace(declared, **{need.name: need.value}), [need]) for need in needs]
-    result = []
-    for assumed, group in groups:
-        count = max(1, max(LEAST_SCHEDULES, SCHEDULES // len(groups)) // cost)
-        tried = 0
-        is_refuted = False
-        # If we have to stop early, the finding reports the schedules tried so far.
-        with suppress(ScenarioError, OutOfTimeError), until(deadline):
-            is_refuted = _is_same_kind(_confined(found, assumed, promise), found.broken)
-            if not is_refuted:
-                for broken in _search(found, assumed, plan, promise, count):
-                    if broken is None:  # A different violation may have hidden ours.
-                        tried += 1
-                    elif _is_same_kind(broken, found.broken):
-                        is_refuted = True
-                        break
-        result += [need._replace(tried=tried, is_refuted=is_refuted) for need in group]
-    return result
+    run_cost = profile_of(found.scenario).run_cost
+    trials = _list_trials(needs, found.scenario.capabilities.assumptions)
+    tested_needs = []
+    for assumed, excluded_needs in trials:
+        share = max(LEAST_SCHEDULES, SCHEDULES // len(trials))
+        schedule_count = max(1, share // run_cost)
+        result = _try_to_refute(found, assumed, plan, promise, schedule_count, deadline)
+        for need in excluded_needs:
+            tested_needs.append(need._replace(tried=result.passed, is_refuted=result.is_refuted))
+    return tested_needs
+
+
+def _list_trials(needs: list[Need], declared: Assumptions) -> list[tuple[Assumptions, list[Need]]]:
+    """Return the assumptions of each trial, with the needs whose faults they rule out."""
+    forced = [need for need in needs if need.is_dropped]
+    if forced:
+        return [(declared, forced)]  # The node's own assumptions rule out all of these.
+    trials = []
+    for need in needs:
+        stricter = replace(declared, **{need.name: need.value})
+        trials.append((stricter, [need]))
+    return trials
+
+
+def _try_to_refute(
+    found: Violated,
+    assumed: Assumptions,
+    plan: RandomSchedules,
+    promise: Collection[str],
+    schedule_count: int,
+    deadline: float,
+) -> _TrialResult:
+    """Look for the violation of `found` under `assumed`: first in that run, then in random ones."""
+    passed = 0
+    is_refuted = False
+    # If we have to stop early, the finding reports the schedules tried so far.
+    with suppress(ScenarioError, OutOfTimeError), until(deadline):
+        violation = _rerun_with_weaker_faults(found, assumed, promise)
+        is_refuted = _is_same_kind(violation, found.broken)
+        if not is_refuted:
+            for violation in _run_similar_schedules(found, assumed, plan, promise, schedule_count):
+                if _is_same_kind(violation, found.broken):
+                    is_refuted = True
+                    break
+                # A run with another violation does not count, because it may have hidden ours.
+                if violation is None:
+                    passed += 1
+    return _TrialResult(passed, is_refuted)
 
 
 def _is_same_kind(violation: Violation | None, other: Violation) -> bool:
     return violation is not None and violation_kind(violation) == violation_kind(other)
 
 
-def _confined(found: Violated, assumed: Assumptions, promise: Collection[str]) -> Violation | None:
+def _rerun_with_weaker_faults(
+    found: Violated, assumed: Assumptions, promise: Collection[str]
+) -> Violation | None:
     """Repeat the run `found` with its faults weakened to fit `assumed`, and return any violation.
 
     `promise` names the properties that must hold even under extreme faults.
     """
-    bare = _supposing(found.scenario.with_(timeline=()), assumed)
+    bare = _with_assumptions(found.scenario.with_(timeline=()), assumed)
     confinement = Confinement(bare, RandomStream(found.seed, "needs").randbelow)
     actions = found.scenario.timeline
-    if not assumed.loss and assumed.reordering and assumed.delay is None:
+    # If messages may be delayed without limit, one that arrives after the run is as good as lost.
+    allows_any_delay = assumed.reordering and assumed.delay is None
+    if allows_any_delay and not assumed.loss:
         actions = tuple(_delay_instead_of_loss(action, bare.ticks) for action in actions)
     return find_violation(bare.with_actions(confinement.confine(actions)), found.seed, promise)
 
@@ -133,7 +176,7 @@ def _delay_instead_of_loss(action: Action, ticks: int) -> Action:
     return action
 
 
-def _search(
+def _run_similar_schedules(
     found: Violated,
     assumed: Assumptions,
     plan: RandomSchedules,
@@ -146,21 +189,21 @@ def _search(
     that must hold even under extreme faults.
     """
     given = plan.scenario
-    start = _supposing(bare_scenario(given, given.peers, given.ticks), assumed)
+    start = _with_assumptions(bare_scenario(given, given.peers, given.ticks), assumed)
     if not has_only_demo_lines(given):
         start = start.with_actions(
             action for action in given.timeline if not isinstance(action, Fault)
         )
-    within = RandomSchedules(start, plan.seed, operations=plan.operations)
+    schedules = RandomSchedules(start, plan.seed, operations=plan.operations)
     # We start at the same number to get the same tactic. For liveness, `step` selects the schedules
     # that end with a fault-free period if the original one does.
     step = profile_of(start).liveness_interval() if found.broken.property in LIVENESS else 1
     for number in range(found.number, found.number + count * step, step):
-        _, violated = attempt(within, number, promise, Reached())
+        _, violated = attempt(schedules, number, promise, Reached())
         yield violated.broken if violated else None
 
 
-def _supposing(scenario: Scenario, assumed: Assumptions) -> Scenario:
+def _with_assumptions(scenario: Scenario, assumed: Assumptions) -> Scenario:
     """Return `scenario` as if its node had declared the assumptions `assumed`.
 
     As with a real declaration, all peers start at once unless `STARTS_PER_TICK` is set.
