@@ -21,7 +21,7 @@ from ringscope.nodes.cpp.folder import BUILD_FILES, included, is_for_mp1, units_
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES, is_framework_file
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.nodes.cpp.makefile import COURSE_STANDARD, forces_headers, make_flags
-from ringscope.nodes.cpp.restoring import Edit, restore_framework
+from ringscope.nodes.cpp.restoring import Edit, Restored, restore_framework
 from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.scratch import ScratchFolder
@@ -80,31 +80,55 @@ class Review(NamedTuple):
 
 def review(sources: NodeSources, built: Built) -> Review:
     """Check a solution for build and hand-in problems. Files that compiled before are skipped."""
+    result = _review_build(sources)
+    return result._replace(
+        errors=[*result.errors, *_unbuilt_store(sources)],
+        warnings=built.warnings,
+        suspects=suspects([*built.warnings, *built.slips], sources.modules),
+    )
+
+
+def _review_build(sources: NodeSources) -> Review:
+    """Compile the solution as the course would. If that fails, vary the build to find out why."""
     restored = restore_framework(sources)
-    errors = _errors(restored.sources)
-    hand_in = list[Diagnostic]()
+    errors = _compile(restored.sources)
     changes = describe_untested_edits(restored.remaining)
-    certain = _errors(restored.sources, has_stdint=True) if errors else []
-    if errors and not certain:
-        # A failure must not depend on the library of this machine.
-        advice = (
-            "`make` fails on this machine, because the code needs #include <stdint.h>. Only older "
-            "C++ libraries include this header automatically."
-        )
-        first = errors[0]
-        errors = []
-        hand_in = [first._replace(kind="hand-in", text=f"{first.text} {advice}")]
-    elif errors and restored.sources != sources and not _errors(sources, has_stdint=True):
-        errors = []
-        edits = [*restored.remaining, *restored.undone]
-        if basename(certain[0].file) in SUBMITTED_FILES:
-            seen = [edit for edit in edits if not edit.file.endswith(".cpp")]
-            hand_in = [describe_needed_edits(certain[0], seen or edits)]
-        else:  # The restored framework itself does not compile here, which proves nothing.
-            changes = changes or describe_untested_edits(edits)
-    errors += _unbuilt_store(sources)
-    suspected = suspects([*built.warnings, *built.slips], sources.modules)
-    return Review(errors, hand_in, built.warnings, changes, suspected)
+    if not errors:
+        return Review(errors=[], hand_in=[], changes=changes)
+
+    # A failure must not depend on the library of this machine.
+    errors_with_stdint = _compile(restored.sources, has_stdint=True)
+    if not errors_with_stdint:
+        return Review(errors=[], hand_in=[_describe_missing_stdint(errors[0])], changes=changes)
+
+    has_edited_framework = restored.sources != sources
+    if has_edited_framework:
+        errors_with_edits = _compile(sources, has_stdint=True)
+        if not errors_with_edits:
+            return _review_needed_edits(errors_with_stdint[0], restored, changes)
+    return Review(errors=errors, hand_in=[], changes=changes)
+
+
+def _describe_missing_stdint(error: Diagnostic) -> Diagnostic:
+    advice = (
+        "`make` fails on this machine, because the code needs #include <stdint.h>. Only older "
+        "C++ libraries include this header automatically."
+    )
+    return error._replace(kind="hand-in", text=f"{error.text} {advice}")
+
+
+def _review_needed_edits(
+    error: Diagnostic, restored: Restored, changes: Sequence[Diagnostic]
+) -> Review:
+    """Review a solution that builds with its edits to the framework, but gives `error` without."""
+    edits = [*restored.remaining, *restored.undone]
+    if basename(error.file) not in SUBMITTED_FILES:
+        # The restored framework itself does not compile here, which proves nothing.
+        return Review(errors=[], hand_in=[], changes=changes or describe_untested_edits(edits))
+    # A submitted file is compiled with the headers and flags, but not with other `.cpp` files.
+    visible_edits = [edit for edit in edits if not edit.file.endswith(".cpp")]
+    obstacle = describe_needed_edits(error, visible_edits or edits)
+    return Review(errors=[], hand_in=[obstacle], changes=changes)
 
 
 def describe_needed_edits(error: Diagnostic, edits: Sequence[Edit]) -> Diagnostic:
@@ -150,7 +174,7 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
             yield Diagnostic(path, 1, "error", advice)
 
 
-def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
+def _compile(sources: NodeSources, *, has_stdint: bool = False) -> list[Diagnostic]:
     """Compile the student's files as their own `make` would, and return the errors.
 
     Returns an empty list if the check is not possible. `has_stdint` adds `<stdint.h>` to each file.
@@ -159,14 +183,15 @@ def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
         return []
     compiler = find_compiler()
     texts = sources.modules
-    tolerance = compiler.flags
+    lenient_flags = compiler.flags
     if not has_stdint:  # Ringscope's flags add this header, but the student's `make` does not.
-        tolerance = " ".join(tolerance).replace("-include stdint.h", "").split()
+        lenient_flags = " ".join(lenient_flags).replace("-include stdint.h", "").split()
 
-    def check(unit: str, flags: list[str]) -> Job:
-        words = [*flags, *include_flags(sources), *tolerance, "-fsyntax-only", unit]
-        read = sorted((path, texts[path]) for path in included(unit, texts, texts.__getitem__))
-        return Job(cache.entry(compiler, words, read) / "checked", [*compiler.command, *words])
+    def make_check_job(unit: str, flags: list[str]) -> Job:
+        arguments = [*flags, *include_flags(sources), *lenient_flags, "-fsyntax-only", unit]
+        inputs = sorted((path, texts[path]) for path in included(unit, texts, texts.__getitem__))
+        cache_entry = cache.entry(compiler, arguments, inputs)
+        return Job(cache_entry / "checked", [*compiler.command, *arguments])
 
     student_units = (
         unit for unit in units_of(sources) if not FRAMEWORK.fullmatch(basename(unit).split(".")[0])
@@ -175,7 +200,7 @@ def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
         with suppress(OSError), ScratchFolder() as folder:
             sources.write(folder)
             flags = make_flags(sources, folder)
-            run_jobs([check(unit, flags[unit]) for unit in student_units], folder)
+            run_jobs([make_check_job(unit, flags[unit]) for unit in student_units], folder)
     except CompilerError as error:
         return errors_in(str(error), sources)
     return []
