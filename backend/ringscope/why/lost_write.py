@@ -38,7 +38,7 @@ def lost_write_steps(
 
 
 class _WriteHistory:
-    """What became of each copy of the write `started`, up to tick `until`.
+    """The history of each copy of the write `started`, up to tick `until`.
 
     `changes` holds all events in which a peer stored or dropped the write's key.
 

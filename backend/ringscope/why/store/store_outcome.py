@@ -172,7 +172,7 @@ class StoreOutcome(ExplainedOutcome):
             yield self._sent_write_state(request.copy.version)
 
     def _sent_write_state(self, version: Version) -> WriteState:
-        """Report what became of the copy with this `version`, which the last round sent."""
+        """Report what happened to the copy with this `version`, which the last round sent."""
         traced = self._traced
         ended = self._ended
         peers = sorted({event.peer for event in traced.stored if event.version == version})
