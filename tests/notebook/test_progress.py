@@ -76,3 +76,14 @@ def test_interrupt_erases_the_progress_and_shows_no_traceback(call, shown, monke
         call()
     assert shown[1:] == [ERASED]
     assert len(caught.value._render_traceback_()) <= 4
+
+
+@pytest.mark.parametrize(
+    ("shell", "is_notebook"),
+    [(None, False), (SimpleNamespace(), False), (SimpleNamespace(kernel=object()), True)],
+    ids=["script", "terminal", "kernel"],
+)
+def test_importing_ipykernel_does_not_make_a_process_a_notebook(shell, is_notebook, monkeypatch):
+    monkeypatch.setitem(sys.modules, "ipykernel", SimpleNamespace())
+    monkeypatch.setitem(sys.modules, "IPython", SimpleNamespace(get_ipython=lambda: shell))
+    assert progress.is_in_notebook() == is_notebook

@@ -77,6 +77,13 @@ def test_by_default_one_peer_may_lose_its_state(node, lines, tick):
     assert since("lost-newest", wrong(100), *lines, node=node) == tick
 
 
+@pytest.mark.parametrize(("crash", "tick"), [(40, 40), (42, 42), (43, None)])
+def test_state_that_is_lost_while_a_read_is_pending_exempts_its_answer(crash, tick):
+    read_until_42 = operation(38, "read", "old", took=4)
+    parts = TEA, "AT 30 FAIL 2", read_until_42, f"AT {crash} FAIL 3"
+    assert since("lost-newest", wrong(42), *parts, node=OffRing) == tick
+
+
 SPLIT = [TEA, removed(40, 2, by=[1])]
 HEALED = [*SPLIT, listed(60, 2, by=[1])]
 
