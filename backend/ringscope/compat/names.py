@@ -4,7 +4,7 @@
 #: unless they have their own entries.
 MOVED = {
     "ringscope.cli.grade_submissions": "ringscope.cli.grade_log",
-    "ringscope.cli.grading_plan": "ringscope.compat.wrappers.grading_plan",
+    "ringscope.cli.grading_plan": "ringscope.compat.wrappers._grading_plan",
     "ringscope.course.lessons": "ringscope.teaching.lessons",
     "ringscope.course.rules": "ringscope.course.rubric",
     "ringscope.course.story": "ringscope.teaching.story",
