@@ -214,7 +214,7 @@ def test_the_time_limit_is_processor_time(
         time.sleep(0.6)
         return result
 
-    monkeypatch.setattr(log_grade, "_grade", wait_longer_than_the_limit)
+    monkeypatch.setattr(log_grade._SetGrader, "grade", wait_longer_than_the_limit)
     grade = grade_log_set(logs, seconds=0.5)
     assert grade.problem is None
     assert grade.full_marks
