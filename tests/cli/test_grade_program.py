@@ -9,6 +9,7 @@ import sys
 import zipfile
 from functools import partial
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner
@@ -47,6 +48,36 @@ def test_a_good_program_passes(invoke: Invoke) -> None:
     assert result.output.startswith("ann (MP2): pass, 90 of 90 points in 1 run\n")
     assert (" 1/1 " in result.output, "% to " in result.output) == (True, False)
     assert "How the programs were isolated: network: " in result.output
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+@pytest.mark.parametrize("seconds", ["inf", "1e300"])
+def test_time_may_be_unlimited(invoke: Invoke, seconds: str) -> None:
+    hand_in("ann")
+    result = invoke("class/ann", "--runs", "1", "--time", seconds, "--format", "json")
+    assert json.loads(result.stdout)["total"]["median"] == 90
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_grading_that_stops_early_keeps_the_earlier_report_and_results(invoke, monkeypatch):
+    hand_in("ann")
+    command = "class", "--runs", "1", "--book", "book", "--format", "csv"
+    invoke(*command, "--out", "report.csv")
+    report = Path("report.csv").read_text()
+    assert "ann" in report
+    invoke(*command, "--out", "report.csv")
+    assert Path("report.csv").read_text() == report
+
+    state = sorted(Path("book/.ringscope-book").iterdir())
+    Path("notes.csv").write_text("the staff's notes")
+    assert invoke(*command, "--regrade", "--out", "notes.csv").exit_code == 2
+    assert sorted(Path("book/.ringscope-book").iterdir()) == state
+
+    monkeypatch.setattr("ringscope.grader.Batch.grades", Mock(side_effect=KeyboardInterrupt))
+    assert invoke(*command, "--out", "report.csv").exit_code != 0
+    assert Path("report.csv").read_text() == report
 
 
 @pytest.mark.slow

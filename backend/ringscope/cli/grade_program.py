@@ -3,6 +3,7 @@
 The first builds, runs and grades submissions. The second packages it for a grading platform.
 """
 
+import io
 import os
 import shutil
 import sys
@@ -43,6 +44,8 @@ if TYPE_CHECKING:
 _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
 #: For more submissions than this, the details of each grade are only in the grade book.
 _MAX_DETAILED_SUBMISSIONS = 3
+#: A larger --time, such as "inf", means no limit. `ulimit` and JSON need a finite number.
+_MAX_SECONDS = 1e9
 _GRADING_OPTIONS = (
     click.option(
         "--kind",
@@ -105,6 +108,7 @@ _GRADING_OPTIONS = (
         "seconds",
         type=click.FloatRange(0.1),
         default=30,
+        callback=lambda _context, _option, seconds: min(seconds, _MAX_SECONDS),
         help="Limit each process to this many seconds of CPU time.",
     ),
     click.option(
@@ -267,9 +271,9 @@ def grade_program(
         form = form or "text"
         with ExitStack() as stack:
             folder = stack.enter_context(closing(BookFolder(book))) if book else None
+            file = stack.enter_context(_open_output(out, form))
             if folder and command.regrade:
                 folder.forget()
-            file = stack.enter_context(_open_output(out, form))
             graded = _grade(plan, options, jobs or usable_cores(), folder, form, file)
     exit_after_grading(context, graded.sets, has_problems=bool(graded.problems))
 
@@ -376,13 +380,23 @@ def _print_book_location(folder: "BookFolder", *, unchanged: int) -> None:
 
 @contextmanager
 def _open_output(out: Path | None, form: str) -> Iterator[TextIO]:
+    """Check that `out` may be written, and yield the stream for the report."""
     if out is None:
         yield sys.stdout
         return
     out.parent.mkdir(parents=True, exist_ok=True)
     check_output(out, form)
-    with open(out, "w", encoding="utf-8", newline="\n") as file:
-        yield file
+    # An earlier report must survive if this grading fails or is interrupted. A new file, or a
+    # special one such as /dev/stdout, gets each grade as soon as it is known.
+    if not out.is_file():
+        with open(out, "w", encoding="utf-8", newline="\n") as file:
+            yield file
+        return
+    with open(out, "a", encoding="utf-8", newline="\n") as file:
+        report = io.StringIO()
+        yield report
+        file.truncate(0)
+        file.write(report.getvalue())
 
 
 @main.command()
