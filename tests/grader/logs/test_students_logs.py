@@ -128,7 +128,9 @@ def test_files_outside_the_students_folders_are_unassigned(upload):
 
 
 def test_unreadable_log_belongs_to_the_student_in_its_name(upload):
-    ann, bob = upload("ann_read.log ann_update.pdf bob_read.log").sets
+    log_class = upload("ann_read.log ann_update.pdf bob_read.log")
+    ann, bob = log_class.sets
+    assert not log_class.inventory.unassigned
     assert paths_of(ann) == ["ann_read.log", "ann_update.pdf"]
     assert ann.evidence["update"].state == "unreadable"
     assert bob.evidence["update"].state == "missing"

@@ -107,6 +107,9 @@ class LogTree:
         for folder, logs in self._logs.items():
             if folder not in self._owned[None]:
                 assigned += (log.path for log in logs)
+        for path in self._unread:
+            if self._locations[path] not in self._owned[None]:
+                assigned.append(path)
         return Inventory.of(self._tree, assigned)
 
     def looks_like_class(self, inventory: Inventory) -> bool:
