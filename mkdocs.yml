@@ -26,11 +26,6 @@ extra_css: [docs/site.css]
 markdown_extensions: [admonition, tables, toc, pymdownx.highlight, pymdownx.superfences]
 plugins:
   - search
-  - mkdocstrings:
-      handlers:
-        python:
-          paths: [backend]
-          options: { show_root_heading: true, show_source: false, group_by_category: false, members_order: source, heading_level: 2, filters: ["!^_"], extensions: [docs/tools/docstrings.py] }
 nav:
   - README.md
   - docs/README.md
@@ -84,13 +79,13 @@ nav:
       - docs/reference/programs.md
       - docs/reference/cpp.md
       - docs/reference/python.md
-      - docs/reference/library.md
       - docs/reference/rest.md
       - docs/reference/checks.md
       - docs/reference/submissions.md
       - docs/reference/lessons.md
       - docs/reference/exports.md
       - docs/reference/limits.md
+      - docs/reference/known-risks.md
       - docs/reference/glossary.md
   - The project:
       - CHANGELOG.md

@@ -117,6 +117,14 @@ def test_every_shipped_scenario_is_mentioned_in_the_manual() -> None:
     ] == []
 
 
+def test_the_manual_lists_exactly_the_public_names_of_the_library() -> None:
+    section = TEXTS[Path("docs/reference/python.md")].partition("## Public names")[2]
+    first_cells = re.findall(r"^\| (`.+?`) \|", section.partition("\n## ")[0], re.MULTILINE)
+    listed = re.findall(r"`(\w+)`", " ".join(first_cells))
+    assert sorted(listed) == sorted(rs.__all__)
+    assert [name for name in listed if not getattr(rs, name).__doc__] == [], "help() needs these."
+
+
 def test_the_architecture_names_packages_in_order_and_modules_that_exist() -> None:
     text = (DOCS / "architecture.md").read_text("utf-8")
     rows = re.findall(r"^\| \**`(\w+)`\** \|.*\| `(.+)` \|$", text, re.M)
