@@ -154,6 +154,60 @@ def test_served_conf_runs_the_served_node_and_hides_no_shipped_scenario(
 
 
 @pytest.mark.slow
+def test_served_conf_with_a_shipped_name_is_chosen_by_its_file_name(file: Path) -> None:
+    conf = file.with_name("read.conf")
+    conf.write_text("MAX_NNB: 5\n", encoding="utf-8")
+    with server_of(file, files=(conf, file)) as client:
+        assert start(client, scenario="read.conf")["peers"] == 5
+        shipped = client.post("/api/runs", json={"scenario": "read", "paused": True})
+        assert shipped.get_json()["peers"] == 10
+        assert "scenario=read-conf" in shipped.headers["Ringscope-Note"]
+        save(conf, "5", "x")
+        assert start(client, scenario="read.conf")["type"].endswith("not-loaded")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("broken", ["mood.py", "mine.conf"])
+def test_renewing_a_run_is_refused_while_one_of_its_files_is_broken(file: Path, broken) -> None:
+    conf = file.with_name("mine.conf")
+    conf.write_text("MAX_NNB: 5\n", encoding="utf-8")
+    with server_of(file, files=(conf, file)) as client:
+        run = start(client, scenario="mine")
+        save(file.with_name(broken), "MAX_NNB: ", 'MAX_NNB: "(')
+        assert renew(client, run)["type"].endswith("not-loaded")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fields", [{"scenario": "store"}, {"scenario": "read", "node": "store"}])
+def test_example_does_not_run_in_place_of_an_unfinished_node_in_a_folder(file: Path, fields):
+    file.with_name("store.py").write_text("class Store: ...\n", encoding="utf-8")
+    with server_of(file, node_folders=(file.parent,)) as client:
+        assert start(client, **fields)["type"].endswith("not-loaded")
+        save(file, "from ringscope", "import store\nfrom ringscope")  # It is only a helper.
+        assert "id" in start(client, **fields)
+
+
+@pytest.mark.slow
+def test_grade_says_that_a_pinned_version_is_not_the_current_one(file: Path, served) -> None:
+    def grade(node):
+        fields = {"scenario": "singlefailure", "node": node, "wait": PATIENCE}
+        return served.post("/api/grade", json=fields).get_json()
+
+    [first] = grade("mood")["subjects"]
+    save(file, "calm", "cheerful")
+    assert "not the file's current version" in grade(first["reference"])["summary"]
+    assert "current version" not in grade("mood")["summary"]
+
+
+def test_second_upload_with_a_shipped_name_says_that_it_replaces_the_first(served) -> None:
+    def upload(peers):
+        fields = {"name": "read", "text": f"MAX_NNB: {peers}"}
+        return " ".join(served.post("/api/scenarios", json=fields).get_json()["notes"])
+
+    assert ["earlier upload" in upload(peers) for peers in (4, 5, 5)] == [False, True, False]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("peers", [3, MAX_LOCAL_NODES + 1])
 def test_a_run_pauses_at_the_first_exception_only(
     file: Path, time: VirtualTime, listener: RecordingListener, peers: int

@@ -9,8 +9,12 @@ from collections.abc import Sequence
 from pathlib import Path
 from unicodedata import normalize
 
+from flask import has_request_context
+
+from ringscope.scenario import Scenario
 from ringscope.scenario.node_settings import _find_node_and_rules
 from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.server.commands.forms import add_note
 from ringscope.server.problems import conflict, invalid, sentence
 from ringscope.server.services import Services
 
@@ -21,6 +25,7 @@ def check_served_node(server: Services, node: str) -> None:
     """Raise `ProblemError` if `node` has no digest, and names a served file that does not load."""
     server.files.refresh(may_build=server.caller.trusted)
     _check_files(server, server.files._list_files_of_node(node))
+    _check_example(server, node)
 
 
 def check_served_scenario(server: Services, name: str, node: str | None) -> None:
@@ -31,6 +36,31 @@ def check_served_scenario(server: Services, name: str, node: str | None) -> None
     server.files.refresh(may_build=False)
     if server.storage.scenario(normalize("NFC", name)) is None:
         _check_files(server, server.files._list_files_of_scenario(name, node))
+        if not node:
+            _check_example(server, name)
+
+
+def check_files_of_run(server: Services, scenario: Scenario) -> None:
+    """Raise `ProblemError` if a served file that `scenario` came from no longer loads."""
+    server.files.refresh(may_build=server.caller.trusted)
+    _check_files(server, server.files._list_files_of_run(scenario))
+
+
+def resolve_scenario_name(server: Services, requested: str) -> str:
+    """Return the name under which the server lists the scenario `requested`.
+
+    A served read.conf is listed as `read-conf`, because `read` is a shipped scenario. As in the
+    shell, the file's name means the user's file, and the plain name gets a note.
+    """
+    name = requested.removesuffix(".conf")
+    file = server.files._find_renamed(name)
+    if file is None or server.storage.scenario(normalize("NFC", name)) is not None:
+        return name
+    if requested == file.file:
+        return file.name
+    if has_request_context():
+        add_note(f"{name} is not the served file {file.file}; for that, pass scenario={file.name}")
+    return name
 
 
 def check_node_of_text(server: Services, text: str, name: str) -> None:
@@ -41,6 +71,17 @@ def check_node_of_text(server: Services, text: str, name: str) -> None:
     node, _ = _find_node_and_rules(text, NEWEST_RULES)
     if node and "@" not in node:
         check_served_node(server, node)
+
+
+def _check_example(server: Services, name: str) -> None:
+    """Raise `ProblemError` if the example `name` would run in place of the user's file."""
+    if path := server.files._find_lookalike(name):
+        raise invalid(
+            f"nothing was run, because {path.name} in the served folder defines no node. It needs "
+            "`from ringscope import Node` and a subclass of Node. To run Ringscope's example of "
+            "that name, rename the file.",
+            "not-loaded",
+        )
 
 
 def _check_files(server: Services, paths: Sequence[Path]) -> None:

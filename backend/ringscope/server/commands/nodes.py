@@ -14,7 +14,7 @@ from ringscope.grader import Standing
 from ringscope.nodes.loading.files import find_node
 from ringscope.runs.info import RunInfo
 from ringscope.scenario import ScenarioError
-from ringscope.server.commands._current_files import check_served_node
+from ringscope.server.commands._current_files import check_files_of_run, check_served_node
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
 from ringscope.server.jobs.node_checks import check_exercise_step, check_node_determinism
@@ -52,6 +52,7 @@ def renew(server: Services, run: RunId) -> RunInfo:
     """
     old = server.runs.find(run).stored
     scenario = old.inputs.scenario
+    check_files_of_run(server, scenario)
     text = server.files.renew(scenario)
     if text == scenario.text:
         return server.runs.info(run)

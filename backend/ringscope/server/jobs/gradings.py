@@ -1,6 +1,6 @@
 """Jobs that grade scenarios over a range of seeds in a worker process."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course._result import describe_result
-from ringscope.course._subject import subject_of
+from ringscope.course._subject import Subject, subject_of
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Report
 from ringscope.course.verdict import summary_of, verdict_of
@@ -162,7 +162,8 @@ class GradingJobs(Jobs[Grading]):
             return worker.run(confirm_reports(texts, reports, folders))
 
         results = self._workers.results_in_turn(worker, grade_seeds(texts, first, last))
-        return self._launch(grading, _states(grading, results, decide), worker.close)
+        outdated = self._library._list_outdated(scenarios)
+        return self._launch(grading, _states(grading, results, decide, outdated), worker.close)
 
     def check_count(self, scenarios: int) -> None:
         """Raise `ProblemError` if this number of scenarios is too large for one grading."""
@@ -203,11 +204,15 @@ class GradingJobs(Jobs[Grading]):
 
 
 def _states(
-    grading: Grading, reports: Iterator[Report], decide: Callable[[Sequence[Report]], Decided]
+    grading: Grading,
+    reports: Iterator[Report],
+    decide: Callable[[Sequence[Report]], Decided],
+    outdated: Collection[str],
 ) -> Iterator[Grading]:
     for report in reports:
         done = grading.done + len(grading.scenarios)
-        report = replace(report, replaced_scenarios=grading.replaced_scenarios)
+        subjects = [_mark_if_outdated(subject, outdated) for subject in report.subjects]
+        report = replace(report, subjects=subjects, replaced_scenarios=grading.replaced_scenarios)
         reports_so_far = (*grading.reports, report)
         grading = replace(grading, done=done, reports=reports_so_far, subjects=report.subjects)
         if done < grading.total:
@@ -219,6 +224,13 @@ def _states(
     yield replace(
         grading, reports=tuple(decided.reports), verdict=verdict, summary=summary, answers=answers
     )
+
+
+def _mark_if_outdated(subject: Subject, outdated: Collection[str]) -> Subject:
+    # A saved scenario pins its version, and the digest alone does not show that the file differs.
+    if subject.kind == "user" and subject.reference in outdated:
+        return replace(subject, text=f"{subject.text}, which is not the file's current version")
+    return subject
 
 
 def _common_seed_range(scenarios: Sequence[Scenario]) -> tuple[int, int]:

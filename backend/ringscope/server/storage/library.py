@@ -2,7 +2,7 @@
 
 import ast
 import re
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import AbstractContextManager, suppress
 from functools import lru_cache
 from itertools import chain, count, product
@@ -204,12 +204,22 @@ class ScenarioLibrary:
 
     def _describe_replacement(self, name: str, text: str) -> str | None:
         """Return a note on the scenario that an upload of `text` replaces, or None if none."""
+        replaced = []
+        if self._storage.scenario(name) not in (None, text):
+            replaced.append(f"the earlier upload {name!r}")
         if self._has_other_than_upload(name):
             origin = "built-in scenario" if name in self._shipped else "server's own scenario"
-            return f"replaces the {origin} {name!r} until you delete this upload"
-        if self._storage.scenario(name) not in (None, text):
-            return f"replaces the earlier upload {name!r}"
-        return None
+            replaced.append(f"the {origin} {name!r} until you delete this upload")
+        return f"replaces {', and '.join(replaced)}" if replaced else None
+
+    def _list_outdated(self, scenarios: Iterable[Scenario]) -> set[str]:
+        """Return the references of the code in `scenarios` whose served file has changed since."""
+        outdated = set()
+        for code in filter(None, (scenario.code for scenario in scenarios)):
+            current = self._served.find_code(code.name) if self._served else None
+            if current and current.reference != code.reference:
+                outdated.add(code.reference)
+        return outdated
 
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario. Raises `ProblemError` if `name` is not an upload."""

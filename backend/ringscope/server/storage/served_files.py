@@ -182,6 +182,34 @@ class ServedFiles:
             return [] if is_named_by_digest else [path]
         return []
 
+    def _list_files_of_run(self, scenario: Scenario) -> list[Path]:
+        """Return the served files from which `renew` takes the new text of `scenario`."""
+        origin = self._origins.get((scenario.name, scenario.text))
+        if origin:
+            return [*self._list_files_of_node(self._node_names.get(origin, "")), origin]
+        return self._list_files_of_node(scenario.code.name) if scenario.code else []
+
+    def _find_lookalike(self, example: str) -> Path | None:
+        """Return a file in the served folders that has the name of an `example`, but no node.
+
+        It is probably the user's unfinished node, unless a served node imports it.
+        """
+        if example not in self.examples:
+            return None
+        imported = {path.resolve() for paths in self._needed.values() for path in paths}
+        for folder in self._offer.folders:
+            path = folder / f"{example}.py"
+            if path.is_file() and path.resolve() not in imported:
+                return path
+        return None
+
+    def _find_renamed(self, name: str) -> ServedFile | None:
+        """Return the served file that would be called `name`, if that name were not in use."""
+        for path, file in self._files.items():
+            if _name(path) == name and file.name != name:
+                return file
+        return None
+
     def _is_reloading(self, paths: Sequence[Path]) -> bool:
         return any(self.is_loading(_name(path)) for path in paths)
 
