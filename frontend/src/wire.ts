@@ -4826,6 +4826,8 @@ export interface SeenWork {
  *     earlier: Our earlier cells, which the platform may still have.
  *     found: Another value of the platform that `cell` may replace, or None.
  *     overruled: The `points` that staff have replaced on the platform.
+ *     table: The number of the first table with `cell`, while the platform is not known to have
+ *         that grade. It is 0 if the platform may have got the same value in another way.
  */
 export interface SentGrade {
   cell: string;
@@ -4833,6 +4835,7 @@ export interface SentGrade {
   earlier?: readonly string[];
   found?: string | null;
   overruled?: readonly string[];
+  table?: number;
 }
 
 /**

@@ -320,7 +320,8 @@ class GradingPlan:
         comparison = self._compare(sheet)
         notes += comparison.list_warnings(self.command, self._given)
         if self.is_class:
-            notes += self._nearby.list_warnings(self.book, sheet)
+            has_table = "corrections" in self._given
+            notes += self._nearby.list_warnings(self.book, sheet, has_table=has_table)
             notes += comparison.describe_changes()
         if self.book and (copied := self._nearby.list_copied(self.book, sheet)):
             notes.append(

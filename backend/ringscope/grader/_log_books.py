@@ -38,7 +38,7 @@ class LogBooks:
         if omitted := self._nearby.find_omitted(None, sheet):
             advice = "To apply them, pass that book's table with --corrections."
             yield f"Warning: {describe_omitted(*omitted)} {advice}"
-        yield from self._nearby.list_warnings(None, sheet)
+        yield from self._nearby.list_warnings(None, sheet, has_table=self._table is not None)
 
     def save_receipt(self, sheet: MarkSheet, *, is_export: bool) -> None:
         """Remember the corrections and the exported grades, if there are any."""

@@ -48,7 +48,9 @@
     if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", "", ""];
   }
 
-  function save() {
+  async function save() {
+    // A class of a release up to 0.13 lacks `work`. The server adds it when it stores the class again.
+    if (work.length < corrections.length && !(await choose({}))) return;
     const rows = corrections.map((correction, index) => [
       correction.student,
       correction.assignment,

@@ -104,7 +104,32 @@ def test_staff_are_told_which_grades_stay_and_which_are_replaced():
     assert "Ann (1) from 40 to 70." in replaced.notes[0]
     updated = table_of(export((60, ""), (70, "60")))
     assert updated.notes == []
-    assert updated.routine[0].endswith("This updates 1 grade of an earlier import.")
+    assert updated.routine[0].endswith("1 grade of an earlier import: Ann (1) from 60 to 70.")
+
+
+@pytest.mark.parametrize(("gradings", "cells"), [
+    pytest.param([(50, None, "60", ""), (50, 70, "60", "")], ["50"], id="not imported"),
+    pytest.param([(50, 70, "60", ""), (50, 70, "60", "70")], [], id="same table"),
+    pytest.param([(50, 70, "60", ""), (50, 70, "60", "70")] * 2, [], id="graded again"),
+    pytest.param(
+        [(50, None, "60", ""), (50, 70, "60", ""), (50, 70, "60", "70")], [], id="later table"
+    ),
+    pytest.param(
+        [(60, 70, "60", ""), (50, 70, "60", ""), (50, 70, "60", "70")], ["50"], id="earlier table"
+    ),
+    pytest.param([(50, 70, "60", "70"), (50, 70, "60", "70")], ["50"], id="was there before"),
+])  # fmt: skip
+def test_grade_that_was_set_back_stays_if_another_grade_shows_the_import(gradings, cells):
+    """Each grading has the points of Ann and Bob, and then their grades in Canvas."""
+    sheet = export((60, ""))
+    for ann, bob, *existing in gradings:
+        students = [
+            Enrolled(who.name, who.id, grades={MP2: grade})
+            for who, grade in zip((ANN, BOB), existing, strict=True)
+        ]
+        works = [work_of(ANN, ann), *([work_of(BOB, bob)] if bob else [])]
+        sheet = sheet_of(*works, roster=Roster(students, "Canvas", {MP2: "90"}), after=sheet)
+    assert cells_of(sheet) == cells
 
 
 def test_grade_that_staff_changed_back_to_ours_is_not_listed():

@@ -125,3 +125,18 @@ def test_grade_log_leaves_out_a_changed_grade():
     export_roster(ann="43", bob="70")
     for _ in range(2):
         assert read_cells(CliRunner().invoke(main, line).stdout) == {"ann": "43"}
+
+
+def test_grade_log_warns_of_forgotten_corrections_after_a_resubmission():
+    def is_warned(*words):
+        line = ["grade-log", "submissions.zip", "--roster=roster.csv", "--format=canvas", *words]
+        return "leaves out. They were for bob (80)" in CliRunner().invoke(main, line).stderr
+
+    logs = {"read.log": golden("read")}
+    download(ann=logs, bob=logs)
+    correct("bob,mp2,80,Appeal", table="fixes.csv")
+    assert not is_warned("--corrections=fixes.csv")
+    download(uploads={"bob": 1}, ann=logs, bob=logs | {"create.log": golden("create")})
+    assert is_warned()
+    correct(table="fixes.csv")
+    assert not is_warned("--corrections=fixes.csv")

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from ringscope.course.official import TESTS
 from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports._platform_columns import Column, Grades, name_column
-from ringscope.grader.reports._sent_grade import SentGrade
+from ringscope.grader.reports._sent_grade import SentGrade, is_same_grade
 from ringscope.intake import Member, Roster
 
 
@@ -29,6 +29,8 @@ class SentColumn:
         self._is_empty = not any(student.grades.get(column.title) for student in roster.students)
         self.key = name_column(form, column.kinds, column.title)
         self.grades = dict(self._recall(roster))
+        self._table = 1 + max((sent.table for sent in self.grades.values()), default=0)
+        self._imported_table = self._find_imported_table(roster)
 
     def _recall(self, roster: Roster) -> Mapping[str, SentGrade]:
         if self.key in self._memory.sent:
@@ -42,6 +44,15 @@ class SentColumn:
             if student.id in unplaced
         )
         return unplaced if 2 * imported >= len(unplaced) else {}
+
+    def _find_imported_table(self, roster: Roster) -> int:
+        """Return the number of the newest table from which `roster` has a new grade, or 0."""
+        newest = 0
+        for student in roster.students:
+            sent = self.grades.get(student.id)
+            if sent and is_same_grade(student.grades.get(self._column.title, ""), sent.cell):
+                newest = max(newest, sent.table)
+        return newest
 
     def is_ours(self, who: Member, value: str) -> bool:
         """Return whether the platform's `value` may come from one of our tables."""
@@ -63,12 +74,27 @@ class SentColumn:
             sent = self._complete_history(who, grades, existing).update(cell, points, existing)
         else:
             sent = SentGrade(cell, points, found=existing or "")
-        self.grades[who.id] = sent
+        self.grades[who.id] = replace(sent, table=self._find_first_table(who, cell, existing))
         return sent
+
+    def _find_first_table(self, who: Member, cell: str, existing: str | None) -> int:
+        """Return the value of `SentGrade.table` for our grade `cell`."""
+        if existing is None or is_same_grade(existing, cell):
+            return 0
+        last = self.grades.get(who.id)
+        if last is None:
+            return self._table
+        if is_same_grade(last.cell, cell):
+            return last.table
+        return 0 if last.is_ours(cell) else self._table
 
     def _complete_history(self, who: Member, grades: Grades, existing: str | None) -> SentGrade:
         """Return the recorded grade, with the values that must not pass for a change by staff."""
         last = self.grades[who.id]
+        if 0 < last.table <= self._imported_table:
+            # Another student's grade shows that our last grade was imported. If the platform has
+            # an earlier one of ours, staff have set it back.
+            last = replace(last, earlier=[])
         if self._column.is_corrected(grades) and not last.points:
             # An older release recorded only its last table. The one before had no correction.
             last = replace(last, earlier=[self._scale_earned(grades)])

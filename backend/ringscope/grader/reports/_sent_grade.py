@@ -1,6 +1,6 @@
 """Detect a grade that staff have changed on the platform, so that an import does not undo it.
 
-We never learn whether a table was imported. So a grade in the roster is the staff's own if it is
+Nobody tells us whether a table was imported. So a grade in the roster is the staff's own if it is
 neither one of our grades, nor what the roster had when our grade last changed.
 """
 
@@ -20,6 +20,8 @@ class SentGrade(msgspec.Struct, frozen=True, omit_defaults=True):
         earlier: Our earlier cells, which the platform may still have.
         found: Another value of the platform that `cell` may replace, or None.
         overruled: The `points` that staff have replaced on the platform.
+        table: The number of the first table with `cell`, while the platform is not known to have
+            that grade. It is 0 if the platform may have got the same value in another way.
     """
 
     cell: str
@@ -27,6 +29,7 @@ class SentGrade(msgspec.Struct, frozen=True, omit_defaults=True):
     earlier: Sequence[str] = ()
     found: str | None = None
     overruled: Sequence[str] = ()
+    table: int = 0
 
     @property
     def is_overruled(self) -> bool:

@@ -244,10 +244,17 @@ class NearbyBooks:
                 return receipt
         return None
 
-    def list_warnings(self, book: StoredBook | None, sheet: MarkSheet) -> Iterator[str]:
-        """Yield warnings if `sheet` lacks a receipt's corrections, or contradicts another book."""
+    def list_warnings(
+        self, book: StoredBook | None, sheet: MarkSheet, *, has_table: bool = False
+    ) -> Iterator[str]:
+        """Yield warnings if `sheet` lacks a receipt's corrections, or contradicts another book.
+
+        If the command `has_table` of corrections, staff may delete a row to accept new work.
+        """
         for receipt in self._list_receipts(sheet):
-            if omitted := receipt.find_baseline(sheet).list_deleted(sheet):
+            baseline = receipt.find_baseline(sheet)
+            omitted = baseline.list_deleted(sheet) if has_table else baseline.list_omitted(sheet)
+            if omitted:
                 students = join_words(f"{row.student} ({row.points})" for row in omitted)
                 yield (
                     "Warning: an earlier command had corrections that this command leaves out. "

@@ -104,24 +104,32 @@ class PlatformTable(msgspec.Struct, frozen=True):
                 f"{grades}. To replace one, enter a new correction."
             )
         if changes := [change for change in self.changes if not change.is_ours]:
-            descriptions = "; ".join(
-                f"{self._name_grade(change)} from {change.before} to {change.after}"
-                for change in changes
-            )
             grades = pluralize(len(changes), "grade")
             notes.append(
                 f"Warning: this replaces {grades} in {self.platform} that Ringscope does not know "
-                f"from its own tables: {descriptions}. To keep one, enter it as a correction."
+                f"from its own tables: {self._describe(changes)}. To keep one, enter it as a "
+                "correction."
             )
         return notes
 
     @property
     def routine(self) -> list[str]:
-        """One line about the column and the students who are left out, or no line."""
+        """One line about the column, the students who are left out and updated grades, if any."""
         sentences = [remark for remark in self.remarks if not remark.startswith("Warning:")]
-        if count := sum(change.is_ours for change in self.changes):
-            sentences.append(f"This updates {pluralize(count, 'grade')} of an earlier import.")
+        # Staff may have chosen our earlier grade on purpose, or may have forgotten a folder now.
+        # Only they can tell, so every student is named.
+        if changes := [change for change in self.changes if change.is_ours]:
+            grades = pluralize(len(changes), "grade")
+            sentences.append(
+                f"This updates {grades} of an earlier import: {self._describe(changes)}."
+            )
         return [" ".join(sentences)] if sentences else []
+
+    def _describe(self, changes: Sequence[GradeChange]) -> str:
+        return "; ".join(
+            f"{self._name_grade(change)} from {change.before} to {change.after}"
+            for change in changes
+        )
 
     def _name_grade(self, change: GradeChange) -> str:
         has_both = len(set(self.columns.values())) > 1
