@@ -50,6 +50,23 @@ def test_a_program_is_built(sandboxes: Sandboxes, folder: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("product", ["obj/node.o", "build/deep/libnode.a", "node.obj", "bin/main"])
+def test_products_of_an_earlier_build_are_built_again(sandboxes, folder, product) -> None:
+    work = folder / "work"
+    (work / "node.cpp").write_text("new\n")
+    (work / "node.h.gch").write_bytes(b"old\0")
+    (work / "vendor.a").write_bytes(b"kept\0")
+    (work / product).parent.mkdir(parents=True, exist_ok=True)
+    (work / product).write_bytes(b"old\0")
+    makefile = (
+        f"Application: {product} vendor.a\n\tcat $^ $(wildcard *.gch) > $@\n\tchmod +x $@\n"
+        f"{product}: node.cpp\n\tcp $< $@\n"
+    )
+    assert built(sandboxes, folder, makefile).built
+    assert (work / "Application").read_bytes() == b"new\nkept\0"
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "error", ["MP1Node.cpp:7:2: error: expected ;", "MP1Node.cpp:9: undefined reference to f"]
 )

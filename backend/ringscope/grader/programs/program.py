@@ -31,6 +31,11 @@ _PROGRAM_IN_C = "app"
 #: Files left over from builds and runs on the student's machine. They are deleted before the build.
 _STALE = (PROGRAM, _PROGRAM_IN_C, "*.o", "dbg.log", "stats.log", "msgcount.log")
 
+#: A time, in seconds since 1970, that is older than any source file.
+_LONG_AGO = 10**9
+#: An object file, a library or a program has a zero byte within this many bytes.
+_HEAD_BYTES = 4096
+
 #: The endings of files that are not copied into the sandbox of a run.
 _NOT_COPIED = (".o", ".a", ".d", ".cpp", ".cc", ".h", ".hpp", ".pdf")
 #: How many lines of a program's output are shown, and how many characters of each line.
@@ -86,10 +91,7 @@ def build(
     """
     work = sandbox / "work"
     printed = sandbox.with_suffix(".txt")
-    for pattern in _STALE:
-        for stale in work.glob(pattern):
-            with suppress(OSError):
-                stale.unlink()
+    _discard_earlier_builds(work)
     began = time.monotonic()
     output = ""
     names = [path.name for path in work.iterdir()]
@@ -108,6 +110,34 @@ def build(
         warnings=_format_warnings(warnings_in(output, names)),
         slips=_format_warnings(likely_typos_in(output, names)),
     )
+
+
+def _discard_earlier_builds(work: Path) -> None:
+    """Make sure that `make` builds the sources in `work`, whatever was built there before.
+
+    The copy has lost the files' times, and `make clean` may miss a folder such as `obj`. Binary
+    files are made old instead of deleted, because a library may come without its sources.
+    """
+    for pattern in _STALE:
+        for stale in work.glob(pattern):
+            with suppress(OSError):
+                stale.unlink()
+    for folder, _, names in os.walk(work):
+        for name in names:
+            path = Path(folder, name)
+            with suppress(OSError):
+                # The compiler uses a precompiled header however old it is.
+                if path.suffix in (".gch", ".pch"):
+                    path.unlink()
+                elif _is_binary(path):
+                    os.utime(path, (_LONG_AGO, _LONG_AGO))
+
+
+def _is_binary(path: Path) -> bool:
+    if not stat.S_ISREG(path.lstat().st_mode):
+        return False
+    with path.open("rb") as file:
+        return b"\0" in file.read(_HEAD_BYTES)
 
 
 def _format_warnings(warnings: Sequence[object]) -> tuple[str, ...]:
