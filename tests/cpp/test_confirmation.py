@@ -21,6 +21,7 @@ from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.nodes.cpp.build import DRIVER
 from ringscope.nodes.cpp.compiler import find_compiler
+from ringscope.nodes.cpp.folder import files_of
 from ringscope.scenario.with_node import course_scenarios, node_code
 from ringscope.server.jobs.confirmations import _NO_FOLDER
 from ringscope.server.web.factory import Config
@@ -256,6 +257,27 @@ def test_machine_failure_during_confirmation_keeps_the_known_result(
     exit_code, lines = grade(invoke, "create")
     assert exit_code == code
     assert ("Not confirmed" if code == 0 else "create crashes in every run") in lines[-1]
+
+
+def test_save_during_the_grading_is_no_pass(invoke: Invoke, mp1: Path, monkeypatch) -> None:
+    def save_and_read(*arguments):
+        with (mp1 / "MP1Node.cpp").open("a") as source:
+            source.write("// A new comment.\n")
+        return files_of(*arguments)
+
+    monkeypatch.setattr(confirm, "files_of", save_and_read)
+    code, [line] = grade(invoke, "singlefailure", "--json")
+    assert (code, json.loads(line)["verdict"]) == (1, "undecided")
+    assert "during the grading" in " ".join(grade(invoke, "singlefailure")[1])
+
+
+@pytest.mark.parametrize("name", ["mine.zip", "my mp1 (2)/"])
+def test_result_names_the_zip_or_folder_that_was_passed(invoke, mp1: Path, name: str) -> None:
+    (mp1 / "Application.cpp").unlink()  # This saves the time of official runs.
+    shutil.make_archive("mine", "zip", mp1)
+    shutil.copytree(mp1, "my mp1 (2)")
+    report = json.loads(invoke("grade", "singlefailure", "--node", name, "--json").stdout)
+    assert [subject["name"] for subject in report["subjects"]] == [name]
 
 
 def test_interrupted_confirmation_is_no_pass(invoke: Invoke, mp1: Path, monkeypatch) -> None:

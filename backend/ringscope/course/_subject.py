@@ -6,11 +6,12 @@ taken for a pass of the user's own solution.
 
 from collections.abc import Sequence
 from functools import cache, lru_cache
+from os.path import basename, normpath
 from typing import TYPE_CHECKING, Literal
 
 import msgspec
 
-from ringscope.phrasing import join_words, verb
+from ringscope.phrasing import blank_unprintable, join_words, verb
 
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
@@ -59,8 +60,7 @@ def subject_of_code(code: "NodeCode") -> Subject:
     """Return whose `code` it is, and its version."""
     reference = code.reference
     if code.language == "C++":
-        folder = f"{code.name}/"
-        return Subject("user", folder, reference, f"your folder {folder} ({reference})")
+        return _subject_of_solution(code)
     if code.sources is None:
         return Subject("user", code.name, reference, f"your class {code.name} ({reference})")
     file = f"{code.name}.py"
@@ -70,6 +70,15 @@ def subject_of_code(code: "NodeCode") -> Subject:
         text = f"your file {file} ({reference}), a copy of the example"
         return Subject("user", file, reference, text)
     return Subject("example", file, reference, f"Ringscope's example {file} ({reference})")
+
+
+def _subject_of_solution(code: "NodeCode") -> Subject:
+    path = code._solution_path
+    name = code.name if path is None else blank_unprintable(basename(normpath(path)))
+    # A zip often lies beside a folder of the same name, which has newer code.
+    if path is not None and path.is_file():
+        return Subject("user", name, code.reference, f"your file {name} ({code.reference})")
+    return Subject("user", f"{name}/", code.reference, f"your folder {name}/ ({code.reference})")
 
 
 @lru_cache(maxsize=64)

@@ -195,8 +195,8 @@ def test_grade_says_that_a_pinned_version_is_not_the_current_one(file: Path, ser
 
     [first] = grade("mood")["subjects"]
     save(file, "calm", "cheerful")
-    assert "not the file's current version" in grade(first["reference"])["summary"]
-    assert "current version" not in grade("mood")["summary"]
+    assert "an earlier version of your file mood.py" in grade(first["reference"])["summary"]
+    assert "earlier version" not in grade("mood")["summary"]
 
 
 def test_second_upload_with_a_shipped_name_says_that_it_replaces_the_first(served) -> None:

@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from ringscope.course.campaign import sections_by_scenario, with_sections
 from ringscope.course.official import TESTS, course_test
-from ringscope.course.report import Report, Section
+from ringscope.course.report import Check, Report, Section
 from ringscope.course.run_verdict import check_submission
 from ringscope.course.verdict import HAND_IN
 from ringscope.grader.causes import defects
@@ -40,7 +40,7 @@ from ringscope.grader.confirming.official_runs import (
     pad_seeds,
 )
 from ringscope.grader.confirming.result import Confirmation
-from ringscope.grader.confirming.verdict import Evidence, decide_verdict
+from ringscope.grader.confirming.verdict import _SAVED_MESSAGE, Evidence, decide_verdict
 from ringscope.grader.programs.machine_failures import GraderError
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
@@ -87,6 +87,10 @@ class Confirmed(NamedTuple):
 
 class _ImpossibleError(Exception):
     """Raised if the solution cannot be run with the course's driver. The message says why."""
+
+
+class _FolderChangedError(_ImpossibleError):
+    """Raised if the solution's folder no longer has the code that the live runs have used."""
 
 
 def confirm(
@@ -220,6 +224,8 @@ class Confirmer:
                 # Only the live runs remain, and they have used the student's framework.
                 _, undone, remaining = restore_framework(cast(NodeSources, self._code.sources))
                 self._suspect([edit for edit in (*remaining, *undone) if edit.can_change_runs])
+                # Official runs might have failed, so a save must not turn the grade into a pass.
+                self._evidence._was_saved = isinstance(error, _FolderChangedError | ScenarioError)
         yield self._conclude()
 
     def _is_advice_enough(self) -> bool:
@@ -235,13 +241,16 @@ class Confirmer:
         name = self._graded[0].capabilities.name
         replaced = f"{name}.make", name + HAND_IN
         others = [check for check in report.properties if check.id not in replaced]
-        return replace(report, properties=[*check_submission(name, self._evidence.review), *others])
+        checks = check_submission(name, self._evidence.review)
+        if self._evidence._was_saved and not checks:
+            checks = [Check(name + HAND_IN, f"Submission of {name}", 0, 0, None, _SAVED_MESSAGE)]
+        return replace(report, properties=[*checks, *others])
 
     def _examine(self, files: Files) -> Iterator[Confirmed]:
         yield self._progress()
         with SeededProgram(files, self._jobs) as program:
             if read_solution(program.sources, set()) != self._code.sources:
-                raise _ImpossibleError("the folder has changed since it was graded")
+                raise _FolderChangedError("the folder has changed since it was graded")
             sources = read_solution(program.sources, set(), _DRIVER_FILES)
             program.has_real_time = _measures_time(sources)
             restored = self._build(program, restore_framework(sources))

@@ -2,7 +2,7 @@
 
 1. A proven obstacle to submission fails.
 2. An official run that loses points fails.
-3. A suspected obstacle leaves the solution "Not confirmed", which is no pass.
+3. A suspected obstacle, or a save during the grading, gives "Not confirmed", which is no pass.
 4. If official runs are impossible, the live runs decide, and the verdict says so.
 5. Otherwise the solution has passed.
 """
@@ -14,6 +14,8 @@ from ringscope.grader.confirming.official_runs import OfficialRuns
 from ringscope.grader.confirming.result import Confirmation, ConfirmationState
 from ringscope.nodes.cpp.review import Review
 
+_SAVED_MESSAGE = "The folder has changed during the grading, so grade it again."
+
 
 @dataclass
 class Evidence:
@@ -23,12 +25,14 @@ class Evidence:
         review: The obstacles to submission that the compiler and the official build have shown.
         why_not_run: Why official runs were impossible, or "".
         notes: Hints for the student, which do not affect the verdict.
+        _was_saved: Whether the student has changed the folder between the live and official runs.
     """
 
     review: Review
     official: OfficialRuns = field(default_factory=OfficialRuns)
     why_not_run: str = ""
     notes: Sequence[str] = ()
+    _was_saved: bool = False
 
 
 def decide_verdict(evidence: Evidence) -> Confirmation:
@@ -47,6 +51,8 @@ def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
         return "failed", "The submitted files do not build, so the course gives 0 points."
     if official.failures:
         return "failed", f"With the course's driver, {official.describe_failures()}."
+    if evidence._was_saved:
+        return "unconfirmed", _SAVED_MESSAGE
     if obstacle:
         return "unconfirmed", "The course may give fewer points than your folder earns here."
     if evidence.why_not_run:

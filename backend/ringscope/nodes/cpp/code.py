@@ -96,7 +96,7 @@ class CppCode(NodeCode):
         self._kinds = gossip_kinds, store_kinds if has_store else []
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return from_sources, (self.name, self._sources)
+        return from_sources, (self.name, self._sources), {"_solution_path": self._solution_path}
 
     @property
     def kinds(self) -> tuple[Sequence[str], Sequence[str]]:

@@ -1,6 +1,6 @@
 """Jobs that grade scenarios over a range of seeds in a worker process."""
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -8,7 +8,6 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course._result import describe_result
-from ringscope.course._subject import Subject, subject_of
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Report
 from ringscope.course.verdict import summary_of, verdict_of
@@ -144,7 +143,7 @@ class GradingJobs(Jobs[Grading]):
         names = [scenario.name for scenario in scenarios]
         nodes = list(dict.fromkeys(scenario.code.name for scenario in scenarios if scenario.code))
         grading = Grading(new_id(), "running", f"{first}-{last}", names, 0, runs, (), nodes=nodes)
-        subjects = list(dict.fromkeys(map(subject_of, scenarios)))
+        subjects = list(dict.fromkeys(map(self._library._describe_subject, scenarios)))
         grading = replace(grading, subjects=subjects, replaced_scenarios=replaced)
         try:
             self._storage.save_grading(grading)
@@ -162,8 +161,7 @@ class GradingJobs(Jobs[Grading]):
             return worker.run(confirm_reports(texts, reports, folders))
 
         results = self._workers.results_in_turn(worker, grade_seeds(texts, first, last))
-        outdated = self._library._list_outdated(scenarios)
-        return self._launch(grading, _states(grading, results, decide, outdated), worker.close)
+        return self._launch(grading, _states(grading, results, decide), worker.close)
 
     def check_count(self, scenarios: int) -> None:
         """Raise `ProblemError` if this number of scenarios is too large for one grading."""
@@ -204,14 +202,13 @@ class GradingJobs(Jobs[Grading]):
 
 
 def _states(
-    grading: Grading,
-    reports: Iterator[Report],
-    decide: Callable[[Sequence[Report]], Decided],
-    outdated: Collection[str],
+    grading: Grading, reports: Iterator[Report], decide: Callable[[Sequence[Report]], Decided]
 ) -> Iterator[Grading]:
+    # Only this process knows the files that the user's code came from.
+    served = {subject.reference: subject for subject in grading.subjects if subject.kind == "user"}
     for report in reports:
         done = grading.done + len(grading.scenarios)
-        subjects = [_mark_if_outdated(subject, outdated) for subject in report.subjects]
+        subjects = [served.get(subject.reference, subject) for subject in report.subjects]
         report = replace(report, subjects=subjects, replaced_scenarios=grading.replaced_scenarios)
         reports_so_far = (*grading.reports, report)
         grading = replace(grading, done=done, reports=reports_so_far, subjects=report.subjects)
@@ -224,13 +221,6 @@ def _states(
     yield replace(
         grading, reports=tuple(decided.reports), verdict=verdict, summary=summary, answers=answers
     )
-
-
-def _mark_if_outdated(subject: Subject, outdated: Collection[str]) -> Subject:
-    # A saved scenario pins its version, and the digest alone does not show that the file differs.
-    if subject.kind == "user" and subject.reference in outdated:
-        return replace(subject, text=f"{subject.text}, which is not the file's current version")
-    return subject
 
 
 def _common_seed_range(scenarios: Sequence[Scenario]) -> tuple[int, int]:

@@ -2,7 +2,7 @@
 
 import ast
 import re
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import AbstractContextManager, suppress
 from functools import lru_cache
 from itertools import chain, count, product
@@ -13,6 +13,7 @@ from unicodedata import normalize
 from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.course._subject import Subject, subject_of
 from ringscope.intake import clean_name
 from ringscope.nodes.loading.code import reference_of
 from ringscope.nodes.loading.files import read_source
@@ -212,14 +213,15 @@ class ScenarioLibrary:
             replaced.append(f"the {origin} {name!r} until you delete this upload")
         return f"replaces {', and '.join(replaced)}" if replaced else None
 
-    def _list_outdated(self, scenarios: Iterable[Scenario]) -> set[str]:
-        """Return the references of the code in `scenarios` whose served file has changed since."""
-        outdated = set()
-        for code in filter(None, (scenario.code for scenario in scenarios)):
-            current = self._served.find_code(code.name) if self._served else None
-            if current and current.reference != code.reference:
-                outdated.add(code.reference)
-        return outdated
+    def _describe_subject(self, scenario: Scenario) -> Subject:
+        """Return the code that `scenario` runs, and say so if its served file has changed since."""
+        subject = subject_of(scenario)
+        if self._served is None or scenario.code is None or subject.kind != "user":
+            return subject
+        current = self._served.find_code(scenario.code.name)
+        if current is None or current.reference == subject.reference:
+            return subject
+        return replace(subject, text=f"an earlier version of {subject.text}")
 
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario. Raises `ProblemError` if `name` is not an upload."""
