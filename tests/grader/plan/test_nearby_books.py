@@ -16,7 +16,7 @@ from tests.grader.plan.examples import (
     write,
     write_table,
 )
-from tests.grader.reports.examples import sheet_of, work_of
+from tests.grader.reports.examples import DEE, sheet_of, work_of
 
 from ringscope.grader import Correction, FoundClass, IntakeError, NearbyBooks, Submission
 from ringscope.grader.reports.nearby_books import check_same_assignment, preview_class
@@ -159,3 +159,10 @@ def test_invalid_table_of_another_book_is_an_error_only_for_its_assignment():
     assert nearby().find_omitted(None, MP2) is None
     with pytest.raises(IntakeError, match="in the grade book older-grades"):
         nearby().find_omitted(None, MP1)
+
+
+def test_download_continues_the_book_that_has_most_of_its_students():
+    save_book("class-grades", sheet_of(work_of(ANN, 60), work_of(BOB, 60)))
+    save_book("class-mp2-grades", sheet_of(work_of(CY, 60), work_of(DEE, 60)))
+    after_move = sheet_of(work_of(BOB, 60), work_of(CY, 60), work_of(DEE, 60))
+    assert nearby().choose(after_move).folder == Path("class-mp2-grades")

@@ -8,6 +8,7 @@ from tests.grader.reports.examples import (
     CY,
     DEE,
     TEAM,
+    points_of,
     program_of,
     roster_of,
     sheet_of,
@@ -24,6 +25,7 @@ from ringscope.grader import (
     StoredBook,
 )
 from ringscope.grader.reports.earlier_grading import ChangedGrade
+from ringscope.intake import Enrolled, Roster, Student
 
 CORRECTION = Correction("Ann", 70, "seen", "mp2", 90)
 
@@ -60,7 +62,8 @@ def test_old_correction_does_not_hide_changed_points_if_the_work_was_not_recorde
     sheet = sheet_of(work_of(ANN, 90, work="new"), corrections=[CORRECTION])
     unrecorded = replace(earlier, digests=())
     assert earlier.list_changed_grades(sheet) == []
-    assert unrecorded.list_changed_grades(sheet) == [ChangedGrade("Ann (1)", "mp2", 60, 90)]
+    change = ChangedGrade("Ann (1)", "mp2", 60, 90, is_corrected=True)
+    assert unrecorded.list_changed_grades(sheet) == [change]
     assert replace(unrecorded, corrections=()).list_changed_grades(sheet) == []
 
 
@@ -116,6 +119,42 @@ def test_correction_is_missed_without_its_student_unless_this_is_another_section
     earlier = EarlierGrading.of(class_of(ANN, BOB, roster=roster, corrections=[CORRECTION]))
     assert earlier.list_omitted(class_of(BOB, roster=roster)) == [CORRECTION]
     assert earlier.list_omitted(class_of(CY, roster=roster)) == []
+
+
+@pytest.mark.parametrize("is_recorded", [True, False])
+@pytest.mark.parametrize("student", ["Ann", "Ann (1)", "ann"])
+def test_correction_is_missed_after_its_student_has_changed_her_name(student, is_recorded):
+    row = replace(CORRECTION, student=student)
+    earlier = EarlierGrading.of(class_of(ANN, BOB, corrections=[row]))
+    if not is_recorded:
+        earlier = replace(earlier, owners={})
+    renamed = Student("Zoe", ANN.id, "Canvas")
+    [omitted] = earlier.list_omitted(class_of(renamed, BOB))
+    applied = class_of(renamed, BOB, corrections=[omitted])
+    assert points_of(applied, renamed) == {"mp2": CORRECTION.points}
+    assert earlier.list_omitted(applied) == []
+
+
+@pytest.mark.parametrize("later", [{"group": "Blue"}, None])
+@pytest.mark.parametrize("student", ["Red", "a17"])
+def test_correction_is_missed_if_its_group_or_login_is_no_longer_on_the_roster(student, later):
+    def roster(**fields):
+        return Roster([Enrolled("Ann", "1", **fields), Enrolled("Bob", "2")], "Canvas")
+
+    row = replace(CORRECTION, student=student)
+    first = class_of(ANN, BOB, roster=roster(group="Red", aliases=["a17"]), corrections=[row])
+    sheet = class_of(ANN, BOB, roster=later and roster(**later))
+    assert EarlierGrading.of(first).list_omitted(sheet) == [replace(row, student="Ann (1)")]
+
+
+@pytest.mark.parametrize(("work", "is_missed"), [("old", True), ("other", False)])
+def test_correction_is_missed_if_its_work_is_in_a_renamed_folder(work, is_missed):
+    def folders(name, work, **choices):
+        works = work_of(Student(name, "", ""), 60, work=work), work_of(BOB, 60, work="bob")
+        return sheet_of(*works, **choices)
+
+    earlier = EarlierGrading.of(folders("Ann", "old", corrections=[CORRECTION]))
+    assert bool(earlier.list_omitted(folders("Zoe", work))) == is_missed
 
 
 def test_correction_with_other_points_is_listed_as_changed():

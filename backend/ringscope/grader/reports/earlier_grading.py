@@ -20,12 +20,14 @@ from ringscope.intake import label_of
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
 _Value = TypeVar("_Value")
+_STILL_CORRECTED = " (but the old correction still counts)"
 
 
 class ChangedGrade(msgspec.Struct, frozen=True):
     """The points that a student's work earned in an earlier grading and in the current one.
 
     `is_resubmitted` is true if the two gradings are known to be of different work.
+    `is_corrected` is true if an older correction still replaces the points.
     """
 
     student: str
@@ -33,6 +35,7 @@ class ChangedGrade(msgspec.Struct, frozen=True):
     before: int | float
     after: int | float
     is_resubmitted: bool = False
+    is_corrected: bool = False
 
     @property
     def is_routine(self) -> bool:
@@ -44,7 +47,7 @@ def describe_changed_grades(changes: Sequence[ChangedGrade], earlier: str) -> st
     """Return a warning about `changes`. `earlier` names the grading that they are compared with."""
     listed = [
         f"{change.student} from {change.before:g} to {change.after:g} "
-        f"in {change.assignment.upper()}"
+        f"in {change.assignment.upper()}{_STILL_CORRECTED if change.is_corrected else ''}"
         for change in sorted(changes, key=lambda change: change.after - change.before)
     ]
     return blank_unprintable(
@@ -71,6 +74,8 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         absent: How many of `students` are only on the roster. They come last.
         earned: The points of each of `students` before any correction, if they were not in doubt.
         digests: The work of each of `students`. Releases up to 0.13 did not record it.
+        owners: For the `student` of each correction, the indexes in `students` that it has meant.
+            A name, a login or a group may mean nobody later. Releases up to 0.13 did not record it.
     """
 
     maxima: Mapping[Assignment, int] = {}
@@ -79,6 +84,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
     absent: int = 0
     earned: Sequence[Mapping[Assignment, int | float]] = ()
     digests: Sequence[Mapping[Assignment, str]] = ()
+    owners: Mapping[str, Sequence[int]] = {}
 
     @classmethod
     def of(cls, sheet: MarkSheet) -> "EarlierGrading":
@@ -87,9 +93,14 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         absent = len(sheet.everybody) - len(sheet.marks)
         earned = [_collect_earned(sheet, mark) for mark in sheet.everybody]
         digests = []
-        for mark in sheet.everybody:
+        owners = defaultdict(list)
+        for index, mark in enumerate(sheet.everybody):
             digests.append({kind: mark.compute_digest(kind) for kind in maxima})
-        return cls(maxima, _list_students(sheet), sheet.bound_corrections, absent, earned, digests)
+            rows = sheet.decisions.of.get(mark.who, {}).values()
+            for student in dict.fromkeys(row.student for row in rows):
+                owners[student].append(index)
+        students = _list_students(sheet)
+        return cls(maxima, students, sheet.bound_corrections, absent, earned, digests, dict(owners))
 
     def has_same_results(self, other: "EarlierGrading") -> bool:
         """Return whether `other` has the same submitters, work and points before corrections.
@@ -125,10 +136,11 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
         One shared student is not enough, because a student can repeat the course.
         """
+        return 2 * self._count_shared(sheet) >= min(len(sheet.everybody), len(self.students))
+
+    def _count_shared(self, sheet: MarkSheet) -> int:
         known = {name for names in self.students for name in names}
-        students = _list_students(sheet)
-        shared = sum(not known.isdisjoint(names) for names in students)
-        return 2 * shared >= min(len(students), len(self.students))
+        return sum(not known.isdisjoint(mark.names) for mark in sheet.everybody)
 
     def count_left_out(self, sheet: MarkSheet) -> int:
         """Return how many of the earlier submitters have no submission in `sheet`."""
@@ -155,9 +167,8 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                 if row and (digest or (row.student, row.points) not in corrected):
                     continue
                 is_resubmitted = digest not in ("", NO_WORK, mark.compute_digest(kind))
-                changes.append(
-                    ChangedGrade(label_of(mark.who), kind, before, after, is_resubmitted)
-                )
+                change = ChangedGrade(label_of(mark.who), kind, before, after, is_resubmitted)
+                changes.append(replace(change, is_corrected=row is not None))
         return changes
 
     def _match_students(self, sheet: MarkSheet) -> Iterator[tuple[PersonMark, int]]:
@@ -193,7 +204,9 @@ class EarlierGrading(msgspec.Struct, frozen=True):
     def _pair_corrections(self, sheet: MarkSheet) -> list[tuple[Correction, Correction | None]]:
         if not self.corrections or not self.is_same_class(sheet):
             return []
-        earlier = replace(sheet, choices=replace(sheet.choices, corrections=self.corrections))
+        # Later rows override earlier ones, so a row that still names its student comes last.
+        rows = [*self._list_renamed(sheet), *self.corrections]
+        earlier = replace(sheet, choices=replace(sheet.choices, corrections=rows))
         # Sections that are graded separately may share a roster, but they share no submitter.
         is_other_section = 0 < self.count_left_out(sheet) == len(self.students) - self.absent
         marks = sheet.marks if is_other_section else sheet.everybody
@@ -207,7 +220,47 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                 is_meant = old.assignment or kind in self.maxima
                 if is_meant and kind in sheet.assignments:
                     pairs.append((old, sheet.decisions.of.get(who, {}).get(kind)))
+        pairs += ((row, None) for row in self._list_for_renamed_work(sheet))
         return list(dict.fromkeys(pairs))
+
+    def _find_owners(self, row: Correction) -> Sequence[int]:
+        """Return the indexes of the earlier students that `row` was for."""
+        if row.student in self.owners:
+            return self.owners[row.student]
+        # The row is from an older release, or newer than the grading. It may be like "Ann (101)".
+        name, _, student_id = row.student.casefold().removesuffix(")").partition(" (")
+        wanted = {name, student_id} - {""}
+        students = enumerate(self.students)
+        return [index for index, names in students if wanted <= set(map(str.casefold, names))]
+
+    def _list_renamed(self, sheet: MarkSheet) -> list[Correction]:
+        """Return the corrections again, under the names that their students have in `sheet`."""
+        marks = {index: mark for mark, index in self._match_students(sheet)}
+        return [
+            replace(row, student=label_of(marks[index].who))
+            for row in self.corrections
+            for index in self._find_owners(row)
+            if index in marks
+        ]
+
+    def _list_for_renamed_work(self, sheet: MarkSheet) -> Iterator[Correction]:
+        """Yield the corrections whose student is gone, while a new student has the same work.
+
+        That is probably a renamed folder, but only staff can tell.
+        """
+        matches = {mark.who: index for mark, index in self._match_students(sheet)}
+        gone = set(range(len(self.digests))) - set(matches.values())
+        new_work = {
+            (kind, mark.compute_digest(kind))
+            for mark in sheet.marks
+            if mark.who not in matches and mark.who not in sheet.decisions.of
+            for kind in sheet.assignments
+            if mark.compute_digest(kind) not in ("", NO_WORK)
+        }
+        for row in self.corrections:
+            for index in gone.intersection(self._find_owners(row)):
+                if not new_work.isdisjoint(self.digests[index].items()):
+                    yield row
 
 
 def _collect_earned(sheet: MarkSheet, mark: PersonMark) -> dict[Assignment, int | float]:

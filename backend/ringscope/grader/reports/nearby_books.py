@@ -103,6 +103,8 @@ class NearbyBooks:
     def choose(self, sheet: MarkSheet) -> StoredBook:
         """Return the named book of the assignment and class of `sheet`, or else a new book."""
         candidates = [book for book in self.named if _can_continue(book, sheet)]
+        # After a student has moved to another section, the books of both sections may fit.
+        candidates.sort(key=lambda book: book.grading._count_shared(sheet), reverse=True)
         for book in candidates:
             if _has_same_assignments(book, sheet):
                 return book

@@ -181,7 +181,9 @@ def _list_omitted(
         maxima = {row.assignment: row.max or 0 for row in rows if row.assignment}
         known = replace(known, maxima={**maxima, **known.maxima}, corrections=rows)
         newer = replace(sheet.choices, corrections=[*omitted, *current])
-        omitted[:0] = known.list_omitted(replace(sheet, choices=newer))
+        # If a student was renamed, staff have declined the row under the new name.
+        missed = known.list_omitted(replace(sheet, choices=newer))
+        omitted[:0] = (row for row in missed if row not in declined)
         declined.update(stored.declined)
     return [row for row in omitted if row not in entered]
 
