@@ -82,6 +82,16 @@ def test_grading_that_stops_early_keeps_the_earlier_report_and_results(invoke, m
 
 @pytest.mark.slow
 @NEEDS_MAKE
+def test_kept_logs_of_a_program_that_no_longer_builds_get_a_warning(invoke: Invoke) -> None:
+    hand_in("ann")
+    command = "class/ann", "--runs", "1", "--keep", "worst"
+    assert "earlier version" not in invoke(*command).stderr
+    Path("class/ann/Makefile").write_text(BROKEN)
+    assert "earlier version" in invoke(*command).stderr
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
 def test_a_page_with_lost_points_says_how_to_watch_the_program(invoke: Invoke) -> None:
     hand_in("ann")
     hand_in("bob", "case $1 in *update*) exit 3;; esac\n" + PERFECT)

@@ -275,6 +275,8 @@ def grade_program(
             if folder and command.regrade:
                 folder.forget()
             graded = _grade(plan, options, jobs or usable_cores(), folder, form, file)
+        if command.keep is not None:
+            _warn_of_old_logs(command.keep, graded)
     exit_after_grading(context, graded.sets, has_problems=bool(graded.problems))
 
 
@@ -340,6 +342,16 @@ def _grade(
     if form != "text" and not is_streamed:
         BOOK_FORMATS[form](book, file)
     return book
+
+
+def _warn_of_old_logs(folder: Path, book: "GradeBook") -> None:
+    for grade in book.grades:
+        if not grade.built and any((folder / grade.name).glob("*.log")):
+            click.echo(
+                f"Warning: {grade.name} was not built, so the logs in {folder / grade.name} are "
+                "from an earlier version.",
+                err=True,
+            )
 
 
 def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
