@@ -1558,7 +1558,7 @@ export interface Section {
  *     summary: The outcome in words.
  *     check: The first failed check, or else the first undecided one. Null if the run passed.
  *     of_properties: The outcome if only the checked properties, such as linearizability, count.
- *         It ignores the points of the course's test.
+ *         It ignores the points of the course's test, but fails if the faults have shown a bug.
  *     fault_tolerance: Whether the peers have survived the faults of the run.
  *     tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
  *         stored, if the run cannot be repeated.
@@ -2083,6 +2083,7 @@ export interface Correction {
  * The points that a student's work earned in an earlier grading and in the current one.
  *
  * `is_resubmitted` is true if the two gradings are known to be of different work.
+ * `is_corrected` is true if an older correction still replaces the points.
  */
 export interface ChangedGrade {
   student: string;
@@ -2090,6 +2091,7 @@ export interface ChangedGrade {
   before: number;
   after: number;
   is_resubmitted: boolean;
+  is_corrected: boolean;
 }
 
 /**

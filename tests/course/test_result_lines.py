@@ -117,14 +117,9 @@ def test_a_violation_that_the_answer_on_faults_covers_is_not_repeated(fields, is
     assert ("Violated." in describe_result([failed])[1].detail) == is_repeated
 
 
-@pytest.mark.parametrize(
-    ("result", "passed", "has_warning"),
-    [("broken", True, True), ("broken", False, False), ("beyond_limits", True, False)],
-)
-def test_checks_that_miss_a_bug_say_so(result, passed, has_warning):
-    tolerance = faults(result, faults=ADDED.faults)
-    reports = [report(guarantee("code"), guarantee("progress", passed), tolerance=tolerance)]
-    assert ("do not cover the bug" in describe_result(reports)[1].detail) == has_warning
+@pytest.mark.parametrize(("result", "has_warning"), [("broken", True), ("beyond_limits", False)])
+def test_full_points_that_miss_a_bug_say_so(result, has_warning):
+    reports = [report(WON, tolerance=faults(result))]
     assert ("despite a bug" in describe_outcome(reports)) == has_warning
 
 
@@ -153,7 +148,7 @@ def test_a_single_answer_is_not_repeated_as_a_part(headlines, parts):
     [
         ("passed", "survived", [], ""),
         ("failed", "broken", [LOST], ""),
-        ("passed", "broken", [], "does not change the exit code"),
+        ("passed", "beyond_limits", [], "have shown no bug"),
         ("failed", "survived", [GREY, OPEN], "even if they do not apply"),
         ("failed", "survived", [GREY, LOST], "lost in the course's test"),
         ("undecided", "survived", [guarantee("progress", None)], "progress is not decided"),
@@ -190,7 +185,8 @@ def test_a_run_shows_its_answer_on_faults_if_it_has_faults_or_a_pass_would_hide_
     holds = [PropertySummary("progress", "holds", "", None, True)]
     verdict = RunVerdict.of(run, (EMPTY, Section.of([check])), holds, NodeErrors(), faults(result))
     assert [line.label for line in verdict.answers] == labels
-    assert (verdict.fault_tolerance, verdict.of_properties) == (result, "passed")
+    assert verdict.fault_tolerance == result
+    assert verdict.of_properties == ("failed" if result == "broken" else "passed")
     assert PROVISIONAL not in verdict.summary  # That note is only for C++.
     assert verdict.outcome == ("passed" if check.passed else "failed")
 

@@ -1,11 +1,15 @@
 """The audit finds damage that no client reads, wherever a store keeps its keys."""
 
+from xml.etree import ElementTree
+
 import pytest
 from tests.tolerance.conftest import report_on
 from tests.tolerance.stores import NO_REPAIR, WRONG_VALUE, Mirror, OneCopy, edited_node
 
 import ringscope as rs
-from ringscope.history.properties import judge_events
+from ringscope.course.campaign import grade_seed
+from ringscope.course.junit import grading_as_junit
+from ringscope.history.properties import judge_events, judge_run
 from ringscope.runs.engine import RunEngine
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
@@ -182,3 +186,15 @@ def test_a_store_has_not_survived_if_one_peer_no_longer_answers():
 def test_the_example_key_is_named_beside_its_own_state():
     text = describe_damage(KeyCounts(lost=1, returned=2, intact=3), "tea", "lost")
     assert text.startswith("1 of 6 keys is lost (see key tea), 2 are back")
+
+
+@pytest.mark.parametrize(("timeline", "outcome"), [(AMNESIA, "failed"), ("AT 30 FAIL 1", "passed")])
+def test_damage_that_only_the_audit_finds_fails_the_verdict_and_junit(timeline, outcome):
+    run = rs.run(f"{TWO_KEYS}AT 25 READ jam VIA 3\n{timeline}", node=Mirror)
+    assert not [
+        summary for summary in judge_run(run.scenario, run.scenario.seed) if not summary.kept
+    ]
+    assert (run.verdict.outcome, run.verdict.of_properties) == (outcome, outcome)
+    report = grade_seed([run.scenario], run.scenario.seed)
+    junit = ElementTree.fromstring(grading_as_junit([report]))
+    assert (junit.get("verdict"), junit.get("failures")) == (outcome, str(int(outcome == "failed")))

@@ -13,7 +13,6 @@ from tests.server.conftest import (
     stored,
 )
 from tests.tolerance.conftest import verdict_on
-from tests.tolerance.stores import OneCopy
 
 import ringscope as rs
 from ringscope.cli import main
@@ -50,15 +49,6 @@ def test_all_interfaces_give_the_same_answers_and_changed_premises(client, tmp_p
     printed = json.loads(CliRunner().invoke(main, ["grade", str(path), "--json"]).stdout)
     for report in printed, graded["reports"][0], live:
         assert changed_checks(report["mp1"]) == ["single.completeness", "single.accuracy"]
-
-
-def test_a_bug_that_only_the_audit_finds_is_not_summarised_as_a_bare_pass():
-    lines = "AT 30 FAIL 1\nAT 40 RESTART 1\nAT 120 CREATE a b\nAT 130 READ a"
-    verdict = verdict_on(TEA, lines, node=OneCopy)
-    assert (verdict.outcome, verdict.fault_tolerance) == ("passed", "broken")
-    assert verdict.summary.split()[0] == "Passed"
-    assert verdict.tolerance.headline in verdict.summary
-    assert [line.label for line in verdict.answers] == ["Faults", "Guarantees"]
 
 
 @pytest.mark.slow

@@ -323,9 +323,7 @@ def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
     worst = min(deciding, key=lambda run: rank_of(run.verdict.fault_tolerance))
     if worst.verdict.tolerance and worst.verdict.answers[0].label == "Faults":
         if of_properties == "passed" and overall != "passed":
-            click.echo(
-                "Exit code 0: only the properties count for it, not the faults or the points."
-            )
+            click.echo("Exit code 0: only the properties count for it, not the points.")
             return
         unproven = [prop for prop in worst.properties if not prop.passed]
         tested = [prop for prop in unproven if not prop.is_unchecked]
@@ -467,6 +465,8 @@ def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
     if found := violated(worst):
         click.echo(f"Worst seed: {worst.seed} violates {', '.join(prop.name for prop in found)}")
         click.echo(found[0].text)
+    elif outcome == "failed" and worst.verdict.tolerance:
+        click.echo(f"Worst seed: {worst.seed}. {worst.verdict.tolerance.text}")
     else:
         click.echo(
             f"Worst seed: {worst.seed}. Some properties are still undecided at the end of its run."

@@ -123,8 +123,6 @@ def _describe_checks(reports: Sequence[Report]) -> ResultLine:
     failed = [describe_check(report, check) for check in _list_unexplained(report)]
     if not graded:
         detail = failed[:1] if deciding_check(report) else list_notes(reports)
-        if _is_broken(report) and all(check.passed is not False for check in report.properties):
-            detail.insert(0, "These checks do not cover the bug.")
         return ResultLine("Guarantees", _count_guarantees(report) + seed, " ".join(detail))
     points = f"{sum(check.points for check in graded)} of {sum(check.max for check in graded)}"
     headline = ", ".join([points + seed, *count_lost_checks(graded)])
@@ -132,15 +130,12 @@ def _describe_checks(reports: Sequence[Report]) -> ResultLine:
     return ResultLine("Course points", headline, reasons, brief=_count_passed_checks(graded))
 
 
-def _is_broken(report: Report) -> bool:
-    return any(tolerance.result == "broken" for tolerance in report.tolerance.values())
-
-
 def _list_unexplained(report: Report) -> Iterator[Check]:
     """Yield the lost checks that neither a changed premise nor the answer on faults covers."""
     covered = set(report.unchecked)
     for scenario, tolerance in report.tolerance.items():
-        covered.update(f"{scenario}.{name}" for name in (*tolerance.exempt, tolerance.guarantee))
+        names = *tolerance.exempt, tolerance.guarantee, "survival"
+        covered.update(f"{scenario}.{name}" for name in names)
     for check in all_checks(report):
         if not (check.passed or check.changed_premise or check.id in covered):
             yield check
@@ -193,7 +188,7 @@ def explain_outcome(
     if (outcome, tolerance.result) in (("passed", "survived"), ("failed", "broken")):
         return ""
     if outcome == "passed":
-        return "no check has failed, and the answer on faults does not change the exit code"
+        return "no check has failed, and the faults have shown no bug"
     deciding = [check for check in lost if check.passed is False] or lost
     graded = [check for check in deciding if check.max]
     if graded and all(check.changed_premise for check in graded):

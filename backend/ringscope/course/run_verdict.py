@@ -54,7 +54,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
         summary: The outcome in words.
         check: The first failed check, or else the first undecided one. Null if the run passed.
         of_properties: The outcome if only the checked properties, such as linearizability, count.
-            It ignores the points of the course's test.
+            It ignores the points of the course's test, but fails if the faults have shown a bug.
         fault_tolerance: Whether the peers have survived the faults of the run.
         tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
             stored, if the run cannot be repeated.
@@ -91,6 +91,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
         report = _with_tolerance(run, run_report(run, points, properties, errors), tolerance)
         lacking = lacking_evidence(run.scenario, properties)
         alone = _with_properties(Report(run.seed, EMPTY, EMPTY), run.name, properties, lacking)
+        alone = _fail_if_broken(run.name, alone, tolerance)
         summary = summary_of([report])
         answers = describe_result([report])
         is_cpp_test = run.scenario.capabilities.is_remote and course_test(run.scenario)
@@ -144,8 +145,21 @@ def _with_tolerance(run: RunInputs, report: Report, tolerance: ToleranceReport |
     has_faults = any(isinstance(action, Fault) for action in (*run.scenario.timeline, *run.actions))
     is_harmed = tolerance.result in ("broken", "beyond_limits")
     if has_faults or (is_harmed and verdict_of([report]) == "passed"):
-        return replace(report, tolerance={run.name: tolerance})
-    return report
+        report = replace(report, tolerance={run.name: tolerance})
+    # The verdict on an unchanged test is the course's own.
+    return _fail_if_broken(run.name, report, tolerance) if counts_properties(run) else report
+
+
+def _fail_if_broken(name: str, report: Report, tolerance: ToleranceReport | None) -> Report:
+    """Add a failed check to `report` if `tolerance` has measured a bug that no other check shows.
+
+    For example, the audit finds a lost key that no client has read again.
+    """
+    if tolerance is None or tolerance.result != "broken" or verdict_of([report]) == "failed":
+        return report
+    title = f"Survival in {name}"
+    check = Check(f"{name}.survival", title, 0, 0, False, tolerance.text, tick=tolerance.tick)
+    return replace(report, properties=[*report.properties, check])
 
 
 def counts_properties(run: RunInputs) -> bool:
