@@ -2083,7 +2083,6 @@ export interface Correction {
  * The points that a student's work earned in an earlier grading and in the current one.
  *
  * `is_resubmitted` is true if the two gradings are known to be of different work.
- * `is_corrected` is true if an older correction still replaces the points.
  */
 export interface ChangedGrade {
   student: string;
@@ -2091,7 +2090,6 @@ export interface ChangedGrade {
   before: number;
   after: number;
   is_resubmitted: boolean;
-  is_corrected: boolean;
 }
 
 /**
@@ -5096,12 +5094,14 @@ export interface RunExperimentBody {
  * Change how the grades of a class are exported or corrected, and return the updated grades.
  *
  * Give the assignments to export, their columns in Canvas, and the manual corrections. They
- * replace all earlier choices.
+ * replace all earlier choices. Pass the choices that you have read as `previous`, so that the
+ * request fails with 409 if somebody has changed them since.
  */
 export interface ChooseForClassBody {
   assignments?: readonly ("mp1" | "mp2")[];
   columns?: readonly string[];
   corrections?: readonly Correction[];
+  previous?: StaffChoices | null;
 }
 
 /**

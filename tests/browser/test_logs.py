@@ -361,6 +361,16 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     assert saved.value.path().read_text().replace('"', "") == table
     page.unroute(address)
 
+    # This page does not undo a correction from another window.
+    choices = page.url.replace("/grade/", "/api/grade-log/") + "/choices"
+    stored = page.request.get(choices.removesuffix("/choices")).json()["sheet"]["choices"]
+    other = {"student": "102", "points": 5, "reason": "late"}
+    assert page.request.post(choices, data=stored | {"corrections": [other]}).ok
+    with page.expect_response(choices) as refused:
+        page.get_by_role("button", name="Undo the correction for Ann").click()
+    assert refused.value.status == 409
+    assert page.request.post(choices, data=stored).ok
+
     visit(page, "/grade")
     drop(page, files | {"corrections.csv": saved.value.path().read_bytes()})
     confirm(page)

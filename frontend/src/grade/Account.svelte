@@ -17,7 +17,7 @@
   /** Put the `replacements` in the place of the correction `old`. */
   function replace(old: Correction, ...replacements: Correction[]) {
     const rows = corrections.flatMap((row) => (row === old ? replacements : [row]));
-    chooseForClass(grading.id, { ...grading.sheet!.choices, corrections: rows }).then(onchange, showFailure);
+    chooseForClass(grading.id, grading.sheet!.choices, { corrections: rows }).then(onchange, showFailure);
   }
 </script>
 

@@ -39,7 +39,7 @@
   /** Send changed corrections or export settings to the server. Resolves to false, with a toast, if that fails. */
   async function choose(choices: Partial<StaffChoices>): Promise<boolean> {
     try {
-      onchange(await chooseForClass(id, { ...sheet!.choices, ...choices }));
+      onchange(await chooseForClass(id, sheet!.choices, choices));
       return true;
     } catch (error) {
       showToast((error as Error).message, "Not changed", "bad");

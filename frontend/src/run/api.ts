@@ -327,9 +327,12 @@ export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log
 export const deleteGrading = (id: string): Promise<null> =>
   call(`/grade-log/${encodeURIComponent(id)}`, { method: "DELETE" });
 export const listClasses = (): Promise<ClassList> => call("/classes");
-/** Replace the staff's decisions about the graded class `id`, and return the updated grading. */
-export const chooseForClass = (id: string, choices: StaffChoices): Promise<LogGrading> =>
-  post(`/grade-log/${encodeURIComponent(id)}/choices`, choices);
+/** Change the staff's decisions about the class `id`. It fails if somebody else has changed the `previous` ones. */
+export const chooseForClass = (
+  id: string,
+  previous: StaffChoices,
+  changes: Partial<StaffChoices>,
+): Promise<LogGrading> => post(`/grade-log/${encodeURIComponent(id)}/choices`, { ...previous, ...changes, previous });
 /** Apply or decline the corrections of earlier uploads that the class `id` lacks, and return the updated grading. */
 export const settleOmitted = (id: string, decision: "apply" | "decline"): Promise<LogGrading> =>
   post(`/grade-log/${encodeURIComponent(id)}/omitted`, { decision });

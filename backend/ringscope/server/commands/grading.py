@@ -311,15 +311,17 @@ def choose_for_class(
     assignments: Annotated[Sequence[Assignment], Meta(max_length=2)] = (),
     columns: Annotated[Sequence[Column], Meta(max_length=2)] = (),
     corrections: Sequence[Correction] = (),
+    previous: StaffChoices | None = None,
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Change how the grades of a class are exported or corrected, and return the updated grades.
 
     Give the assignments to export, their columns in Canvas, and the manual corrections. They
-    replace all earlier choices.
+    replace all earlier choices. Pass the choices that you have read as `previous`, so that the
+    request fails with 409 if somebody has changed them since.
     """
     columns = [column for column in columns if column]
     choices = StaffChoices(assignments, columns, corrections)
-    return server.log_gradings.choose(grading, choices, server.caller)
+    return server.log_gradings.choose(grading, choices, server.caller, previous)
 
 
 @rest("POST /api/grade-log/<grading>/omitted", open_to="owner")

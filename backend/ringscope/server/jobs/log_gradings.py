@@ -20,12 +20,12 @@ from ringscope.server.jobs.omitted_corrections import (
 )
 from ringscope.server.jobs.proposals import propose
 from ringscope.server.jobs.reports import SMALL_REPORT_BYTES
-from ringscope.server.jobs.staff_choices import apply_choices
+from ringscope.server.jobs.staff_choices import _CHANGED_MEANWHILE_MESSAGE, apply_choices
 from ringscope.server.jobs.task import Task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import ProblemError, invalid, not_found
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.database import DamagedDataError
 from ringscope.server.storage.library import ScenarioLibrary
@@ -196,17 +196,21 @@ class LogGradings:
         return found
 
     def choose(
-        self, grading: str, choices: StaffChoices, caller: Caller | None = None
+        self,
+        grading: str,
+        choices: StaffChoices,
+        caller: Caller | None = None,
+        previous: StaffChoices | None = None,
     ) -> GzippedGrading:
         """Replace the staff's choices, such as corrections, and return the updated grades.
 
         New corrections are offered to the later uploads that `caller` may list. Raises
-        `ProblemError` if the grading does not exist or is not of a class, or if the choices are
-        invalid.
+        `ProblemError` if the grading does not exist or is not of a class, if the choices are
+        invalid, or if `previous` is given and differs from the stored choices.
         """
         content = self.find(grading).content
         book = self._storage.book(grading)
-        updated = self._update(apply_choices(content, book, choices), content)
+        updated = self._update(apply_choices(content, book, choices, previous), content)
         classes = [stored.id for stored in self._storage.classes.list_for(caller or Caller())]
         if grading not in classes:
             return updated
@@ -233,6 +237,9 @@ class LogGradings:
 
     def _update(self, work: Task[GradedUpload], content: bytes) -> GzippedGrading:
         [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT_BYTES)
+        # Another request may have changed the class while the task ran.
+        if self.find(graded.id).content != content:
+            raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
         self._storage.replace(graded)
         return GzippedGrading(graded.id, graded.content)
 

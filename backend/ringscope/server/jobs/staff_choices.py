@@ -29,11 +29,15 @@ from ringscope.grader import (
 from ringscope.intake import Roster, read_roster
 from ringscope.phrasing import blank_unprintable
 from ringscope.server.jobs.task import TaskContext, task
-from ringscope.server.problems import invalid
+from ringscope.server.problems import conflict, invalid
 from ringscope.server.storage.class_summary import summarize_class
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire.submissions import CorrectedWork, LogGrading, LogSetGrade
 
+_CHANGED_MEANWHILE_MESSAGE = (
+    "this class was changed in another window, or by somebody else; reload it, and then repeat "
+    "your change"
+)
 _GRADES_DIFFER_MESSAGE = (
     "the members of this group have different grades; ask the course staff for the link to your "
     "own grade"
@@ -71,14 +75,23 @@ def uploaded_tables(
 
 @task("logs")
 def apply_choices(
-    context: TaskContext, content: bytes, stored_book: bytes, choices: StaffChoices
+    context: TaskContext,
+    content: bytes,
+    stored_book: bytes,
+    choices: StaffChoices,
+    previous: StaffChoices | None = None,
 ) -> Iterator[GradedUpload]:
     """Yield a stored grading again, with the staff's choices replaced by `choices`.
 
     `content` is a `LogGrading` and `stored_book` is a `GradeBook`, both as gzipped JSON.
-    `stored_book` is empty if logs were graded and not programs.
+    `stored_book` is empty if logs were graded and not programs. Raises `ProblemError` if the stored
+    choices differ from `previous`, unless that is None.
     """
-    yield with_choices(*load_class(content, stored_book), choices)
+    grading, book = load_class(content, stored_book)
+    assert grading.sheet is not None
+    if previous and msgspec.json.encode(previous) != msgspec.json.encode(grading.sheet.choices):
+        raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
+    yield with_choices(grading, book, choices)
 
 
 def load_class(content: bytes, stored_book: bytes) -> tuple[LogGrading, GradeBook | None]:
