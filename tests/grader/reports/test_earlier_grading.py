@@ -23,6 +23,7 @@ from ringscope.grader import (
     GradeBook,
     StaffChoices,
     StoredBook,
+    remember,
 )
 from ringscope.grader.reports.earlier_grading import ChangedGrade
 from ringscope.intake import Enrolled, Roster, Student
@@ -62,9 +63,28 @@ def test_old_correction_does_not_hide_changed_points_if_the_work_was_not_recorde
     sheet = sheet_of(work_of(ANN, 90, work="new"), corrections=[CORRECTION])
     unrecorded = replace(earlier, digests=())
     assert earlier.list_changed_grades(sheet) == []
-    change = ChangedGrade("Ann (1)", "mp2", 60, 90, is_corrected=True)
-    assert unrecorded.list_changed_grades(sheet) == [change]
+    assert unrecorded.list_changed_grades(sheet) == [ChangedGrade("Ann (1)", "mp2", 60, 90)]
     assert replace(unrecorded, corrections=()).list_changed_grades(sheet) == []
+
+
+@pytest.mark.parametrize(("earned", "points"), [(60, 70), (90, None)])
+def test_correction_of_unrecorded_work_is_in_doubt_if_the_work_earns_other_points(earned, points):
+    earlier = replace(EarlierGrading.of(class_of(ANN, corrections=[CORRECTION])), digests=())
+    sheet = sheet_of(work_of(ANN, earned, work="new"), corrections=[CORRECTION])
+    first = replace(sheet, memory=earlier._recall_replaced_work(sheet))
+    repeated = replace(sheet, memory=remember(first))
+    assert points_of(first) == points_of(repeated) == {"mp2": points}
+    confirmed = replace(CORRECTION, work=("current",))
+    sheet = sheet_of(work_of(ANN, earned, work="new"), corrections=[confirmed], after=first)
+    assert points_of(sheet) == {"mp2": 70}
+
+
+def test_overridden_correction_is_for_the_work_that_staff_saw_too():
+    rows = [replace(CORRECTION, points=points) for points in (30, 40, 50)]
+    sheet = class_of(ANN, corrections=rows, after=class_of(ANN))
+    for count in 3, 2, 1:
+        sheet = sheet_of(work_of(ANN, 90, work="new"), corrections=rows[:count], after=sheet)
+        assert points_of(sheet) == {"mp2": None}
 
 
 def test_name_of_a_group_does_not_identify_a_member():

@@ -37,11 +37,12 @@ class SeenWork(msgspec.Struct, frozen=True, omit_defaults=True):
             return named
         return list(dict.fromkeys((*named, self.digest or current)))
 
-    def update(self, current: str, correction: Correction | None) -> "SeenWork":
-        """Return the state after a grading of the `current` work, with its `correction`."""
+    def update(self, current: str, *corrections: Correction | None) -> "SeenWork":
+        """Return the state after a grading of the `current` work, with its `corrections`."""
         corrected = dict(self.corrected)
-        if correction and current:
-            corrected[str(correction.points)] = self.list_accepted(correction, current)
+        for correction in corrections:
+            if correction and current:
+                corrected[str(correction.points)] = self.list_accepted(correction, current)
         return SeenWork(current, corrected)
 
 

@@ -20,14 +20,14 @@ from ringscope.intake import label_of
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
 _Value = TypeVar("_Value")
-_STILL_CORRECTED = " (but the old correction still counts)"
+#: The digest of work that is only known to differ from the current work.
+_UNKNOWN_WORK = "00000000"
 
 
 class ChangedGrade(msgspec.Struct, frozen=True):
     """The points that a student's work earned in an earlier grading and in the current one.
 
     `is_resubmitted` is true if the two gradings are known to be of different work.
-    `is_corrected` is true if an older correction still replaces the points.
     """
 
     student: str
@@ -35,7 +35,6 @@ class ChangedGrade(msgspec.Struct, frozen=True):
     before: int | float
     after: int | float
     is_resubmitted: bool = False
-    is_corrected: bool = False
 
     @property
     def is_routine(self) -> bool:
@@ -47,7 +46,7 @@ def describe_changed_grades(changes: Sequence[ChangedGrade], earlier: str) -> st
     """Return a warning about `changes`. `earlier` names the grading that they are compared with."""
     listed = [
         f"{change.student} from {change.before:g} to {change.after:g} "
-        f"in {change.assignment.upper()}{_STILL_CORRECTED if change.is_corrected else ''}"
+        f"in {change.assignment.upper()}"
         for change in sorted(changes, key=lambda change: change.after - change.before)
     ]
     return blank_unprintable(
@@ -131,6 +130,27 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         keys = [name_work(form, kind) for form in ("programs", "logs") for kind in self.maxima]
         return GradingMemory(dict.fromkeys(keys, seen))
 
+    def _recall_replaced_work(self, sheet: MarkSheet) -> GradingMemory:
+        """Return a memory of the corrections for unrecorded work that has other points in `sheet`.
+
+        Releases up to 0.13 stored no digests, so only the points can show a resubmission.
+        """
+        marks = {
+            index: mark
+            for mark, index in self._match_students(sheet)
+            if not (self.digests and any(self.digests[index].values()))
+        }
+        seen: dict[str, dict[str, SeenWork]] = defaultdict(dict)
+        for row in self.corrections:
+            work = SeenWork(_UNKNOWN_WORK, {str(row.points): [_UNKNOWN_WORK]})
+            for index in marks.keys() & set(self._find_owners(row)):
+                mark = marks[index]
+                for kind, points in _collect_earned(sheet, mark).items():
+                    has_changed = self.earned[index].get(kind, points) != points
+                    if has_changed and row.assignment in (None, kind):
+                        seen[name_work(sheet.work_form, kind)][mark.names[0]] = work
+        return GradingMemory(dict(seen))
+
     def is_same_class(self, sheet: MarkSheet) -> bool:
         """Return whether at least half of the smaller class is also in the other class.
 
@@ -167,8 +187,9 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                 if row and (digest or (row.student, row.points) not in corrected):
                     continue
                 is_resubmitted = digest not in ("", NO_WORK, mark.compute_digest(kind))
-                change = ChangedGrade(label_of(mark.who), kind, before, after, is_resubmitted)
-                changes.append(replace(change, is_corrected=row is not None))
+                changes.append(
+                    ChangedGrade(label_of(mark.who), kind, before, after, is_resubmitted)
+                )
         return changes
 
     def _match_students(self, sheet: MarkSheet) -> Iterator[tuple[PersonMark, int]]:

@@ -151,6 +151,14 @@ class Decisions(NamedTuple):
     overridden: Mapping[tuple[Member, Assignment], Correction] = {}
 
 
+class _MatchedCorrections(NamedTuple):
+    """Like `Decisions`, but `rows` has all corrections of each grade, in their order."""
+
+    rows: Mapping[tuple[Member, Assignment], Sequence[Correction]]
+    problems: Sequence[str]
+    unclear: Set[Member]
+
+
 class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     """The points of a class and the staff's decisions, from which final grades are computed.
 
@@ -234,8 +242,16 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
         If two corrections apply to the same grade, the later one wins.
         """
+        matched = self._matched_corrections
         decided: dict[Member, dict[Assignment, Correction]] = {}
-        overridden: dict[tuple[Member, Assignment], Correction] = {}
+        for (who, kind), rows in matched.rows.items():
+            decided.setdefault(who, {})[kind] = rows[-1]
+        overridden = {grade: rows[0] for grade, rows in matched.rows.items() if len(rows) > 1}
+        return Decisions(decided, matched.problems, matched.unclear, overridden)
+
+    @cached_property
+    def _matched_corrections(self) -> _MatchedCorrections:
+        rows: dict[tuple[Member, Assignment], list[Correction]] = {}
         problems = []
         unclear: set[Member] = set()
         for correction in self.choices.corrections:
@@ -253,11 +269,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 problems.append(_describe_absent_assignment(correction, correction.assignment))
             else:
                 for mark, kind in product(marks, kinds):
-                    rows = decided.setdefault(mark.who, {})
-                    if kind in rows:
-                        overridden.setdefault((mark.who, kind), rows[kind])
-                    rows[kind] = correction
-        return Decisions(decided, problems, unclear, overridden)
+                    rows.setdefault((mark.who, kind), []).append(correction)
+        return _MatchedCorrections(rows, problems, unclear)
 
     def _list_corrected_kinds(
         self, correction: Correction, marks: Sequence[PersonMark]

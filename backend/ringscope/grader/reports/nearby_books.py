@@ -207,6 +207,7 @@ class NearbyBooks:
         if book:
             without_exports = replace(book.memory, sent={})
             memory = memory.merge(without_exports)
+            memory = memory.merge(book.grading._recall_replaced_work(sheet))
         return memory
 
     def save_location(self, book: StoredBook) -> None:

@@ -78,6 +78,8 @@ def mark_omitted(
     omitted = _list_omitted(replace(sheet, choices=choices), history)
     uploads = [stored for stored, known in history if known.maxima.keys() & sheet.assignments]
     memory = _recall_uploads(uploads) if uploads else sheet.memory
+    if uploads and uploads[0].sheet:
+        memory = memory.merge(EarlierGrading.of(uploads[0].sheet)._recall_replaced_work(sheet))
     settings = sheet.settings
     if settings:
         settings = replace(settings, changed=_list_changed_settings(sheet, uploads))
