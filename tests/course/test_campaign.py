@@ -3,6 +3,7 @@
 from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 import ringscope as rs
 from ringscope.course.campaign import (
@@ -14,8 +15,10 @@ from ringscope.course.campaign import (
     with_sections,
 )
 from ringscope.course.official import EMPTY
+from ringscope.course.report import Check, Report
 from ringscope.course.run_verdict import RunJudge, counts_properties, run_report
 from ringscope.course.stopped_run import POINTS_SO_FAR
+from ringscope.course.verdict import verdict_of
 from ringscope.events import NodeFailed
 from ringscope.history.node_errors import NodeErrors
 from ringscope.scenario import parse_scenario
@@ -82,6 +85,16 @@ def test_a_detector_gets_the_membership_tests_with_the_settings_that_the_user_ch
     assert runs_to_grade(name) == name.course_tests()
     name.is_node = False
     assert runs_to_grade(name) == [name]
+
+
+@pytest.mark.parametrize("step", [1, -1])
+def test_property_that_one_solution_does_not_check_still_fails_another(step):
+    check = Check("create.consistency", "", 0, 0, False, "")
+    failed = Report(1, EMPTY, EMPTY, [check])
+    unchecked = Report(1, EMPTY, EMPTY, [replace(check, passed=None)], [check.id])
+    reports = [failed, unchecked][::step]
+    report = grade_seed([rs.load("create")] * 2, 1, each=lambda *_: reports)
+    assert verdict_of([report]) == "failed"
 
 
 def test_other_scenarios_are_graded_as_they_are():

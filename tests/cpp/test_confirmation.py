@@ -280,6 +280,16 @@ def test_result_names_the_zip_or_folder_that_was_passed(invoke, mp1: Path, name:
     assert [subject["name"] for subject in report["subjects"]] == [name]
 
 
+def test_folder_with_the_same_name_does_not_hide_a_failure(invoke: Invoke, mp1: Path) -> None:
+    other = edited(shutil.copytree(mp1, Path("other/mine")), "MP1Node.cpp", "void ", "void  ")
+    (other / "Application.cpp").unlink()  # This saves the time of official runs.
+    edited(mp1, "Application.cpp", "srand", "no C++\n  srand")
+    report = json.loads(invoke("grade", "mine", "other/mine", "--json").stdout)
+    assert [check["id"] for check in report["properties"]] == ["mine.make"]
+    text = invoke("grade", "mine", "other/mine").stdout
+    assert text.count("Fix next: `make` fails") == 1
+
+
 def test_interrupted_confirmation_is_no_pass(invoke: Invoke, mp1: Path, monkeypatch) -> None:
     def interrupt(program: SeededProgram) -> None:
         raise KeyboardInterrupt

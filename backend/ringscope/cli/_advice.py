@@ -26,13 +26,13 @@ class AdvicePrinter:
 
     def __init__(self, runs: "Sequence[RunName]") -> None:
         self._runs = runs
-        # The grades whose advice has been printed as provisional, by `Standing.source`.
+        # The grades whose advice has been printed as provisional, by the reference of their code.
         self._provisional: dict[str, Standing] = {}
 
     def print_provisional(self, standing: "Standing") -> None:
         """Print the advice from the live runs to stderr, where the progress goes too."""
-        if standing.next and standing.source not in self._provisional:
-            self._provisional[standing.source] = standing
+        if standing.next and standing._reference not in self._provisional:
+            self._provisional[standing._reference] = standing
             _print_paragraph(self._list_lines(standing), err=True)
 
     def print_final(self, standing: "Standing | None", run: "RunName") -> None:
@@ -45,7 +45,7 @@ class AdvicePrinter:
         if standing is None:
             return
         lines = self._list_lines(standing)
-        earlier = self._provisional.get(standing.source)
+        earlier = self._provisional.get(standing._reference)
         # Output that is saved apart from the progress must be complete.
         if earlier and _has_one_output():
             lines = self._list_news(earlier, standing)
@@ -72,7 +72,8 @@ class AdvicePrinter:
     def _list_lines(self, standing: "Standing") -> list[str]:
         lines = list(standing.advice())
         for run in self._runs:
-            is_of_code = run.scenario.capabilities.words.source == standing.source
+            code = run.scenario.code
+            is_of_code = code is not None and code.reference == standing._reference
             if is_of_code and run.scenario.name == standing.scenario:
                 command = replace(run, seed=standing.seed).command("run")
                 return [*lines, f"  See the run: {command}"]

@@ -184,10 +184,10 @@ def _pick_one_per_code(scenarios: "Sequence[Scenario]") -> "list[Scenario]":
 def _print_advice(
     advice: "AdvicePrinter", runs: "Sequence[RunName]", standings: "Sequence[Standing]"
 ) -> None:
-    by_source = {standing.source: standing for standing in standings}
+    by_reference = {standing._reference: standing for standing in standings}
     for code in dict.fromkeys(run.scenario.code for run in runs if run.scenario.code):
         first = next(run for run in runs if run.scenario.code is code)
-        advice.print_final(by_source.get(first.scenario.capabilities.words.source), first)
+        advice.print_final(by_reference.get(code.reference), first)
 
 
 def _print_text(

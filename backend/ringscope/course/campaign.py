@@ -29,6 +29,7 @@ from ringscope.scenario.settings import ScenarioSettings
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, deferred_gc
 from ringscope.simulation.run_name import RunName
+from ringscope.tolerance.report import ToleranceReport, rank_of
 
 
 def grade_seed(
@@ -70,15 +71,27 @@ def _with_results_of(reports: Sequence[Report], points: Report) -> Report:
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
     checks = dict.fromkeys(check for report in reports for check in report.properties)
     subjects = dict.fromkeys(subject for report in reports for subject in report.subjects)
+    # Several solutions may run the same scenario. One's result must not hide another's failure.
+    lost = {check.id for report in reports for check in _list_lost_properties(report)}
+    tolerance: dict[str, ToleranceReport] = {}
+    for report in reports:
+        for name, found in report.tolerance.items():
+            if name not in tolerance or rank_of(found.result) < rank_of(tolerance[name].result):
+                tolerance[name] = found
     return replace(
         points,
         properties=list(checks),
-        unchecked=[name for report in reports for name in report.unchecked],
+        unchecked=[name for report in reports for name in report.unchecked if name not in lost],
         unchanged=unexercised_invariants(reports),
-        tolerance={name: found for report in reports for name, found in report.tolerance.items()},
+        tolerance=tolerance,
         subjects=list(subjects),
         changed_scenarios=[name for report in reports for name in report.changed_scenarios],
     )
+
+
+def _list_lost_properties(report: Report) -> list[Check]:
+    counted = (check for check in report.properties if check.id not in report.unchecked)
+    return [check for check in counted if not check.passed]
 
 
 def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[Section]:

@@ -95,6 +95,13 @@ class Standing(msgspec.Struct, frozen=True):
     subject: Subject | None = None
 
     @property
+    def _reference(self) -> str:
+        """Identifies the code. Unlike `source`, it differs for two files with the same name."""
+        if self.subject and self.subject.reference:
+            return self.subject.reference
+        return self.source
+
+    @property
     def heading(self) -> str:
         """A one-line summary of the total points and the points in each scenario."""
         points = sum(scenario.points for scenario in self.scenarios)

@@ -129,6 +129,9 @@ def with_official_points(
     overruled: set[str] = set()
     if not official.failures:
         overruled = {f"{scenario.name}.code" for scenario in scenarios if scenario.code is code}
+        # Other code in the same grading has checks with the same ids.
+        others = (scenario for scenario in scenarios if scenario.code not in (None, code))
+        overruled -= {f"{scenario.name}.code" for scenario in others}
     later_seeds = [seed for seed in _list_seeds(official) if seed > reports[-1].seed]
     tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
     decided = []
@@ -241,10 +244,14 @@ class Confirmer:
         name = self._graded[0].capabilities.name
         replaced = f"{name}.make", name + HAND_IN
         others = [check for check in report.properties if check.id not in replaced]
+        return replace(report, properties=[*self._list_obstacle_checks(), *others])
+
+    def _list_obstacle_checks(self) -> list[Check]:
+        name = self._graded[0].capabilities.name
         checks = check_submission(name, self._evidence.review)
         if self._evidence._was_saved and not checks:
-            checks = [Check(name + HAND_IN, f"Submission of {name}", 0, 0, None, _SAVED_MESSAGE)]
-        return replace(report, properties=[*checks, *others])
+            return [Check(name + HAND_IN, f"Submission of {name}", 0, 0, None, _SAVED_MESSAGE)]
+        return checks
 
     def _examine(self, files: Files) -> Iterator[Confirmed]:
         yield self._progress()
