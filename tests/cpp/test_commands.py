@@ -136,7 +136,7 @@ def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> 
 
         edited(folder, "MP1Node.cpp", "TREMOVE = 20;", "TREMOVE = 200")
         assert re.match(r"MP1Node.cpp:\d: expected", wait_until(error, "the build has failed"))
-        assert client.post(f"/api/runs/{run['id']}/renew").json["id"] == run["id"]
+        assert client.post(f"/api/runs/{run['id']}/renew").json["type"].endswith("not-loaded")
 
         edited(folder, "MP1Node.cpp", "TREMOVE = 200", "TREMOVE = 200;")
         wait_until(lambda: not error(), "the build has succeeded")

@@ -131,8 +131,10 @@ def test_a_file_that_does_not_load_keeps_its_last_version(served: FlaskClient, f
     run = start(served, scenario="mood")
     save(file, "(self):", "(self)")
     assert "mood.py:5: SyntaxError" in served.get("/api/files").text
-    assert renew(served, run)["id"] == run["id"]
+    assert "calm" in past(served, run)
+    assert renew(served, run)["type"].endswith("not-loaded")
     save(file, "(self)", "(self):")
+    assert renew(served, run)["id"] == run["id"]
     assert served.get("/api/files").get_json()["files"][0]["error"] is None
 
 

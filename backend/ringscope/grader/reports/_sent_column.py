@@ -93,7 +93,7 @@ class SentColumn:
         last = self.grades[who.id]
         if 0 < last.table <= self._imported_table:
             # Another student's grade shows that our last grade was imported. If the platform has
-            # an earlier one of ours, staff have set it back.
+            # one of our earlier grades, staff have set it back.
             last = replace(last, earlier=[])
         if self._column.is_corrected(grades) and not last.points:
             # An older release recorded only its last table. The one before had no correction.
