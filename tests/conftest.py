@@ -17,7 +17,7 @@ from hypothesis import HealthCheck, settings
 from ringscope.nodes.cpp.cache import CACHE_VARIABLE
 from ringscope.system import IS_WINDOWS
 
-pytest_plugins = ["tests.failures", "tests.skips"]
+pytest_plugins = ["tests.failures", "tests.sampling", "tests.skips"]
 
 settings.register_profile(
     "ringscope",

@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from tests.sampling import read_sampled_tests
 
 ROOT = Path(__file__).parents[1]
 EXAMPLES = """
@@ -42,7 +43,7 @@ def run(tmp_path):
     (tmp_path / "tests/browser").mkdir(parents=True)
     (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers =\n slow\n release\n")
     (tmp_path / "tests/conftest.py").write_text((ROOT / "tests/conftest.py").read_text() + PRETEND)
-    for plugin in "failures.py", "skips.py":
+    for plugin in "failures.py", "sampling.py", "sampling.toml", "skips.py":
         shutil.copy(ROOT / "tests" / plugin, tmp_path / "tests")
     (tmp_path / "tests/test_examples.py").write_text(EXAMPLES)
     (tmp_path / "tests/browser/test_page.py").write_text("def test_long_in_a_browser(): pass")
@@ -76,6 +77,23 @@ def test_each_slow_test_is_in_exactly_one_shard(run):
     passed = [re.findall(r"::test_(\w+) PASSED", output) for output in outputs]
     assert passed == [["long_in_a_browser"], ["long_and_marked"]]
     assert run("--shard=3/2").returncode == pytest.ExitCode.USAGE_ERROR
+
+
+def test_cases_outside_the_sample_run_in_the_release_lane(run, tmp_path):
+    code = "@pytest.mark.slow\n@pytest.mark.parametrize('n', range(7))\ndef test_many(n): pass"
+    (tmp_path / "tests/test_cases.py").write_text(f"import pytest\n{code}")
+    (tmp_path / "tests/sampling.toml").write_text('["test_cases.py"]\ntest_many = 3')
+    slow, release = (
+        re.findall(r"test_many\[(\d)] PASSED", run("-m", markers).stdout)
+        for markers in ("slow and not release", "release")
+    )
+    assert (len(slow), sorted(slow + release)) == (3, list("0123456"))
+
+
+def test_every_sampled_test_exists():
+    for test in read_sampled_tests():
+        path, _, name = test.partition("::")
+        assert f"\ndef {name}(" in (ROOT / path).read_text("utf-8"), test
 
 
 def test_workflow_has_a_job_for_every_shard():

@@ -25,7 +25,7 @@ def results() -> BenchmarkResults:
         return run_suite(ALONE, TINY)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_every_benchmark_has_its_figures(results: BenchmarkResults) -> None:
     figures = {measured.name: measured for measured in results.figures}
     assert figures.keys() >= {
@@ -44,7 +44,7 @@ def test_every_benchmark_has_its_figures(results: BenchmarkResults) -> None:
     assert "full marks for 1 of 1 seeds" in figures["grade.seed"].note
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_missing_figures_are_reported_with_a_reason(results: BenchmarkResults) -> None:
     assert results.ratios == {}
     missing = {skipped.name: skipped.why for skipped in results.missing}
@@ -55,7 +55,7 @@ def test_missing_figures_are_reported_with_a_reason(results: BenchmarkResults) -
     }
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_results_round_trip_through_json(results: BenchmarkResults) -> None:
     assert msgspec.json.decode(msgspec.json.encode(results), type=BenchmarkResults) == results
     assert results.quick

@@ -63,6 +63,7 @@ def test_page_shows_the_students_messages_and_variables_and_follows_each_save(
     expect(crash.first).to_be_visible()
 
 
+@pytest.mark.release
 def test_points_are_provisional_until_the_official_runs_decide(
     open_page: Callable[..., Page], tmp_path: Path
 ) -> None:

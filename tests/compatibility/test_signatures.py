@@ -34,7 +34,11 @@ def run_signatures(*arguments, **environment):
 
 @pytest.mark.slow
 @pytest.mark.posix("the modules of programs and the sandbox")
-@pytest.mark.parametrize("release", SINCE_0_11, ids=lambda release: release.name)
+@pytest.mark.parametrize(
+    "release",
+    [*(pytest.param(old, marks=pytest.mark.release) for old in SINCE_0_11[:-1]), RELEASES[-1]],
+    ids=lambda release: release.name,
+)
 def test_released_names_keep_their_signatures(release, tmp_path):
     source = extract_release(release, tmp_path, ["backend/", "testcases/"])
     # Releases up to 0.12 import two classes from a package that is no longer installed.

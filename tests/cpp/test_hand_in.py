@@ -204,6 +204,7 @@ def test_all_surfaces_agree_on_an_obstacle(invoke, mine, insertions, word, verdi
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_seeds")
+@pytest.mark.release
 def test_grade_agrees_with_a_clean_template_on_mutants(invoke: Invoke, mine: Path) -> None:
     base = shutil.copytree(mine, mine.with_name("clean"))
     for operator, change, fails in (

@@ -260,7 +260,7 @@ def test_the_search_finds_a_planted_mistake(mistake: str) -> None:
     assert "code" not in {name for _, name in next(trial.broken for trial in tries if trial.broken)}
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_search_finds_nothing_within_the_assumptions_of_cassandra() -> None:
     """It goes as far as it has to for every mistake; `ringscope hunt cassandra` goes on."""
     assert not [*rs.hunt("cassandra", schedules=max(SHOWN_BY.values()) + 1)]

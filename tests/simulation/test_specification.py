@@ -106,7 +106,10 @@ def test_rules_10_lose_the_confirmed_write_as_in_release_0_11(name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("rules", "exit_code"), [("10", 1), ("11", 0), ("12", 0)])
+@pytest.mark.parametrize(
+    ("rules", "exit_code"),
+    [("10", 1), pytest.param("11", 0, marks=pytest.mark.release), (str(NEWEST_RULES), 0)],
+)
 def test_removing_refusals_and_reads_changes_no_final_value(rules, exit_code):
     assert refusals.main(["400", "--rules", rules]) == exit_code
 

@@ -122,6 +122,7 @@ def test_a_wrong_store_off_the_ring_never_survives_damage(node):
 
 
 @needs_cpp
+@pytest.mark.release
 def test_wrong_cpp_never_survives_damage(tmp_path):
     node = edited(tmp_path / "wrong", old="findNodes(pair.first)", new="vector<Node>()")
     assert_damage_was_found(play_and_compare("C++", TESTS, node=node, keys=30))

@@ -26,21 +26,6 @@ RECORDS = {
 # The releases of one example are neighbours, so that one worker runs them and can reuse results.
 CASES = sorted((example, release) for release, record in RECORDS.items() for example in record)
 NEEDS_BASH = pytest.mark.posix("bash")
-#: These examples search for failures or compile C++, which takes 5 to 30 seconds in each release.
-#: CI runs the newest version of each, and `make release` runs the older versions.
-SLOWEST_EXAMPLES = {
-    "docs/how-to/grade-a-class.md",
-    "docs/how-to/lost-points.md",
-    "docs/reference/assumptions.md",
-    "docs/reference/search.md",
-    "docs/tutorials/failure-detector.md",
-    "docs/tutorials/from-the-template.md",
-    "docs/tutorials/lock.md",
-    "docs/tutorials/program.md",
-    "docs/tutorials/store.md",
-    "docs/tutorials/your-own-mp2.md",
-    "testcases/lessons/detective.toml",
-}
 
 
 @pytest.fixture(scope="module")
@@ -61,10 +46,8 @@ def list_accepted(release: Release, example: str) -> list[str]:
 
 def as_parameter(example: str, release: Release):
     marks = [NEEDS_BASH] if example.endswith(".md") else []
-    newer_releases = RELEASES[RELEASES.index(release) + 1 :]
-    has_newer_version = any(example in RECORDS[newer] for newer in newer_releases)
-    # CI runs only the last two releases, so that it does not grow with each release.
-    if release not in RELEASES[-2:] or (example in SLOWEST_EXAMPLES and has_newer_version):
+    # CI runs only the last release, so that it does not grow with each release.
+    if release != RELEASES[-1]:
         marks.append(pytest.mark.release)
     return pytest.param(example, release, id=f"{release.name}-{example}", marks=marks)
 

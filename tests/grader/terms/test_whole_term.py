@@ -285,7 +285,7 @@ class Term(RuleBasedStateMachine):
 
 
 @NEEDS_MAKE
-@pytest.mark.slow
+@pytest.mark.release
 def test_grades_stay_right_through_a_term(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     config = Config(
