@@ -24,6 +24,7 @@ from ringscope.server.limits import MAX_LOCAL_NODES
 from ringscope.server.web.auth import parse_site
 from ringscope.server.web.factory import Config
 from ringscope.system.files import move_over
+from ringscope.testcases import shipped_nodes
 
 SOURCE = '''"""Has a mood."""
 from ringscope import Node
@@ -199,6 +200,30 @@ def test_grade_says_that_a_pinned_version_is_not_the_current_one(file: Path, ser
     save(file, "calm", "cheerful")
     assert "an earlier version of your file mood.py" in grade(first["reference"])["summary"]
     assert "earlier version" not in grade("mood")["summary"]
+
+
+@pytest.mark.slow
+def test_first_of_two_served_files_with_one_name_keeps_that_name(file: Path) -> None:
+    confs = [file.parent / str(peers) / "mine.conf" for peers in (5, 6)]
+    for conf in confs:
+        conf.parent.mkdir()
+        conf.write_text(f"MAX_NNB: {conf.parent.name}\n", encoding="utf-8")
+    with server_of(file, files=tuple(confs)) as client:
+        names = "mine", "mine.conf", "mine-conf"
+        assert [start(client, scenario=name)["peers"] for name in names] == [5, 5, 6]
+
+
+@pytest.mark.slow
+def test_grade_names_each_membership_that_a_served_node_ran_with(file: Path) -> None:
+    node = file.with_name("mine.py")
+    node.write_text(shipped_nodes()["store"].read_text("utf-8") + "# Mine.\n", encoding="utf-8")
+    tests = {"keys": "CRUD_TEST: CREATE\nKEYS: 2", "members": "SINGLE_FAILURE: 1"}
+    scenarios = [
+        {"name": name, "text": f"MAX_NNB: 4\nNODE: mine\n{test}"} for name, test in tests.items()
+    ]
+    with server_of(file, files=(node,)) as client:
+        grading = client.post("/api/grade", json={"scenarios": scenarios, "wait": PATIENCE}).json
+    assert [subject["membership"] for subject in grading["subjects"]] == [None, "GOSSIP"]
 
 
 def test_second_upload_with_a_shipped_name_says_that_it_replaces_the_first(served) -> None:

@@ -205,10 +205,17 @@ def _states(
     grading: Grading, reports: Iterator[Report], decide: Callable[[Sequence[Report]], Decided]
 ) -> Iterator[Grading]:
     # Only this process knows the files that the user's code came from.
-    served = {subject.reference: subject for subject in grading.subjects if subject.kind == "user"}
+    served = {
+        (subject.reference, subject.membership): subject
+        for subject in grading.subjects
+        if subject.kind == "user"
+    }
     for report in reports:
         done = grading.done + len(grading.scenarios)
-        subjects = [served.get(subject.reference, subject) for subject in report.subjects]
+        subjects = [
+            served.get((subject.reference, subject.membership), subject)
+            for subject in report.subjects
+        ]
         report = replace(report, subjects=subjects, replaced_scenarios=grading.replaced_scenarios)
         reports_so_far = (*grading.reports, report)
         grading = replace(grading, done=done, reports=reports_so_far, subjects=report.subjects)

@@ -204,9 +204,13 @@ class ServedFiles:
         return None
 
     def _find_renamed(self, name: str) -> ServedFile | None:
-        """Return the served file that would be called `name`, if that name were not in use."""
+        """Return the served file that would be called `name`, if that name were not in use.
+
+        Of two served files with the same file name, the first one keeps both names.
+        """
+        holders = {file.file for file in self._files.values() if file.name == name}
         for path, file in self._files.items():
-            if _name(path) == name and file.name != name:
+            if _name(path) == name and file.file not in holders:
                 return file
         return None
 
