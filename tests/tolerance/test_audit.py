@@ -43,6 +43,21 @@ class WriteOnly(rs.Node):
         self.reply(client)
 
 
+class Tally(rs.Node):
+    """Counts the updates of each key, and has no workload that says so."""
+
+    def update(self, client, key, value):
+        for peer in self.peers:
+            self.send(peer, "count", key=key)
+        self.reply(client)
+
+    def on_count(self, sender, key):
+        self.store[key] = self.store.get(key, 0) + 1
+
+    def read(self, client, key):
+        self.reply(client, self.store.get(key, 0))
+
+
 class Sluggish(Mirror):
     """Handles one read at a time, and drops the others."""
 
@@ -115,6 +130,24 @@ def test_an_invented_value_is_a_bug_even_behind_an_exempt_answer():
         verdicts = judge_events(scenario, events)
         counted, _ = sort_violations(Evidence(scenario, events), verdicts, excuses_of(scenario))
         assert [violation.tick for violation in counted] == bugs
+
+
+@pytest.mark.parametrize(
+    ("promised", "result", "keys"),
+    [
+        (None, "unchecked", KeyCounts(unchecked=1)),
+        (["convergence"], "unchecked", KeyCounts(unchecked=1)),
+        (["consistency"], "broken", KeyCounts(wrong=1)),
+        (["durability"], "broken", KeyCounts(wrong=1)),
+    ],
+)
+def test_a_computed_value_is_a_bug_only_if_written_values_were_promised(promised, result, keys):
+    class Promising(Tally):
+        properties = promised
+
+    text = "MAX_NNB: 5\nTICKS: 160\nAT 10 UPDATE likes ada VIA 1\nAT 30 FAIL 1"
+    report = report_on(text, node=Promising)
+    assert (report.result, report.keys) == (result, keys)
 
 
 def test_the_audit_does_not_change_the_run():

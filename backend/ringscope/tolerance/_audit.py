@@ -114,13 +114,21 @@ def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario)
         event for event in _extend(record.outline, tick, final) if type(event) in DISTURBANCES
     ]
     keys = yield from _check_keys(longer, final, histories, faults)
+    computed = None
+    if _may_compute_values(longer):
+        computed = next((checked.read for checked in keys if checked.is_invented), None)
+        keys = [CheckedKey(old.key, "unchecked") if old.is_invented else old for old in keys]
     damaged = [checked for checked in keys if checked.state not in ("intact", "unchecked")]
     differing = {key: held for key, held in final.copies.items() if len(set(held.values())) > 1}
     audit = Audit(
         tick,
         KeyCounts(**Counter[str](checked.state for checked in keys)),
         {checked.key: checked.state for checked in damaged},
-        doubt=_describe_corrupt_copy(differing, histories) or _describe_ignored(final.ignored),
+        doubt=(
+            _describe_computed(computed)
+            or _describe_corrupt_copy(differing, histories)
+            or _describe_ignored(final.ignored)
+        ),
         shows_copies=bool(final.copies),
         differing=len(differing),
     )
@@ -168,6 +176,12 @@ def _check_keys(
     return keys
 
 
+def _may_compute_values(scenario: Scenario) -> bool:
+    """Return whether nothing says that a read returns a written value. A counter's does not."""
+    promised = {prop.name for prop in properties_of(scenario)}
+    return not scenario.workload and promised.isdisjoint({"consistency", "durability"})
+
+
 def _with_unexamined_damage(audit: Audit) -> Audit:
     if not audit.damaged:
         return audit
@@ -182,6 +196,15 @@ def _list_wrong_answers(
     if answers and all(prop.name != "consistency" for prop in properties_of(scenario)):
         return []
     return sorted(answers, key=lambda answer: answer.tick)
+
+
+def _describe_computed(read: OperationEnded | None) -> str:
+    if read is None:
+        return ""
+    return (
+        f"a read of key {read.key} returns '{read.value}', which no client wrote. This is a bug "
+        "unless the node computes its values. If it does, give it a workload to check them."
+    )
 
 
 def _describe_ignored(read: OperationEnded | None) -> str:
