@@ -45,4 +45,5 @@ RELEASES = [
     Release("0.11", "4d0fc46e", 10),
     Release("0.12", "5561f04e", 11),
     Release("0.13", "c833c685", 12),
+    Release("0.14", "956596df", 13),
 ]

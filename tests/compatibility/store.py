@@ -217,6 +217,10 @@ def main(folder: Path, work: Path) -> None:
     runs.append(run(60, scenario="own", of_lesson=True))
     runs += [run(80, scenario="steady"), run(60, scenario="cassandra")]
     runs.append(run(120, text=NO_INTRODUCER, name="no-introducer"))
+    # Under rules 13, the course's test does not count this operation.
+    runs.append(run(120, scenario="read"))
+    post(f"/runs/{runs[-1]}/actions", line="READ tea")
+    post(f"/runs/{runs[-1]}/step", ticks=580)
     of_cpp = [run(150, scenario="cpp"), run(120, text=ON_GOSSIP, name="on-gossip")]
 
     shell("hunt", "tally.py", "--allow=loss", "--faults=loss", "--jobs=1")
@@ -255,11 +259,13 @@ def main(folder: Path, work: Path) -> None:
     correction = {"student": "second", "points": 15, "reason": "Showed it in the office hour"}
     post(f"/grade-log/{programs['job']}/choices", corrections=[correction])
     programs = get(f"/grade-program/{programs['job']}")
-    writes_book = "grade-program", "class", "--runs=1", f"--book={folder / 'book'}"
+    # The book records the way to the class, which must not lead through the temporary folder.
+    writes_book = "grade-program", "class", "--runs=1", "--book=book"
     shell(*writes_book)
-    with (folder / "book/corrections.csv").open("a") as corrections:
+    with (work / "book/corrections.csv").open("a") as corrections:
         corrections.write("second,,15,Showed it in the office hour\n")
     shell(*writes_book)
+    shutil.copytree(work / "book", folder / "book")
 
     seen = {}
     for run_key in *runs, *of_cpp:
