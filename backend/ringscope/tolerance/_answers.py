@@ -38,7 +38,7 @@ def report_harm(
         sentences.append(f"After the time to recover, {describe_damage(audit.keys)}.")
     return ToleranceReport(
         finding.result,
-        _WORDS[finding.result] + _name_cause(harm, incidents, is_added=is_added),
+        _name_result(finding) + _name_cause(harm, incidents, is_added=is_added),
         " ".join(sentences),
         finding.limit.name if finding.limit else "",
         finding.guarantee,
@@ -47,6 +47,12 @@ def report_harm(
         finding.transaction,
         blame=harm.blame,
     )
+
+
+def _name_result(finding: Finding) -> str:
+    # Only the reason for such harm is not decided. The run has failed in any case.
+    is_lasting = finding.kind in (DAMAGED_KEYS, "consistency", "completeness", "agreement")
+    return "Harmed" if finding.result == "unchecked" and is_lasting else _WORDS[finding.result]
 
 
 def _name_cause(harm: Harm, incidents: Sequence[Incident], *, is_added: bool) -> str:

@@ -16,11 +16,18 @@ from ringscope.history.properties import properties_of
 from ringscope.history.properties.property import DISTURBANCES
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
+from ringscope.tolerance._computed_values import (
+    ValueHandling,
+    may_compute_values,
+    measure_value_handling,
+)
 from ringscope.tolerance._experiments import Steps, advance, as_part
 from ringscope.tolerance._final_reads import FinalReads, find_read
 from ringscope.tolerance._finding import DAMAGED_KEYS, Finding
+from ringscope.tolerance._invented import list_invented_reads
 from ringscope.tolerance._key_states import CheckedKey, KeyState, OperationEvent, check_key
 from ringscope.tolerance.record import RunRecord, count_before
+from ringscope.tolerance.recovery import Doubt
 from ringscope.tolerance.report import KeyCounts, MisreadKey
 from ringscope.tolerance.violation import Violation
 
@@ -35,9 +42,10 @@ class Audit(NamedTuple):
         damage: Whether that damage is a bug. The finding's text has only a remark.
         wrong_answers: The wrong answers that the run's own clients got, with their exemptions.
         error: The first error of the user's code in the copy, if any.
-        doubt: A sentence on why the audit proves too little although it found no damage, or "".
+        doubt: Why the audit proves too little although it found no damage, or None.
         shows_copies: Whether any key was seen in a peer's store.
         differing: The number of keys whose copies are not all equal.
+        computes_values: Whether the node combines its writes, so that its values are not checked.
     """
 
     tick: int
@@ -46,9 +54,10 @@ class Audit(NamedTuple):
     damage: Finding | None = None
     wrong_answers: Sequence[Violation] = ()
     error: NodeFailed | None = None
-    doubt: str = ""
+    doubt: Doubt | None = None
     shows_copies: bool = False
     differing: int = 0
+    computes_values: bool = False
 
     @property
     def is_clean(self) -> bool:
@@ -87,13 +96,17 @@ def run_audit(record: RunRecord, tick: int, new_copy: Callable[[], Cluster]) -> 
             is_same = yield from as_part(_replay(copy, record, tick), 0.0, 0.5)
             if not is_same:
                 doubt = "the keys were not checked, because the code does not repeat its answers."
-                return unread._replace(doubt=doubt)
+                return unread._replace(doubt=Doubt(doubt))
         final = FinalReads(copy, record, keys)
         yield from as_part(final.run(), 0.5, 0.9)
-    errors = [event for event in final.events if type(event) is NodeFailed]
-    if copy.finished or any(error.limit for error in errors):
-        return unread._replace(doubt="reading the keys took too much time or too many messages.")
-    audit = yield from as_part(_evaluate(record, tick, final, copy.scenario), 0.9, 1.0)
+        errors = [event for event in final.events if type(event) is NodeFailed]
+        if copy.finished or any(error.limit for error in errors):
+            doubt = "reading the keys took too much time or too many messages."
+            return unread._replace(doubt=Doubt(doubt, kind="too-large"))
+        handling: ValueHandling = "stores"
+        if may_compute_values(copy.scenario):
+            handling = yield from as_part(measure_value_handling(copy, record), 0.9, 0.9)
+    audit = yield from as_part(_evaluate(record, tick, final, copy.scenario, handling), 0.9, 1.0)
     return audit._replace(error=errors[0] if errors else None)
 
 
@@ -108,14 +121,20 @@ def _replay(copy: Cluster, record: RunRecord, tick: int) -> Steps[bool]:
     return repeated == record.operations[: count_before(record.operations, tick)]
 
 
-def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario) -> Steps[Audit]:
+def _evaluate(
+    record: RunRecord, tick: int, final: FinalReads, longer: Scenario, handling: ValueHandling
+) -> Steps[Audit]:
     histories = _group_by_key(_extend(record.operations, tick, final))
     faults = [
         event for event in _extend(record.outline, tick, final) if type(event) in DISTURBANCES
     ]
     keys = yield from _check_keys(longer, final, histories, faults)
     computed = None
-    if _may_compute_values(longer):
+    if handling == "computes":
+        keys = [
+            old if old.state == "unanswered" else CheckedKey(old.key, "unchecked") for old in keys
+        ]
+    elif handling == "unknown":
         computed = next((checked.read for checked in keys if checked.is_invented), None)
         keys = [CheckedKey(old.key, "unchecked") if old.is_invented else old for old in keys]
     damaged = [checked for checked in keys if checked.state not in ("intact", "unchecked")]
@@ -124,15 +143,16 @@ def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario)
         tick,
         KeyCounts(**Counter[str](checked.state for checked in keys)),
         {checked.key: checked.state for checked in damaged},
-        doubt=(
-            _describe_computed(computed)
-            or _describe_corrupt_copy(differing, histories)
-            or _describe_ignored(final.ignored)
-        ),
+        doubt=_suspect_computed(computed) or _suspect_silent_peer(final.ignored),
         shows_copies=bool(final.copies),
         differing=len(differing),
+        computes_values=handling == "computes",
     )
+    if handling != "computes" and not computed:
+        audit = audit._replace(doubt=_suspect_corrupt_copy(differing, histories) or audit.doubt)
     wrong_answers = _list_wrong_answers(longer, keys, tick)
+    if handling == "stores" and may_compute_values(longer):
+        wrong_answers = _list_invented_answers(record, tick)
     if not (damaged or wrong_answers):
         return audit
     if not record.is_complete(tick):
@@ -176,12 +196,6 @@ def _check_keys(
     return keys
 
 
-def _may_compute_values(scenario: Scenario) -> bool:
-    """Return whether nothing says that a read returns a written value. A counter's does not."""
-    promised = {prop.name for prop in properties_of(scenario)}
-    return not scenario.workload and promised.isdisjoint({"consistency", "durability"})
-
-
 def _with_unexamined_damage(audit: Audit) -> Audit:
     if not audit.damaged:
         return audit
@@ -198,29 +212,40 @@ def _list_wrong_answers(
     return sorted(answers, key=lambda answer: answer.tick)
 
 
-def _describe_computed(read: OperationEnded | None) -> str:
+def _list_invented_answers(record: RunRecord, tick: int) -> list[OperationEnded]:
+    """Return the reads of values that nobody wrote. They are wrong whatever a store promises."""
+    operations = record.operations[: count_before(record.operations, tick)]
+    invented = {read.transaction for read in list_invented_reads(record.scenario, operations)}
+    return [
+        end for end in operations if type(end) is OperationEnded and end.transaction in invented
+    ]
+
+
+def _suspect_computed(read: OperationEnded | None) -> Doubt | None:
     if read is None:
-        return ""
-    return (
+        return None
+    text = (
         f"a read of key {read.key} returns '{read.value}', which no client wrote. This is a bug "
-        "unless the node computes its values. If it does, give it a workload to check them."
+        "unless the node computes its values."
     )
+    return Doubt(text, kind="values")
 
 
-def _describe_ignored(read: OperationEnded | None) -> str:
+def _suspect_silent_peer(read: OperationEnded | None) -> Doubt | None:
     if read is None:
-        return ""
+        return None
     subject = f"key {read.key}" if read.key else "the data"
-    return (
+    text = (
         f"after the time to recover, peer {read.coordinator} does not answer a read of {subject}, "
         "although other peers do. This may be a bug."
     )
+    return Doubt(text, kind="suspicion")
 
 
-def _describe_corrupt_copy(
+def _suspect_corrupt_copy(
     copies: Mapping[str, Mapping[int, str]], histories: Mapping[str, Sequence[OperationEvent]]
-) -> str:
-    """Return a sentence about a copy whose value no client wrote, which a quorum hides, or "".
+) -> Doubt | None:
+    """Return a doubt about a copy whose value no client wrote, which a quorum hides.
 
     A store may encode its values, or mark a deleted key. So we only suspect a copy if another copy
     shows a written value, and if nobody has tried to delete the key.
@@ -233,8 +258,9 @@ def _describe_corrupt_copy(
         pattern = re.compile(rf"(?<![^\W_])(?:{written})(?![^\W_])")
         corrupt = [peer for peer, value in held.items() if not pattern.search(value)]
         if 0 < len(corrupt) < len(held):
-            return (
+            text = (
                 f"peer {corrupt[0]} stores '{held[corrupt[0]]}' for key {key}, although no client "
                 "wrote this value to the key. This may be a bug."
             )
-    return ""
+            return Doubt(text, kind="suspicion")
+    return None

@@ -7,20 +7,18 @@ from collections import defaultdict
 from collections.abc import Sequence
 from heapq import merge
 
-from ringscope.events import AnyEvent, CopyStored, OperationEnded, OperationStarted, TickEnded
-from ringscope.history.incidents import ABSENCES
+from ringscope.events import AnyEvent, CopyStored, OperationEnded, TickEnded
 from ringscope.history.properties import new_monitor, properties_of
 from ringscope.scenario import Scenario
 from ringscope.simulation.play import EventDispatcher
 from ringscope.tolerance._experiments import Steps
 from ringscope.tolerance._finding import DAMAGED_KEYS, Finding, limit_of
 from ringscope.tolerance._key_states import CheckedKey
-from ringscope.tolerance.assignment import exempt_outdated_answer, follows_assignment
 from ringscope.tolerance.excuses.evidence import Evidence
-from ringscope.tolerance.excuses.table import LOST_STATE, with_excuse
+from ringscope.tolerance.excuses.table import with_excuse
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.report import rank_of
-from ringscope.tolerance.run_blame import RunBlame
+from ringscope.tolerance.run_blame import RunBlame, _list_excuses
 from ringscope.tolerance.unanswered import Limit
 from ringscope.tolerance.violation import Violation
 
@@ -38,9 +36,7 @@ class DamageBlame:
     """
 
     def __init__(self, real: RunRecord, tick: int, scenario: Scenario) -> None:
-        incidents = real.faults_before(tick).incidents.all
-        stops = (incident for incident in incidents if incident.kind in ABSENCES)
-        self._has_only_test_crashes = all(real.is_scripted(stop.action) for stop in stops)
+        self._excuses = _list_excuses(real, tick)
         self._scenario = scenario
         self._record = RunRecord(scenario, is_course_test=real.is_course_test)
         self._blame = RunBlame(self._record)
@@ -106,7 +102,7 @@ class DamageBlame:
         guarantee = "consistency"
         if checked.state == "lost" and "durability" in self._promised:
             guarantee = "durability"
-        if checked.is_invented and self._promised & {"consistency", "durability", "convergence"}:
+        if checked.is_invented:
             remark = f"A read returns '{read.value}', which no client wrote to this key."
             return Finding(DAMAGED_KEYS, "broken", remark, guarantee=guarantee, is_invented=True)
         if exemption := self._examine_answer(read).excuse_name:
@@ -116,15 +112,10 @@ class DamageBlame:
         return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
 
     def _examine_answer(self, answer: OperationEnded) -> Violation:
-        violation = _violation_by(answer)
         run = self._evidence(answer.key)
-        violation = with_excuse(violation, run, self._blame._excuses_for(violation, run))
-        if violation.excuse_name == LOST_STATE and answer.outcome == "failure":
-            # If the key's holders have crashed, that is the more exact reason.
-            violation = with_excuse(violation, run, ["lost-holders"])
-        if follows_assignment(self._record):
-            return exempt_outdated_answer(violation, run)
-        return violation
+        violation = run._invented_reads.get(answer.transaction) or _violation_by(answer)
+        violation = with_excuse(violation, run, self._excuses)
+        return self._blame._with_allowances(violation, run)
 
     def _examine_silence(self, read: OperationEnded) -> Finding:
         for entry in reversed(self._record.unanswered):
@@ -133,27 +124,11 @@ class DamageBlame:
         # Faults that can make the copies of a key differ or vanish can also prevent a quorum.
         if exemption := self._examine_answer(read).excuse_name:
             return _exempt(limit_of(exemption))
-        run = self._evidence(read.key)
-        if self._may_have_lost_hidden_copies(run):
-            return _exempt(Limit("lost-replicas", "the key's first replicas had all stopped"))
-        if self._monitor.standing("progress") == "violated":
+        # A store on the ring could reach a quorum, or else the timeout would have had a limit.
+        is_on_ring = self._scenario.code is not None and self._scenario.capabilities.uses_ring
+        if is_on_ring or self._monitor.standing("progress") == "violated":
             return Finding(DAMAGED_KEYS, "broken", "", guarantee="progress")
         return Finding(DAMAGED_KEYS, "unchecked", "The reason is not known. This may be a bug.")
-
-    def _may_have_lost_hidden_copies(self, run: Evidence) -> bool:
-        """Return whether the replicas of a write have all stopped, and no copy was ever seen.
-
-        A store has to survive the crashes of the course's test, so these alone explain nothing.
-        """
-        if self._has_only_test_crashes or any(type(event) is CopyStored for event in run.events):
-            return False
-        presence = run.disturbances.presence
-        writes = (op for op in run.events if type(op) is OperationStarted and op.writes)
-        return any(
-            not any(presence.remembers(peer, write.tick) for peer in write.replicas)
-            for write in writes
-            if write.replicas
-        )
 
     def _evidence(self, key: str) -> Evidence:
         indexes = merge(self._indexes[None], self._indexes[key])

@@ -5,7 +5,8 @@ from typing import NamedTuple
 
 from msgspec.structs import asdict, replace
 
-from ringscope.events import OperationStarted
+from ringscope.actions.operations import OPERATIONS
+from ringscope.events import OperationEnded, OperationStarted
 from ringscope.history.incidents import Incident
 from ringscope.phrasing import join_words, pluralize
 from ringscope.tolerance._answers import (
@@ -21,6 +22,7 @@ from ringscope.tolerance._harm import Period
 from ringscope.tolerance._judged_run import JudgedRun
 from ringscope.tolerance._survival import Survival
 from ringscope.tolerance.record import RunRecord, count_before
+from ringscope.tolerance.recovery import Doubt
 from ringscope.tolerance.report import FaultAnswer, ToleranceReport
 from ringscope.tolerance.wording import as_clause, name_faults
 
@@ -39,6 +41,7 @@ class EpisodeAnswer:
         harms: All harm in the episode, the worst first.
         planned: The transactions in the episode whose timeout the course's test has anyway.
         restoration: The lost keys that a restart in the episode has brought back, or None.
+        doubt: Why an episode without harm has too little evidence, or None.
     """
 
     def __init__(self, run: JudgedRun, episode: Episode, tick: int) -> None:
@@ -57,6 +60,7 @@ class EpisodeAnswer:
             if harm.is_planned
             for timeout in harm.finding.timeouts
         }
+        self.doubt: Doubt | None = None
         self.restoration = _find_restoration(self.period, self.incidents)
         self.report = self._with_restoration(self._report())
         if audit and audit.keys.total:
@@ -65,7 +69,7 @@ class EpisodeAnswer:
     def publish(self) -> FaultAnswer:
         """Return the answer in the form that the verdict has."""
         fields = asdict(self.report)
-        del fields["faults"], fields["misread"]
+        del fields["faults"], fields["misread"], fields["ending"]
         return FaultAnswer(
             **fields,
             lines=tuple(map(str, self.episode.faults)),
@@ -105,6 +109,8 @@ class EpisodeAnswer:
         if self.episode.is_settled and not self._is_cut_short:
             settled = Period(period.run, period.since, self.episode.tick, period.audit)
         survival = Survival(period, self.incidents, settled)
+        if not self.harms:
+            self.doubt = next(survival.list_doubts(), None)
         faults = f"your {name_faults(self.incidents)}"
         return report_survival(period, survival, faults, is_active=has_active_fault(self.incidents))
 
@@ -141,6 +147,7 @@ def _find_restoration(period: Period, incidents: Sequence[Incident]) -> Restorat
     keys -= audit.damaged.keys()
     # A key that a client has created again is intact, but the restart has not brought it back.
     keys -= _list_created_keys(period.run.record, tick, audit.tick)
+    keys -= _list_deleted_keys(period.run.record, audit.tick)
     if not keys:
         return None
     headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"
@@ -160,6 +167,19 @@ def _list_last_restarts(incidents: Sequence[Incident]) -> list[Incident]:
             restarts.append(incident)
             has_crashed_since = False
     return restarts
+
+
+def _list_deleted_keys(record: RunRecord, tick: int) -> set[str]:
+    """Return the keys whose last confirmed write before `tick` has deleted them."""
+    deleted: set[str] = set()
+    for event in record.operations[: count_before(record.operations, tick)]:
+        if type(event) is not OperationEnded or event.outcome != "success":
+            continue
+        if OPERATIONS[event.kind].deletes:
+            deleted.add(event.key)
+        elif OPERATIONS[event.kind].writes:
+            deleted.discard(event.key)
+    return deleted
 
 
 def _list_created_keys(record: RunRecord, since: int, until: int) -> set[str]:

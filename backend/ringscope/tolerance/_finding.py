@@ -36,6 +36,7 @@ class Finding(NamedTuple):
         cases: How many keys or operations are harmed. It is 1 if they are not counted.
         timeouts: For missing answers, all these operations. The example comes first.
         is_invented: Whether a key has a value that nobody wrote, which nothing can excuse.
+        is_unreadable: Whether the only damage is that keys get no answer.
     """
 
     kind: str
@@ -49,6 +50,7 @@ class Finding(NamedTuple):
     cases: int = 1
     timeouts: tuple[Unanswered, ...] = ()
     is_invented: bool = False
+    is_unreadable: bool = False
 
     @classmethod
     def of(cls, violation: Violation) -> "Finding":

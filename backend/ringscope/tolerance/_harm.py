@@ -7,6 +7,7 @@ from ringscope.history._damage import list_damaged_keys
 from ringscope.history.properties import PropertySummary, assumptions
 from ringscope.phrasing import peer_set, pluralize, verb
 from ringscope.tolerance._audit import Audit
+from ringscope.tolerance._computed_values import may_compute_values
 from ringscope.tolerance._episodes import STATE_PROPERTIES
 from ringscope.tolerance._finding import (
     AUDIT_ERROR,
@@ -120,6 +121,9 @@ class Period:
         audit = self.audit
         if audit is None:
             return
+        if may_compute_values(self.run.scenario):
+            # No property checks this node's answers, so the audit has listed the invented ones.
+            yield from map(Finding.of, audit.wrong_answers[:1])
         if audit.error:
             text = f"The code failed while a copy of the run read all keys. {audit.error.text}"
             yield Finding(AUDIT_ERROR, "broken", text, guarantee="code", tick=audit.tick - 1)
@@ -131,7 +135,11 @@ class Period:
             damage = damage._replace(result="beyond_limits", text="", limit=outside)
         counts = describe_damage(audit.keys, damage.key, audit.damaged.get(damage.key or "", ""))
         text = f"{counts}. {damage.text}".rstrip()
-        yield damage._replace(text=text, tick=audit.tick - 1, cases=len(audit.damaged))
+        cases = len(audit.damaged)
+        is_unreadable = audit.keys.unanswered == cases
+        yield damage._replace(
+            text=text, tick=audit.tick - 1, cases=cases, is_unreadable=is_unreadable
+        )
 
     def _list_unexamined(self) -> Iterator[Finding]:
         if self.run.record.is_complete(self.tick):
@@ -199,9 +207,10 @@ class Period:
             kind = TEST_TIMEOUTS if record.is_of_test(entry.operation) else TIMEOUTS
             by_kind.setdefault(kind, []).append(entry)
         for kind, entries in by_kind.items():
-            yield self._describe_timeouts(kind, entries)
+            yield self.describe_timeouts(kind, entries)
 
-    def _describe_timeouts(self, kind: str, entries: Sequence[Unanswered]) -> Finding:
+    def describe_timeouts(self, kind: str, entries: Sequence[Unanswered]) -> Finding:
+        """Return one finding for all `entries`, with the first of them as its example."""
         example = entries[0]
         operation = example.operation
         text = f"“{operation.asked}” through peer {operation.coordinator} got no answer"
@@ -211,7 +220,6 @@ class Period:
         text += "." if example.limit else ", for no known reason."
         if not example.limit and self.run.scenario.code and operation.replicas:
             text += " This may be a bug, because a quorum of its replicas was reachable."
-            text += " If your code only answers later, raise OPERATION_TIMEOUT in the scenario."
         return Finding(
             kind,
             "beyond_limits" if example.limit else "unchecked",

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary, assumptions
+from ringscope.history.properties.calm import find_calm_start
 from ringscope.phrasing import pluralize, verb
 from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._episodes import STATE_PROPERTIES
@@ -33,6 +34,8 @@ from ringscope.tolerance.wording import as_clause, describe_survival
 
 #: The properties about what clients get. An audit and the findings give the same information.
 _OF_ANSWERS = ("consistency", "progress", "durability")
+#: The properties that can show that a node works, although the audit cannot check its values.
+_OF_COMPUTED_VALUES = ("convergence", "invariant", "eventually")
 
 
 class Survival:
@@ -82,21 +85,39 @@ class Survival:
         period = self._period
         faults = self._record.faults_before(period.tick)
         if self._audit and self._audit.doubt:
-            yield Doubt(self._audit.doubt)
+            yield self._audit.doubt
         if self._is_settled:
             yield from self._list_doubts_when_settled()
         else:
-            yield from list_doubts(self._record, self._properties, period.tick)
+            for doubt in list_doubts(self._record, self._properties, period.tick):
+                is_of_late_effects = doubt.kind == "too-early" and not doubt.guarantee
+                if not (is_of_late_effects and self._has_audit_seen_late_effects()):
+                    yield doubt
         for violation in period.violations:
             is_removal = violation.property == "accuracy" and period.includes(violation.tick)
             if is_removal and (doubt := find_early_removal(violation, faults)):
                 yield doubt
         yield from self._list_doubts_about_keys()
 
+    def _has_audit_seen_late_effects(self) -> bool:
+        """Return whether the last audit shows what the faults would have done after the run's end.
+
+        Its copy of the run gets the whole time to recover. But it ends all faults at once, so it
+        says nothing about a fault that is still active, or that has only just happened.
+        """
+        record = self._record
+        tick = self._period.tick
+        faults = record.faults_before(tick)
+        if tick < record.scenario.ticks or not (self._audit and self._audit.is_clean):
+            return False
+        is_recent = tick < find_calm_start(faults) + record.scenario.operation_timeout
+        is_repairing = record.has_wrong_ring(tick) or self._copies.incomplete > 0
+        return not (is_recent or is_repairing or faults.faults_in_force(tick, tick))
+
     def _list_doubts_when_settled(self) -> Iterator[Doubt]:
         for summary in self._period.properties:
             if summary.name == assumptions.NAME:
-                yield Doubt(as_clause(summary.text), summary.name)
+                yield Doubt(as_clause(summary.text), summary.name, kind="outside")
         obstacles = self._record.faults_before(self._period.tick).obstacles
         actions = {incident.action for incident in self._incidents}
         added = [obstacle for obstacle in obstacles if obstacle.incident.action in actions]
@@ -107,12 +128,15 @@ class Survival:
 
     def _list_doubts_about_keys(self) -> Iterator[Doubt]:
         if self._audit is None:
-            yield Doubt("the peers still have time to recover.", is_recovering=True)
+            text = "the peers still have time to recover."
+            yield Doubt(text, is_recovering=True, kind="too-early")
             return
         unchecked = self._audit.keys.unchecked
         if not unchecked:
             return
         holding = self._list_holding()
+        if self._audit.computes_values and not holding.isdisjoint(_OF_COMPUTED_VALUES):
+            return
         if find_read(self._record.scenario, "key"):
             yield Doubt(f"the value of {pluralize(unchecked, 'key')} could not be checked.")
         # A lock or a commit protocol has no data to read. Its own rules say whether it works.
@@ -144,6 +168,9 @@ class Survival:
     def _describe_data(self) -> Iterator[str]:
         audit = self._audit
         if audit is None or not audit.keys.total:
+            return
+        if audit.computes_values:
+            yield "values not checked (the node computes them)"
             return
         if not audit.is_clean:
             yield "data not checked (the node has no read)"

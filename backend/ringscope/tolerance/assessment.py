@@ -29,6 +29,7 @@ from ringscope.tolerance._answers import (
 )
 from ringscope.tolerance._attribution import Harm, attribute, rank_harm
 from ringscope.tolerance._audit import Audit, list_misread_keys
+from ringscope.tolerance._conclusion import conclude
 from ringscope.tolerance._episode_answer import EpisodeAnswer
 from ringscope.tolerance._episodes import EpisodeTracker, list_incidents
 from ringscope.tolerance._experiments import Experiments
@@ -40,6 +41,7 @@ from ringscope.tolerance._survival import Survival
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.report import ToleranceReport, rank_of
 from ringscope.tolerance.wording import describe_damage, name_faults
+from ringscope.yielding import yield_hook
 
 
 class ToleranceJudge:
@@ -63,8 +65,8 @@ class ToleranceJudge:
         This may compute copies of the run. Their results are kept for later calls.
         """
         answers = list(self._answer_episodes(tick))
-        has_faults = bool(list_incidents(self._record.faults_before(tick)))
-        needs_audit = has_faults and (tick >= self._run.scenario.ticks or not answers)
+        has_ended = tick >= self._run.scenario.ticks
+        needs_audit = self._may_hide_damage(tick) and (has_ended or not answers)
         audit = self._run.audit(tick) if needs_audit else None
         planned = {transaction for answer in answers for transaction in answer.planned}
         period = Period(self._run, None, tick, audit, properties, planned)
@@ -77,7 +79,16 @@ class ToleranceJudge:
             misread=tuple(list_misread_keys(latest, self._record)) if latest else (),
             restored=sum(answer.report.restored for answer in answers),
             faults=tuple(answer.publish() for answer in answers),
+            ending=conclude(period, answers) if has_ended else None,
         )
+
+    def _may_hide_damage(self, tick: int) -> bool:
+        """Return whether only an audit can show that all keys are intact after `tick` ticks.
+
+        Without faults, the properties are enough for the built-in store, whose copies they see.
+        """
+        has_faults = bool(list_incidents(self._record.faults_before(tick)))
+        return has_faults or self._run.scenario.code is not None
 
     def _play(self, run: RunInputs, observers: Sequence[EventObserver]) -> list[PropertySummary]:
         """Compute `run` for `observers`, which include ours, and return its properties.
@@ -91,8 +102,8 @@ class ToleranceJudge:
         with deferred_gc(), closing(cluster):
             started, *others = cluster.step()
             dispatcher.dispatch([replace(started, ticks=run.ticks), *others])
-            play(cluster, dispatcher, run.ticks)
-            if list_incidents(self._record.faults_before(run.ticks)):
+            play(cluster, dispatcher, run.ticks, yield_hook.get(None))
+            if self._may_hide_damage(run.ticks):
                 self._run.audit(run.ticks, cluster)
         monitor.record_counts()
         return summarize_properties(monitor.changes)

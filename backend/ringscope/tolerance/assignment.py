@@ -14,6 +14,7 @@ from ringscope.history.properties import PropertySummary
 from ringscope.history.properties.calm import find_calm_start, recovery_ticks
 from ringscope.phrasing import peer_set, pluralize
 from ringscope.tolerance.copies import CopiesState
+from ringscope.tolerance.excuses.course import CourseLimits
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import CPP_EXCUSES, excuses_of, with_excuse
 from ringscope.tolerance.record import RunRecord
@@ -92,12 +93,17 @@ def examine_missing_copies(
 
 
 def exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:
-    """Exempt a wrong answer if the operation was allowed to fail because its replicas disagreed.
+    """Exempt a wrong answer of C++ during a fault or a repair, or after a replica has come back.
 
-    The assignment's design has no versions, so old copies can then form a quorum. A value that no
-    client wrote to the key is never exempt.
+    The assignment requires neither. A value that no client wrote to the key is never exempt.
     """
     if violation.excuse or violation.kind != "wrong-answer":
         return violation
-    exempt = with_excuse(replace(violation, property="progress"), run, CPP_EXCUSES)
+    names = []
+    limits = run.show(CourseLimits(run.scenario), violation.tick)
+    if limits.disturbed_operation(violation.transaction) is not None:
+        names.append("replicas-disagree")
+    if any(life.origin != "first" for life in run.disturbances.presence.lives.values()):
+        names.append("left-or-returned")
+    exempt = with_excuse(replace(violation, property="progress"), run, names)
     return replace(exempt, property=violation.property)

@@ -33,6 +33,7 @@ from ringscope.events import (
 )
 from ringscope.faults.fault import Fault
 from ringscope.history._damage import DamageChange, DamageTracker
+from ringscope.history.incidents import ABSENCES
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
 from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import course_timeline
@@ -175,6 +176,12 @@ class RunRecord:
         if not self.is_course_test or action is None:
             return False
         return action not in self._origins.unscripted_faults
+
+    def _has_unscripted_stop(self, tick: int) -> bool:
+        """Return whether a peer has stopped before `tick`, other than in the course's script."""
+        incidents = self.faults_before(tick).incidents.all
+        stops = (incident for incident in incidents if incident.kind in ABSENCES)
+        return not all(self.is_scripted(stop.action) for stop in stops)
 
     def is_of_test(self, operation: OperationStarted) -> bool:
         """Return whether the course's test itself has sent `operation`."""

@@ -15,6 +15,7 @@ from ringscope.history.properties.obstacles import Obstacle
 from ringscope.history.properties.property import Disturbances, recovery_limits
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.scenario import Scenario
+from ringscope.tolerance._ending import DoubtKind
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.violation import Violation
 from ringscope.tolerance.wording import as_clause, describe_active_fault
@@ -23,6 +24,8 @@ from ringscope.tolerance.wording import as_clause, describe_active_fault
 _OF_RECOVERY = frozenset(
     {"completeness", "replicas", "progress", "convergence", "eventually", "detection"}
 )
+#: More time does not decide a property with such a verdict. It needs an operation or a restart.
+_NEEDS_ACTION = ("timeout", "never-answered", "wait", "missing-write")
 #: What is still missing while a property has time to recover.
 _NOT_YET = {
     "completeness": "the member lists are not correct yet",
@@ -37,6 +40,7 @@ class Doubt(NamedTuple):
     text: str
     guarantee: str = ""
     is_recovering: bool = False
+    kind: DoubtKind = "unchecked"
 
 
 def list_doubts(
@@ -47,7 +51,7 @@ def list_doubts(
     faults = record.faults_before(tick)
     by_name = {summary.name: summary for summary in properties}
     if outside := by_name.get("assumptions"):
-        yield Doubt(as_clause(outside.text), outside.name)
+        yield Doubt(as_clause(outside.text), outside.name, kind="outside")
     unanswered = record.unanswered[: count_before(record.unanswered, tick)]
     scripted = {entry.operation.transaction for entry in unanswered if entry.is_scripted}
     if not faults.presence.up:
@@ -56,10 +60,12 @@ def list_doubts(
     yield from list_unsettled([prop for prop in properties if prop.transaction not in scripted])
     due = _last_tick_of_effects(faults, has_lists="completeness" in by_name)
     if tick <= due:
-        yield Doubt(f"the effects may take until tick {due} to show.", is_recovering=True)
+        text = f"the effects may take until tick {due} to show."
+        yield Doubt(text, is_recovering=True, kind="too-early")
     is_recent = tick <= find_calm_start(faults) + scenario.operation_timeout
     if tick - 1 in record.busy_ticks and (is_recent or tick >= scenario.ticks):
-        yield Doubt("a client is still waiting for an answer.", "progress", is_recovering=True)
+        text = "a client is still waiting for an answer."
+        yield Doubt(text, "progress", is_recovering=True, kind="too-early")
     yield from list_missing_evidence(scenario, properties)
 
 
@@ -72,7 +78,8 @@ def list_active_faults(
         # Peers can work through loss and delay, but not across a complete block.
         is_tolerated = (obstacle.loss or obstacle.delay) and last_violation < obstacle.began
         if obstacle.incident.ended is None and not is_tolerated:
-            yield Doubt(describe_active_fault(obstacle.incident), is_recovering=True)
+            text = describe_active_fault(obstacle.incident)
+            yield Doubt(text, is_recovering=True, kind="active-fault")
 
 
 def list_unsettled(properties: Sequence[PropertySummary]) -> Iterator[Doubt]:
@@ -82,7 +89,10 @@ def list_unsettled(properties: Sequence[PropertySummary]) -> Iterator[Doubt]:
             continue
         text = f"{_NOT_YET[summary.name]}." if summary.name in _NOT_YET else as_clause(summary.text)
         can_recover = summary.kind not in ("too-hard", "workload-error")
-        yield Doubt(text, summary.name, is_recovering=can_recover)
+        kind: DoubtKind = "too-early"
+        if not can_recover or summary.kind in _NEEDS_ACTION:
+            kind = "unchecked"
+        yield Doubt(text, summary.name, is_recovering=can_recover, kind=kind)
 
 
 def list_missing_evidence(
@@ -141,4 +151,5 @@ def find_early_removal(removal: Violation, faults: Disturbances) -> Doubt | None
         f"had cut it off for T_CLEANUP ({scenario.t_cleanup}) ticks. "
         "This may be a bug in the detector.",
         removal.property,
+        kind="removal",
     )

@@ -4,10 +4,12 @@ from typing import Literal
 
 import msgspec
 
+from ringscope.tolerance._ending import Ending
+
 #: - "survived": The guarantees were checked and hold, and the system has recovered.
 #: - "beyond_limits": A client or data was harmed, by faults that exceed a stated limit.
 #: - "broken": A guarantee failed within the limits.
-#: - "unchecked": There is too little evidence, or recovery is not over.
+#: - "unchecked": There is too little evidence, recovery is not over, or harm has no known reason.
 FaultTolerance = Literal["survived", "beyond_limits", "broken", "unchecked"]
 #: What has caused the harm that an answer reports:
 #: - "added": The run has less of this harm without the faults that the user added.
@@ -121,7 +123,9 @@ class ToleranceReport(_Answer, frozen=True):
         restored: How many lost or unanswered keys a restart has brought back.
         faults: The answers for the faults that the user has added, in order of time.
         misread: The damaged keys of the latest audit that `History.damage` does not list.
+        ending: All harm and all doubts. It is null before the end of the run.
     """
 
     faults: tuple[FaultAnswer, ...] = ()
     misread: tuple[MisreadKey, ...] = ()
+    ending: Ending | None = None

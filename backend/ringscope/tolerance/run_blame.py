@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.events import CopyStored
 from ringscope.history.properties import PropertySummary, judge_events
 from ringscope.history.properties.property import recovery_limits
 from ringscope.tolerance._invented import list_invented_reads
@@ -23,6 +22,10 @@ from ringscope.tolerance.assignment import (
 from ringscope.tolerance.blame import ALWAYS_COUNTED, find_dirty_read, with_hidden_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import (
+    _HOLDERS_OF_KEY,
+    _SPLIT_OF_KEY,
+    _STATE_OF_KEY,
+    _WRITE_OF_KEY,
     LOST_STATE,
     RECOVERING_PROPERTIES,
     excuses_of,
@@ -37,6 +40,29 @@ class _Examined(NamedTuple):
 
     inputs: object
     violations: list[Violation]
+
+
+def _list_excuses(record: RunRecord, tick: int) -> list[str]:
+    """Return the exemptions for a single run after `tick` ticks, in the order to try them.
+
+    The search keeps its schedules within the crashes that a node tolerates. A user may crash any
+    peers, so here the crashes count only if they have hit the harmed key.
+    """
+    scenario = record.scenario
+    names = excuses_of(scenario)
+    if scenario.code is None:
+        return list(names)
+    others = [name for name in names if name not in (LOST_STATE, "lost-holders")]
+    others.append(_HOLDERS_OF_KEY)
+    if scenario.capabilities.uses_ring:
+        # As in the built-in store, each side of a split has a ring of its own.
+        others.append(_SPLIT_OF_KEY)
+        if not scenario.capabilities.listed_properties:
+            others.append(_WRITE_OF_KEY)
+    # The course's test crashes more peers at once than a Python node tolerates by default.
+    if follows_assignment(record) and not record._has_unscripted_stop(tick):
+        return others
+    return [*others, _STATE_OF_KEY]
 
 
 class RunBlame:
@@ -147,31 +173,14 @@ class RunBlame:
         copies = self._record.copies_before(tick)
         if violation.property == "replicas" and copies.has_keys and self._follows_assignment:
             return examine_missing_copies(violation, run, copies)
-        found = with_hidden_violations(violation, run, self._excuses_for(violation, run))
-        if self._follows_assignment:
-            return (exempt_outdated_answer(entry, run) for entry in found)
-        return found
+        found = with_hidden_violations(violation, run, _list_excuses(self._record, tick))
+        return (self._with_allowances(entry, run) for entry in found)
 
-    def _excuses_for(self, violation: Violation, run: Evidence) -> Sequence[str]:
-        """Return the exemptions to try, without one that the course's test would always satisfy.
-
-        The test crashes more peers than a Python node tolerates by default, but a store has to
-        survive that. So lost state counts only if an added fault has crashed a holder of the key.
-        """
-        names = excuses_of(self._scenario)
-        record = self._record
-        if LOST_STATE not in names or not self._follows_assignment:
-            return names
-        copies = (event for event in run.events if type(event) is CopyStored)
-        holders = {copy.peer for copy in copies if copy.key == violation.key}
-        crashed = {
-            incident.peer
-            for incident in record.faults_before(violation.tick + 1).incidents.all
-            if incident.kind == "crashed" and not record.is_scripted(incident.action)
-        }
-        if not holders or holders & crashed:
-            return names
-        return ["lost-holders" if name == LOST_STATE else name for name in names]
+    def _with_allowances(self, violation: Violation, run: Evidence) -> Violation:
+        """Exempt `violation` if it is C++, and the assignment's design explains it."""
+        if self._scenario.capabilities.kind == "C++":
+            return exempt_outdated_answer(violation, run)
+        return violation
 
     def _evidence(self, tick: int) -> Evidence:
         events = self._record.events

@@ -240,7 +240,7 @@ class Disturbances:
         if len(down) <= recovery.may_be_down(len(presence.lives)) or not down:
             return ""
         text = f"{phrasing.peer_list(down, 6)} {phrasing.verb(len(down), 'is', 'are')} down"
-        if recovery.tolerates or not presence.up:
+        if recovery.tolerates or not presence.up or self.scenario.capabilities.kind == "C++":
             return text
         return f"{text}, unless the node's class sets tolerates = {len(down)}"
 

@@ -74,11 +74,18 @@ class Replicas(LivenessProperty):
         copies = self.context.copies
         keys = len(self._placed)
         if not copies.stored() and (copies.lost() or not keys):
-            return unchecked("No running peer has a key.")
+            return unchecked(self._explain_missing_keys())
         if not (keys and self.context.membership.rings().members):
             return unchecked("The group has no members, so no key has a replica set.")
         text = "The newest version of each key is stored on all its replicas, and on no other peer."
         return holds(keys, f"{text} {phrasing.were_checked(keys, 'key')}")
+
+    def _explain_missing_keys(self) -> str:
+        kind = self.context.scenario.capabilities.kind
+        if kind == "store":
+            return "No running peer has a key."
+        # A user's code may keep its keys where we cannot see them.
+        return f"No running peer has a key in `{'ht' if kind == 'C++' else 'self.store'}`."
 
     def find_problem(self, now: int) -> Verdict | None:
         for key in self.context.changed_keys:

@@ -19,7 +19,7 @@ from ringscope.history.properties.property import LivenessProperty
 from ringscope.history.properties.store import describe_quorum_gap
 from ringscope.scenario import Scenario
 from ringscope.scenario.rules import WITNESSES
-from ringscope.tolerance.excuses import key_risks
+from ringscope.tolerance.excuses import _holders, key_risks
 from ringscope.tolerance.excuses.course import CourseLimits
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.replica_risks import QuorumsMissed, Turnover
@@ -260,6 +260,23 @@ EXCUSES = {excuse.name: excuse for excuse in (
     ),
 )}  # fmt: skip
 
+#: The verdict on a single run has narrower forms of four exemptions, under the same names. They
+#: apply only if the faults have hit the harmed key, and have left no time for its repair.
+_HOLDERS_OF_KEY = "lost-holders of key"
+_STATE_OF_KEY = "lost-newest of key"
+_WRITE_OF_KEY = "missed-write of key"
+_SPLIT_OF_KEY = "split of key"
+_ALL_EXCUSES = EXCUSES | {
+    _SPLIT_OF_KEY: EXCUSES["split"]._replace(since=_holders.find_split),
+    _WRITE_OF_KEY: EXCUSES["missed-write"]._replace(
+        properties=STORE_PROPERTIES, since=_holders.find_missed_write
+    ),
+    _HOLDERS_OF_KEY: EXCUSES["lost-holders"]._replace(
+        properties=STORE_PROPERTIES, since=_holders.find_loss_of_holders
+    ),
+    _STATE_OF_KEY: EXCUSES[LOST_STATE]._replace(since=_holders.find_loss_of_state),
+}
+
 STORE_EXCUSES = (
     "active-fault", "no-member", "silence", "not-promised", "split", "lost-replicas",
     "second-quorum", "all-leaving", "quorum-gap",
@@ -293,7 +310,7 @@ def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Vio
     """
     if broken.kind == "wrong-answer" and broken.transaction in run._invented_reads:
         return broken
-    for excuse in (EXCUSES[name] for name in names):
+    for excuse in (_ALL_EXCUSES[name] for name in names):
         if broken.property not in excuse.properties:
             continue
         since = excuse.since(run, broken)
@@ -311,7 +328,7 @@ def unexcused_removals(
 
     `names` are the names of the exemptions to apply.
     """
-    excuses = [EXCUSES[name] for name in names if "accuracy" in EXCUSES[name].properties]
+    excuses = [_ALL_EXCUSES[name] for name in names if "accuracy" in _ALL_EXCUSES[name].properties]
     observers = []
     members = []
     for observer, member in zip(event.observers, event.members, strict=True):
