@@ -560,8 +560,9 @@ export interface ExperimentProgress {
  *     error: The reason, if the state is `failed`.
  *     nodes: The names of the graded nodes. It is empty if the built-in store is graded.
  *     verdict: The verdict on all reports together, or null until they are complete.
- *     summary: The verdict and the points, in words.
- *     answers: The result as the shell shows it, or nothing until the reports are complete.
+ *     summary: The verdict and its cause, in one line.
+ *     answers: The result as the shell shows it, and then its details. It is empty until the
+ *         reports are complete.
  *     subjects: The code that is graded. It is empty in a grading that an older release stored.
  *     replaced_scenarios: Those of the `scenarios` that are uploads in place of a built-in or
  *         served scenario of the same name.
@@ -1552,20 +1553,21 @@ export interface Section {
 }
 
 /**
- * The verdict on a finished run.
+ * The result of a finished run. As a condition, it is true only if the run has passed.
  *
  * Attributes:
- *     summary: The outcome in words.
+ *     outcome: The result. "undecided" is shown as "Not decided".
+ *     summary: The result and its cause in one line.
  *     check: The first failed check, or else the first undecided one. Null if the run passed.
- *     of_properties: The outcome if only the checked properties, such as linearizability, count.
- *         It ignores the points of the course's test, but fails if the faults have shown a bug.
+ *     of_properties: The outcome if every property has to hold, and the points do not count.
  *     fault_tolerance: Whether the peers have survived the faults of the run.
  *     tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
  *         stored, if the run cannot be repeated.
- *     answers: The result as the shell, the notebook and the page show it. After an added fault,
- *         there is one answer for the faults and one for the course's points.
+ *     answers: The result as the shell, the notebook and the page show it. Any further entries
+ *         are details on the faults, and on the points or guarantees.
  *     subject: The code that ran. It is null in a grade that an older release stored, if the run
  *         cannot be repeated.
+ *     cause: Why the run has this outcome. It is null in a grade that an older release stored.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1576,6 +1578,7 @@ export interface RunVerdict {
   tolerance: ToleranceReport | null;
   answers: readonly ResultLine[];
   subject: Subject | null;
+  cause: "bug" | "build" | "code" | "course" | "data" | "excused" | "guarantee" | "lists" | "missed-harm" | "no-evidence" | "no-fault" | "points" | "survived" | "too-early" | "unconfirmed" | "unreadable" | "wrong-answer" | null;
 }
 
 /**
@@ -1596,6 +1599,7 @@ export interface RunVerdict {
  *     restored: How many lost or unanswered keys a restart has brought back.
  *     faults: The answers for the faults that the user has added, in order of time.
  *     misread: The damaged keys of the latest audit that `History.damage` does not list.
+ *     ending: All harm and all doubts. It is null before the end of the run.
  */
 export interface ToleranceReport {
   result: "beyond_limits" | "broken" | "survived" | "unchecked";
@@ -1613,6 +1617,7 @@ export interface ToleranceReport {
   restored: number;
   faults: readonly FaultAnswer[];
   misread: readonly MisreadKey[];
+  ending: Ending | null;
 }
 
 /**
@@ -1907,6 +1912,7 @@ export interface MeasuredRun {
  *     changed_scenarios: The scenarios that have the name of one of the course's, but other
  *         settings.
  *     replaced_scenarios: The scenarios that an upload has replaced on the server.
+ *     facts: What was measured in each run, except in a test of the course without any finding.
  */
 export interface Report {
   seed: number;
@@ -1919,18 +1925,22 @@ export interface Report {
   subjects: readonly Subject[];
   changed_scenarios: readonly string[];
   replaced_scenarios: readonly string[];
+  facts: readonly RunFacts[];
 }
 
 /**
- * One answer in the result of a run or a grading.
+ * The result of a run or a grading, or one of its details.
  *
  * Attributes:
- *     label: What the answer is about. It is empty for a plain verdict, such as "Passed".
- *     headline: The answer in a few words, without a full stop.
- *     detail: The evidence or the reason. It names the tested code, except for faults.
- *     parts: Further lines, such as the answer for each added fault.
+ *     label: What a detail is about. It is empty for the result itself.
+ *     headline: A few words without a full stop. Those of the result begin with "Passed",
+ *         "Failed" or "Not decided".
+ *     detail: The cause or the evidence.
+ *     parts: Further lines, such as the answer for each added fault, and the tested code.
  *     brief: The headline without the points, for a page that shows them elsewhere. It is empty
  *         if `headline` has no points.
+ *     advice: Whether the code has to change, and what to do next. It is empty for a detail, and
+ *         for the result of unchanged tests, whose `detail` has everything.
  */
 export interface ResultLine {
   label: "" | "Course points" | "Faults" | "Guarantees";
@@ -1938,6 +1948,7 @@ export interface ResultLine {
   detail: string;
   parts: readonly string[];
   brief: string;
+  advice: string;
 }
 
 /**
@@ -3990,6 +4001,12 @@ export interface WorkloadInfo {
  *     changed_premise: What the check assumes, if an added action has made that untrue. An
  *         example is "expects exactly one crash". The points still follow the course's rule.
  *     provisional_points: The points that the check gets if its provisional result stays.
+ *     applies: Whether the check counts for the result. It does not if the run has not tested it,
+ *         if an added action has changed its premise, or if the faults explain its failure.
+ *     kind: What a check without points is about. It is empty in older grades.
+ *     guarantee: The name of the property that the check is about, or "".
+ *     owner: For a check without points, the id of its run. For a check of the code as a whole,
+ *         such as its build, it is the code's `name@digest`.
  */
 export interface Check {
   id: string;
@@ -4008,6 +4025,10 @@ export interface Check {
   provisional: boolean | null;
   changed_premise: string;
   provisional_points: number;
+  applies: boolean;
+  kind: "" | "build" | "code" | "guarantee" | "hand-in" | "survival";
+  guarantee: string;
+  owner: string;
 }
 
 /**
@@ -4074,6 +4095,22 @@ export interface MisreadKey {
   kind: "lost" | "returned" | "wrong";
   position: number;
   tick: number;
+}
+
+/**
+ * The harm and the doubts at the end of a run.
+ *
+ * Attributes:
+ *     faults: The name of the faults that took effect, such as "your crash of peer 3", or "".
+ *     harms: All harm. Bugs come first.
+ *     doubts: The missing evidence, the main doubt first. Harm does not hide a doubt.
+ *     evidence: What shows that the peers have recovered. It is empty if there is a doubt.
+ */
+export interface Ending {
+  faults: string;
+  harms: readonly FinalHarm[];
+  doubts: readonly FinalDoubt[];
+  evidence: string;
 }
 
 /**
@@ -4164,6 +4201,29 @@ export interface ListEntry {
   id: number;
   heartbeat: number;
   timestamp: number;
+}
+
+/**
+ * The kind of a graded run, and what was measured in it.
+ *
+ * Attributes:
+ *     run: The run id. The run's checks have it as their `owner`.
+ *     scenario: The name of the scenario.
+ *     is_course_test: Whether the run is a test of the course without added actions.
+ *     requires_all: Whether the user has asked for every guarantee, as with `run --properties`.
+ *     tolerance: The answer on faults, or null if the run was not examined for it.
+ *     warning: A sentence on a setting that keeps the test from testing its fault, or "".
+ *     is_one_of_several: Whether other scenarios were graded together with this one.
+ */
+export interface RunFacts {
+  run: string;
+  scenario: string;
+  subject: Subject;
+  is_course_test: boolean;
+  requires_all: boolean;
+  tolerance: ToleranceReport | null;
+  warning: string;
+  is_one_of_several: boolean;
 }
 
 /**
@@ -4695,6 +4755,30 @@ export interface LostPoints {
   specific: boolean;
   more: number;
   defects: readonly Cause[];
+}
+
+/**
+ * One kind of harm in a finished run.
+ *
+ * Attributes:
+ *     text: The harm, in one or more sentences.
+ *     is_bug: Whether the faults do not explain the harm.
+ *     limit: A clause on how the faults have exceeded the limits, or "". If there is none and
+ *         `is_bug` is false, the reason for the harm is not known.
+ *     guarantee: The name of the violated property, or "".
+ */
+export interface FinalHarm {
+  kind: "code" | "data" | "guarantee" | "lists" | "timeout" | "unreadable" | "wrong-answer";
+  text: string;
+  is_bug: boolean;
+  limit: string;
+  guarantee: string;
+}
+
+/** A reason why a finished run has not shown that the peers survive. */
+export interface FinalDoubt {
+  kind: "active-fault" | "no-effect" | "outside" | "removal" | "suspicion" | "timeout" | "too-early" | "too-large" | "too-many-down" | "unchecked" | "values";
+  text: string;
 }
 
 /**

@@ -27,8 +27,10 @@ from ringscope.cli.scenarios import (
     print_code_warnings,
     takes_runs,
 )
+from ringscope.course._result import Result
+from ringscope.course._result_text import has_only_course_tests, summary_of
 from ringscope.course.report import Check, Report, Section
-from ringscope.course.verdict import HAND_IN, verdict_of, worst_of
+from ringscope.course.verdict import verdict_of, worst_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
@@ -51,7 +53,10 @@ WORTH_PROCESSES = 40
     several=True, default=lambda: map(shipped_scenario, COURSE_SCENARIOS), gives_verdict=True
 )
 @click.option(
-    "--seeds", metavar="A-B", help="Grade with each seed from A to B, and print a summary."
+    "--seeds",
+    metavar="A-B",
+    multiple=True,
+    help="Grade with each seed from A to B, and print a summary.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per seed.")
 @click.option("--table", "shows_table", is_flag=True, help="Also print a table of all checks.")
@@ -61,7 +66,7 @@ WORTH_PROCESSES = 40
 def grade(
     context: click.Context,
     names: "list[RunName]",
-    seeds: str | None,
+    seeds: tuple[str, ...],
     as_json: bool,
     shows_table: bool,
     jobs: int | None,
@@ -72,7 +77,8 @@ def grade(
     Without CONF, this grades the course's seven scenarios. Each assignment is worth 90 points. A
     node is graded only on the assignments that it implements.
 
-    If a scenario has faults that you added, or has no course test, its properties must also hold.
+    The result is Passed, Failed or Not decided. If you add faults, it also says whether the keys
+    and the guarantees have survived them.
 
     A C++ folder is also built as it would be submitted, and its Application is run with many seeds.
     These official runs decide the grade.
@@ -81,15 +87,15 @@ def grade(
     from ringscope.course.campaign import needs_confirmation, runs_to_grade
 
     seed = names[0].seed
-    if seed is not None and seeds is not None:
+    if seed is not None and seeds:
         raise click.UsageError("give either --seed or --seeds, not both")
     with advice_if_unbuilt(is_shown=not as_json):
         load(names, examined=False, reviewed=True)
     runs = [run for name in names for run in runs_to_grade(name)]
     scenarios = [run.scenario for run in runs]
-    if seed is None and seeds is None:
+    if seed is None and not seeds:
         seed = common_seed(scenarios)
-    chosen = number_range(str(seed) if seeds is None else seeds)
+    chosen = _join_seeds(seeds or [str(seed)])
     announce(scenarios, processes_for(scenarios, chosen, jobs), graded=True)
     reports: list[Report] = []
     # The official runs of C++ may still change a report, so its JSON has to wait for them.
@@ -113,10 +119,17 @@ def grade(
         raise
     if as_json:
         _print_json(runs, decided if has_cpp else [], standings)
-        _print_first_violation(decided)
+        _print_cause(decided)
     else:
+        # After a list of scenarios, readers look for the result at the end.
+        is_result_first = len(runs) == 1 and not has_only_course_tests(decided[0])
+        if is_result_first:
+            print_verdict(decided, standings)
+            click.echo()
         _print_advice(advice, runs, standings)
         _print_text(names, runs, decided, reports[0], standings, shows_table)
+        if not is_result_first:
+            print_verdict(decided, standings)
     _point_to_ungraded_solution(decided[0], err=as_json)
     context.exit(exit_code_of(verdict_of(decided)))
 
@@ -207,7 +220,6 @@ def _print_text(
     if len(reports) > 1 and verdict_of(reports) != "passed":
         command = replace(names[0], seed=worst_of(reports).seed).command("grade", others=names[1:])
         click.echo(f"See it again: {command}")
-    print_verdict(reports, standings)
 
 
 def _print_json(
@@ -217,7 +229,7 @@ def _print_json(
     for report in reports:
         click.echo(report_json(report, run_ids(scenarios, report.seed)))
     for standing in standings:
-        # `_print_first_violation` prints the obstacle.
+        # `_print_cause` prints the obstacle.
         causes = [standing.next, *standing.warnings]
         obstacles = [cause for cause in causes if cause and cause.kind == "build"]
         mark_as_reported(msgspec.structs.replace(standing, next=None, warnings=obstacles))
@@ -228,13 +240,11 @@ def _print_json(
             click.echo(escape_unprintable(standing.confirmation.summary), err=True)
 
 
-def _print_first_violation(reports: Sequence[Report]) -> None:
-    for report in reports:
-        for check in report.properties:
-            if check.passed is False or check.id.endswith(HAND_IN):
-                line = f"{check.title}, seed {report.seed}: {check.reason}"
-                click.secho(line, fg="red", err=True)
-                return
+def _print_cause(reports: Sequence[Report]) -> None:
+    """Print the result to stderr if the points in the JSON do not show why it is no pass."""
+    worst = worst_of(reports)
+    if any(check.applies and not check.passed for check in worst.properties):
+        click.secho(escape_unprintable(summary_of(reports)), fg="red", err=True)
 
 
 def _print_interrupted(
@@ -253,9 +263,13 @@ def _print_interrupted(
             "official runs finished."
         )
         pending = [
-            Check(f"{scenario.name}.official", "Official runs", 0, 0, None, reason)
-            for scenario in filter(needs_confirmation, scenarios)
-        ]
+            Check(
+                f"{scenario.name}.official", "Official runs", 0, 0, None, reason,
+                owner=scenario.code.reference,
+            )
+            for scenario in scenarios
+            if scenario.code and needs_confirmation(scenario)
+        ]  # fmt: skip
         reports = [
             msgspec.structs.replace(report, properties=[*report.properties, *pending])
             for report in reports
@@ -297,6 +311,16 @@ def number_range(text: str, option: str = "--seeds") -> range:
     return range(first, last + 1)
 
 
+def _join_seeds(ranges: Sequence[str]) -> Sequence[int]:
+    """Return the seeds of all `--seeds` options, in ascending order and each one once."""
+    parsed = [number_range(text) for text in ranges]
+    if len(parsed) == 1:
+        return parsed[0]
+    if (count := sum(map(len, parsed))) > MAX_SEEDS:
+        raise BadInput(f"--seeds gives {count} numbers, but at most {MAX_SEEDS} are allowed")
+    return sorted({seed for seeds in parsed for seed in seeds})
+
+
 def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None) -> int:
     """Return how many processes to use for running every scenario with every seed.
 
@@ -320,12 +344,13 @@ def grade_seeds(
 
     processes = processes_for(scenarios, seeds, jobs)
     batch = max(1, min(4, len(seeds) // (4 * processes)))
-    grade_one = partial(grade_seed, tuple(scenarios))
+    audited_seed = next(iter(seeds), None)
+    grade_one = partial(grade_seed, tuple(scenarios), audited_seed=audited_seed)
     has_idle_cores = processes == 1 and jobs != 1 and not dask
     if has_idle_cores and all(scenario.capabilities.is_remote for scenario in scenarios):
         from ringscope.grader import grade_at_once
 
-        grade_one = partial(grade_at_once, scenarios)
+        grade_one = partial(grade_at_once, scenarios, audited_seed=audited_seed)
     with open_executor(processes, dask) as executor:
         yield from map_parallel(grade_one, seeds, executor, batch)
 
@@ -339,6 +364,7 @@ def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
 
 def report_json(report: Report, runs: Mapping[str, str]) -> str:
     """Return a report as one line of JSON. `runs` maps scenario names to run ids."""
+    result = Result.of([report])
     value = {
         "seed": report.seed,
         "mp1": _section_fields(report.mp1),
@@ -347,7 +373,8 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
         "unchecked": report.unchecked,
         "unchanged": report.unchanged,
         "runs": runs,
-        "verdict": verdict_of([report]),
+        "verdict": result.outcome,
+        "cause": result.cause,
         "tolerance": report.tolerance,
         "subjects": report.subjects,
         "changed_scenarios": report.changed_scenarios,
@@ -369,6 +396,7 @@ def _check_fields(check: Check) -> dict[str, object]:
         "points": check.points,
         "max": check.max,
         "passed": check.passed,
+        "applies": check.applies,
         "reason": check.reason,
     }
 

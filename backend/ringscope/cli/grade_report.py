@@ -1,4 +1,4 @@
-"""Print the result of `ringscope grade`: advice, one line per scenario, and the verdict last."""
+"""Print the result of `ringscope grade`: the verdict, advice, and one line per scenario."""
 
 import sys
 from collections import Counter
@@ -8,20 +8,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
-from ringscope.cli.group import console_on, exit_code_of
+from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
-from ringscope.course._result import describe_faults, describe_result, explain_outcome
+from ringscope.course._result_text import WORDS, describe_result
 from ringscope.course.report import Check, Report, Section, wilson_interval
-from ringscope.course.verdict import (
-    HAND_IN,
-    GradingVerdict,
-    all_checks,
-    find_worst_tolerance,
-    headline_of,
-    needs_two_answers,
-    verdict_of,
-    worst_of,
-)
+from ringscope.course.verdict import all_checks, list_applying_checks, verdict_of, worst_of
 from ringscope.phrasing import escape_unprintable, join_words
 
 if TYPE_CHECKING:
@@ -30,17 +21,11 @@ if TYPE_CHECKING:
     from ringscope.grader import Standing
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
-    from ringscope.tolerance.report import ToleranceReport
 
 #: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more
 #: reasons would be repetitive.
 _MAX_REASONS = 2
-_COLOURS = {
-    "passed": "green",
-    "survived": "green",
-    "beyond limits": "yellow",
-    "unchecked": "yellow",
-}
+_COLOURS = {"passed": "green", "failed": "red", "undecided": "yellow"}
 
 
 @contextmanager
@@ -106,36 +91,27 @@ def print_scenarios(
             driver may have changed the points since.
         has_advice: Whether advice was printed. If so, errors in the code are not repeated here.
     """
-    from ringscope.course.campaign import sections_by_scenario
+    from ringscope.course.campaign import _split_report, sections_by_scenario
     from ringscope.scenario.run_id import run_id
 
     width = max(len(scenario.name) for scenario in scenarios)
-    sections = [sections_by_scenario(scenarios, report) for report in reports]
+    by_seed = [_split_report(scenarios, report) for report in reports]
     live_sections = sections_by_scenario(scenarios, live_report)
-    printed = set[str]()
+    printed = set[tuple[str, str]]()
     for index, scenario in enumerate(scenarios):
-        scenario_reports = [
-            _of_scenario(scenario, report, row[index])
-            for report, row in zip(reports, sections, strict=True)
-        ]
+        scenario_reports = [of_seed[index] for of_seed in by_seed]
         worst = worst_of(scenario_reports)
         points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
         if len(scenario_reports) > 1:
             ending = _describe_seeds(scenario_reports, worst)
-        elif sections[0][index] != live_sections[index]:
+        elif scenario_reports[0].mp1 != live_sections[index]:
             live_points = live_sections[index].total
             ending = f"with the course's driver; {live_points} with Ringscope's driver"
         else:
             ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
-        faults = find_worst_tolerance(scenario_reports)
-        word: str = verdict_of(scenario_reports)
-        if faults and needs_two_answers(scenario_reports):
-            word = faults.tolerance.result.replace("_", " ")
-        word = click.style(f"{word:6}", fg=_COLOURS.get(word, "red"))
+        outcome = verdict_of(scenario_reports)
+        word = click.style(WORDS[outcome].lower(), fg=_COLOURS[outcome])
         click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")
-        # The last lines of the output have this answer if it is the only one, and matters.
-        if faults and (len(scenarios) > 1 or not needs_two_answers(scenario_reports)):
-            print_lines(describe_faults(faults.tolerance).text, indent="  ")
         for line in _describe_lost_checks(worst, has_advice, printed):
             click.echo(f"  {escape_unprintable(line)}")
 
@@ -148,46 +124,28 @@ def _describe_seeds(reports: Sequence[Report], worst: Report) -> str:
     return text
 
 
-def _of_scenario(scenario: "Scenario", report: Report, section: Section) -> Report:
-    """Return a report for `scenario` alone, from its graded `section` and the overall `report`.
+def _describe_lost_checks(
+    report: Report, has_advice: bool, printed: set[tuple[str, str]]
+) -> Iterator[str]:
+    """Yield the reasons for the checks that have not passed.
 
-    The result keeps `section` in its field `mp1`, whichever assignment the scenario belongs to.
-    The result also has the checks of the code as a whole, such as its build.
+    `printed` has the (owner, reason) of the checks that were shown before. These are left out.
     """
-    prefixes = scenario.name, scenario.capabilities.name
-    properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]
-    return Report(
-        report.seed,
-        section,
-        Section.of(()),
-        properties,
-        report.unchecked,
-        tolerance={
-            name: found for name, found in report.tolerance.items() if name == scenario.name
-        },
-    )
-
-
-def _list_failed_checks(report: Report) -> list[Check]:
-    failed = [check for check in all_checks(report) if not check.passed]
-    return [check for check in failed if check.id not in report.unchecked]
-
-
-def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -> Iterator[str]:
-    """Yield the reasons for failed checks, except those in `printed`. They are added to it."""
-    lost = _list_failed_checks(report)
-    if any(check.id.endswith((".code", ".make")) for check in lost):
+    lost = [check for check in list_applying_checks(report) if not check.passed]
+    if any(check.kind in ("code", "build") for check in lost):
         lost = [check for check in lost if not check.max]  # The others follow from the error.
+    lost += (check for check in report.mp1.checks if check.changed_premise)
     shown = 0
     others = []
     for check in lost:
-        is_error = check.id.endswith((".code", ".make", HAND_IN))
-        if check.reason in printed or (is_error and has_advice):
+        is_error = check.kind in ("code", "build", "hand-in")
+        identity = "" if check.kind == "code" else check.owner, check.reason
+        if identity in printed or (is_error and has_advice):
             continue
         if shown == _MAX_REASONS and check.max:
             others.append(check.id)
             continue
-        printed.add(check.reason)
+        printed.add(identity)
         if check.max:  # A check without points, such as a property, is always shown.
             shown += 1
         yield _describe_check(check)
@@ -202,31 +160,24 @@ def _describe_check(check: Check) -> str:
 
 
 def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
-    """Print the last lines of `ringscope grade`, which say whether the runs passed.
+    """Print the result of `ringscope grade`, with its cause and what to do next.
 
-    For C++, the line also says whether runs with the course's own driver confirmed the points.
+    For C++, it also says whether runs with the course's own driver confirmed the points.
     """
     summaries = []
     for standing in standings:
         if standing.confirmation and standing.confirmation.summary:
             prefix = f"{standing.source}: " if len(standings) > 1 else ""
             summaries.append(prefix + standing.confirmation.summary)
-    answers = describe_result(reports)
-    if not answers[0].label:  # The lines of the scenarios have given the reasons.
-        print_lines(" ".join([headline_of(reports), *summaries]), is_bold=True)
-        return
-    print_lines(" ".join(["\n".join(line.text for line in answers), *summaries]), is_bold=True)
-    lost = _list_failed_checks(worst_of(reports))
-    if faults := find_worst_tolerance(reports):
-        explain_exit_code(verdict_of(reports), faults.tolerance, lost)
+    _print_result(" ".join([describe_result(reports).text, *summaries]))
 
 
-def explain_exit_code(
-    outcome: GradingVerdict, tolerance: "ToleranceReport", lost: Sequence[Check]
-) -> None:
-    """Say why the command exits as it does for `outcome`, if `tolerance` suggests otherwise."""
-    if reason := explain_outcome(outcome, tolerance, lost):
-        click.echo(f"Exit code {exit_code_of(outcome)}: {reason}.")
+def _print_result(text: str) -> None:
+    """Print the `text` of a result, with its first line in bold."""
+    first, _, rest = text.partition("\n")
+    print_lines(first, is_bold=True)
+    if rest:
+        print_lines(rest)
 
 
 def print_lines(text: str, *, indent: str = "", is_bold: bool = False) -> None:
@@ -276,7 +227,9 @@ def _properties_table(report: Report) -> "Table":
     words = {True: "[green]holds[/]", False: "[red]violated[/]", None: "[yellow]undecided[/]"}
     table = Table("Property", "Verdict", "Reason", title="Properties", title_justify="left")
     for check in report.properties:
-        word = "not checked" if check.id in report.unchecked else words[check.passed]
+        word = words[check.passed]
+        if not check.applies:
+            word = "not checked" if check.passed is None else "does not apply"
         table.add_row(escape(check.title), word, escape(check.reason))
     return table
 
@@ -296,7 +249,11 @@ def checks_table(title: str, section: Section, safe: Callable[[str], str] | None
     table.add_column("Reason")
     for check in section.checks:
         colour = "green" if check.points >= check.max else "red"
-        table.add_row(check.id, f"[{colour}]{check.points}/{check.max}[/]", safe(check.reason))
+        reason = check.reason
+        if check.changed_premise:
+            colour = "default"
+            reason = f"This check does not apply, because it {check.changed_premise}. {reason}"
+        table.add_row(check.id, f"[{colour}]{check.points}/{check.max}[/]", safe(reason))
     return table
 
 
@@ -337,7 +294,7 @@ def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:
     for report in reports:
         seen: Counter[str] = Counter()
         for check in all_checks(report):
-            if check.id in report.unchecked:
+            if not (check.applies or check.max) or check.id in report.unchecked:
                 continue
             seen[check.id] += 1
             name = check.id if seen[check.id] == 1 else f"{check.id} ({seen[check.id]})"

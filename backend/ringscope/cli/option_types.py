@@ -3,6 +3,7 @@
 The parsers themselves are in `ringscope.intake.values`.
 """
 
+from collections import Counter
 from pathlib import Path
 from typing import Any
 
@@ -28,6 +29,17 @@ class ReadingCommand(click.Command):
                     parameter.type = _Whole(kind.min, kind.max, kind.min_open, kind.max_open)
                 case click.FloatRange():
                     parameter.type = _Number(kind.min, kind.max, kind.min_open, kind.max_open)
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse `args`, with a note if an option is repeated and only its last value counts."""
+        if not ctx.resilient_parsing:
+            _, _, given = self.make_parser(ctx).parse_args(list(args))
+            for parameter, times in Counter(given).items():
+                is_single = isinstance(parameter, click.Option) and not parameter.multiple
+                if times > 1 and is_single and not getattr(parameter, "is_flag", False):
+                    name = parameter.opts[0]
+                    click.echo(f"{name} is repeated, so only its last value counts.", err=True)
+        return super().parse_args(ctx, args)
 
 
 class _NotEmpty(click.types.StringParamType):

@@ -14,12 +14,12 @@ import click
 import msgspec
 
 from ringscope.cli.grade import (
+    _join_seeds,
     advice_if_unbuilt,
-    number_range,
     print_standings,
     processes_for,
 )
-from ringscope.cli.grade_report import Rate, explain_exit_code, print_lines
+from ringscope.cli.grade_report import Rate, _print_result
 from ringscope.cli.group import (
     FAILED,
     PASSED,
@@ -31,13 +31,12 @@ from ringscope.cli.group import (
 )
 from ringscope.cli.parallel import late_progress, open_executor, progress
 from ringscope.cli.scenarios import announce, load, print_chosen_files, takes_runs
-from ringscope.course._subject import describe_tested
-from ringscope.course.report import Check
-from ringscope.course.verdict import ONLY_CODE_CHECKED, GradingVerdict, worst_outcome
+from ringscope.course._result_text import describe_result
+from ringscope.course.report import Report
+from ringscope.course.verdict import GradingVerdict, verdict_of, worst_of, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import python_command
-from ringscope.tolerance.report import rank_of
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -90,15 +89,15 @@ class JudgedRun(msgspec.Struct, frozen=True):
     "--properties",
     is_flag=True,
     help=(
-        "Check the properties. Exit with code 1 if a property is violated or still undecided at "
-        "the end. Also exit with code 1 if the run tested too little, for example if one of your "
-        "invariants was never checked."
+        "Give the run a result, for which every property must hold, even under faults that explain "
+        "its violation. Exit with code 1 unless the result is Passed."
     ),
 )
 @click.option("--json", "in_json", is_flag=True, help="Print the results of --properties as JSON.")
 @click.option(
     "--seeds",
     metavar="A-B",
+    multiple=True,
     help=(
         "Check the properties with each seed from A to B, and write no logs. Use it with "
         "--properties."
@@ -113,7 +112,7 @@ def run(
     recorded: bool,
     properties: bool,
     in_json: bool,
-    seeds: str | None,
+    seeds: tuple[str, ...],
     jobs: int | None,
 ) -> None:
     """Run scenarios and write their logs.
@@ -123,12 +122,12 @@ def run(
     """
     if in_json and not properties:
         raise BadInput("--json only works with --properties; add --properties")
-    if seeds is not None:
+    if seeds:
         if not properties:
             raise BadInput("--seeds only works with --properties; add --properties")
         if names[0].seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
-        context.exit(exit_code_of(judge_seeds(names, number_range(seeds), jobs, in_json)))
+        context.exit(exit_code_of(judge_seeds(names, _join_seeds(seeds), jobs, in_json)))
     with advice_if_unbuilt(is_shown=not in_json):
         scenarios = load(names)
     _check_folders_differ(scenarios, out)
@@ -154,7 +153,7 @@ def run(
     if has_errors:
         context.exit(FAILED)
     if judged:
-        context.exit(exit_code_of(_worst_property_outcome(judged)))
+        context.exit(exit_code_of(worst_outcome(run.verdict.outcome for run in judged)))
 
 
 def _check_folders_differ(scenarios: "Sequence[Scenario]", out: Path) -> None:
@@ -263,10 +262,19 @@ class _ObservedRun:
             return None
         from ringscope.history.properties import summarize_properties
 
-        inputs = self._inputs
         found = summarize_properties(self._monitor.changes)
-        verdict = self._judge.verdict(found)
-        return JudgedRun(inputs.scenario.name, inputs.seed, inputs.run_id, found, verdict)
+        judged, _ = _judge_with_all_properties(self._inputs, self._judge, found)
+        return judged
+
+
+def _judge_with_all_properties(
+    inputs: "RunInputs", judge: "RunJudge", properties: "Sequence[PropertySummary]"
+) -> tuple[JudgedRun, Report]:
+    from ringscope.course.run_verdict import RunVerdict
+
+    report = judge.report(properties, judge.results(), requires_all=True)
+    verdict = RunVerdict._of_report(inputs, report, properties, report.facts[0].tolerance)
+    return JudgedRun(inputs.scenario.name, inputs.seed, inputs.run_id, properties, verdict), report
 
 
 def _print_warning(text: str) -> None:
@@ -279,8 +287,7 @@ def _print_judged(judged: Sequence[JudgedRun], *, in_json: bool) -> None:
     elif judged:
         for result in judged:
             console_on(sys.stdout).print(_properties_table(result))
-            _print_answers(result)
-        _explain_exit_code(judged)
+            _print_result(result.verdict.answers[0].text)
 
 
 def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
@@ -303,40 +310,6 @@ def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
     )
 
 
-def _worst_property_outcome(runs: Sequence[JudgedRun]) -> GradingVerdict:
-    return worst_outcome(run.verdict.of_properties for run in runs)
-
-
-def _print_answers(run: JudgedRun) -> None:
-    answers = run.verdict.answers
-    # A plain verdict is the last line, as in `ringscope grade`.
-    lines = answers if answers[0].label else answers[::-1]
-    for line in lines:
-        print_lines(line.text)
-
-
-def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
-    """Print a note if the exit code of `runs` is not the one that their answers suggest."""
-    overall = worst_outcome(run.verdict.outcome for run in runs)
-    of_properties = _worst_property_outcome(runs)
-    deciding = (run for run in runs if run.verdict.of_properties == of_properties)
-    worst = min(deciding, key=lambda run: rank_of(run.verdict.fault_tolerance))
-    if worst.verdict.tolerance and worst.verdict.answers[0].label == "Faults":
-        if of_properties == "passed" and overall != "passed":
-            click.echo("Exit code 0: only the properties count for it, not the points.")
-            return
-        unproven = [prop for prop in worst.properties if not prop.passed]
-        tested = [prop for prop in unproven if not prop.is_unchecked]
-        lost = [Check(prop.name, "", 0, 0, prop.passed, prop.text) for prop in tested or unproven]
-        explain_exit_code(of_properties, worst.verdict.tolerance, lost)
-    elif overall != of_properties:
-        click.echo(
-            "With --properties, the exit code depends only on the verdict for the properties "
-            f"({of_properties}). It does not depend on the overall verdict ({overall}), which "
-            "includes the course's test."
-        )
-
-
 # --- Many runs ------------------------------------------------------------------------------------
 
 
@@ -345,36 +318,48 @@ def judge_seeds(
 ) -> GradingVerdict:
     """Run each scenario with each seed, check the properties, and print the results.
 
-    Returns the worst outcome of the properties over all runs. With `in_json`, one line of JSON per
+    Returns the worst outcome of all runs. With `in_json`, one line of JSON per
     run is printed instead of a summary.
     """
     scenarios = load(names)
     processes = processes_for(scenarios, seeds, jobs)
     announce(scenarios, processes)
-    judged: list[JudgedRun] = []
+    outcomes: list[GradingVerdict] = []
     with open_executor(processes) as executor:
         for name, scenario in zip(names, scenarios, strict=True):
             runs: list[JudgedRun] = []
+            reports: list[Report] = []
             try:
                 with progress(scenario.name, len(seeds)) as advance:
-                    for result in map_parallel(partial(judge_seed, scenario), seeds, executor, 4):
+                    judge = partial(_judge_and_report, scenario)
+                    for result, report in map_parallel(judge, seeds, executor, 4):
                         advance()
                         runs.append(result)
+                        reports.append(report)
                         if in_json:
                             click.echo(msgspec.json.encode(result))
             finally:  # Print the finished runs even after Ctrl-C.
                 if runs and not in_json:
                     _print_summary(scenario.name, runs)
-                    print_lines(describe_tested([scenario]))
-                    _print_worst(name, runs)
-            judged += runs
-    if not in_json:
-        _explain_exit_code(judged)
-    return _worst_property_outcome(judged)
+                    _print_result_of_seeds(name, reports)
+            outcomes.append(verdict_of(reports))
+    return worst_outcome(outcomes)
+
+
+def _judge_and_report(scenario: "Scenario", seed: int) -> tuple[JudgedRun, Report]:
+    from ringscope.course.run_verdict import RunJudge
+    from ringscope.simulation.inputs import RunInputs
+
+    inputs = RunInputs.of(scenario, seed)
+    judge = RunJudge(inputs)
+    return _judge_with_all_properties(inputs, judge, judge.play())
 
 
 def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
-    """Run `scenario` with `seed`, and return the verdict and the status of each property."""
+    """Run `scenario` with `seed`, and return the verdict and the status of each property.
+
+    This is the usual verdict. That of `run --properties` also requires every property.
+    """
     from ringscope.course.run_verdict import RunJudge
     from ringscope.simulation.inputs import RunInputs
 
@@ -408,9 +393,6 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
         kept, detail = _summarize_property(column)
         table.add_row(title, kept, escape(detail))
     console.print(table)
-    answers = Counter(run.verdict.fault_tolerance.replace("_", " ") for run in runs)
-    counts = ", ".join(f"{count} {answer}" for answer, count in answers.most_common())
-    click.echo(f"Fault tolerance: {counts}.")
 
 
 def _summarize_property(results: "Sequence[tuple[int, PropertySummary]]") -> tuple[str, str]:
@@ -454,25 +436,11 @@ def _list_never_exercised(checked: "Sequence[PropertySummary]") -> list[str]:
     return names
 
 
-def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
-    """Print the worst seed and a command to repeat it, unless the properties held in all runs."""
-    if (outcome := _worst_property_outcome(runs)) == "passed":
-        if {prop.name for prop in runs[0].properties} <= {"code", "faults"}:
-            click.echo(ONLY_CODE_CHECKED)
-        return
-    alike = (run for run in runs if run.verdict.of_properties == outcome)
-    worst = max(alike, key=lambda run: len(violated(run)))
-    if found := violated(worst):
-        click.echo(f"Worst seed: {worst.seed} violates {', '.join(prop.name for prop in found)}")
-        click.echo(found[0].text)
-    elif outcome == "failed" and worst.verdict.tolerance:
-        click.echo(f"Worst seed: {worst.seed}. {worst.verdict.tolerance.text}")
-    else:
-        click.echo(
-            f"Worst seed: {worst.seed}. Some properties are still undecided at the end of its run."
-        )
-        click.echo(worst.verdict.summary)
-    click.echo(f"See it again: {replace(name, seed=worst.seed).command('run', '--properties')}")
+def _print_result_of_seeds(name: "RunName", reports: Sequence[Report]) -> None:
+    _print_result(describe_result(reports).text)
+    if verdict_of(reports) != "passed":
+        worst = replace(name, seed=worst_of(reports).seed)
+        click.echo(f"See it again: {worst.command('run', '--properties')}")
 
 
 # --- One run --------------------------------------------------------------------------------------

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from ringscope.cli.grade import number_range
+from ringscope.cli.grade import _join_seeds, number_range
 from ringscope.cli.group import BadInput, _warn_of_ignored_options, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
@@ -53,6 +53,7 @@ MEASURES = (
 @click.option(
     "--seeds",
     metavar="A-B",
+    multiple=True,
     help="Run each combination of values with the seeds from A to B (default: 1-100).",
 )
 @click.option(
@@ -73,7 +74,7 @@ def sweep(
     name: "RunName",
     measures: tuple[str, ...],
     varied: tuple[str, ...],
-    seeds: str | None,
+    seeds: tuple[str, ...],
     out: Any,
     resume: Path | None,
     jobs: int | None,
@@ -107,7 +108,7 @@ def sweep(
     for field in ("node", "membership"):
         if field in values:
             _warn_of_ignored_options(f"--vary sets the {field} of each run", field)
-    tried = DEFAULT_SEEDS if seeds is None else number_range(seeds)
+    tried = _join_seeds(seeds) if seeds else DEFAULT_SEEDS
     share = partial(map_on_demand if dask is None else map_runs, workers=open_executor(jobs, dask))
     try:
         _write(out, *sweep_rows(scenario, chosen, tried, values, share, resume))

@@ -138,6 +138,9 @@ ALIASES = {
         "BAD_INPUT": "compat.wrappers.grade_output:BAD_INPUT",
         "shares": "plan_parallelism",
     },
+    "ringscope.cli.grade_report": {
+        "explain_exit_code": "compat.wrappers._verdict_words:explain_exit_code"
+    },
     "ringscope.cli.run": {"first_difference(one)": "left", "first_difference(other)": "right"},
     "ringscope.cli.scenarios": {"say_what_was_taken": "print_chosen_files"},
     "ringscope.cli.staff_options": {
@@ -145,7 +148,19 @@ ALIASES = {
         "print_account": "print_notes_and_errors",
     },
     "ringscope.course.official": {"if_repeatable": "void_if_not_repeatable"},
-    "ringscope.course.verdict": {"never_at_stake": "unexercised_invariants"},
+    "ringscope.course.verdict": {
+        "HAND_IN": "compat.wrappers._verdict_words:HAND_IN",
+        "ONLY_CODE_CHECKED": "course._result_text:ONLY_CODE_CHECKED",
+        "describe_check": "course._result_text:describe_check",
+        "describe_outcome": "compat.wrappers._verdict_words:describe_outcome",
+        "find_worst_tolerance": "compat.wrappers._verdict_words:find_worst_tolerance",
+        "headline_of": "compat.wrappers._verdict_words:headline_of",
+        "list_notes": "compat.wrappers._verdict_words:list_notes",
+        "name_subjects": "course._result_text:name_subjects",
+        "needs_two_answers": "compat.wrappers._verdict_words:needs_two_answers",
+        "never_at_stake": "unexercised_invariants",
+        "summary_of": "course._result_text:summary_of",
+    },
     "ringscope.emulnet.emulnet": {"EmulNet.with_early": "add_same_tick_messages"},
     "ringscope.emulnet.fates": {"extra_ticks": "compute_delay", "extra_ticks(place)": "index"},
     "ringscope.emulnet.layer_queue": {
@@ -458,10 +473,17 @@ ALIASES = {
         "Stakes": "VacuityTracker",
         "Stakes.__init__(at_stake)": "exercised",
     },
+    "ringscope.notebook.grading": {
+        "GradedRun": "compat.wrappers._summaries:GradedRun",
+        "run_and_grade": "compat.wrappers._summaries:run_and_grade",
+        "summarize_runs": "compat.wrappers._summaries:summarize_runs",
+    },
     "ringscope.notebook.memory_warning": {"warn_of_memory": "warn_of_uninitialised_memory"},
     "ringscope.notebook.run": {"Moment": "RunSnapshot"},
     "ringscope.notebook.summaries": {
-        "summarize_verdict": "compat.wrappers._summaries:summarize_verdict"
+        "ScenarioGrade": "compat.wrappers._summaries:ScenarioGrade",
+        "summarize_grading": "compat.wrappers._summaries:summarize_grading",
+        "summarize_verdict": "compat.wrappers._summaries:summarize_verdict",
     },
     "ringscope.phrasing": {"count(one)": "noun"},
     "ringscope.protocol.membership.gossip": {

@@ -1,204 +1,226 @@
-"""Put the result of a run or a grading into words, once for the shell, REST, notebook and page.
+"""Decide the one result of a run or a grading: passed, failed or undecided, and its cause.
 
-A plain test has one answer, such as "Passed (40 of 40 points)". After a fault, one word would
-mislead: correct code can lose points, and wrong code can keep them. So there are two answers then,
-one for the faults and one for the course's points.
+Every reason for a result other than "passed" is a check in the `Report`. So a stored report keeps
+its result, and a table of the checks agrees with it. There are two steps:
+
+1. `apply_ending` compares the checks of one run with what was measured at its end. It marks the
+   guarantees that do not apply, and adds the check "survival" for a problem that no other one has.
+2. `Result.of` takes the worst check of the worst seed, and names the cause.
+
+An unchanged test of the course skips the first step, so it keeps the course's verdict.
+`_result_text` puts a result into words.
 """
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
-from typing import Literal
+from collections.abc import Collection, Sequence
+from typing import Literal, NamedTuple
 
-import msgspec
+from msgspec.structs import replace
 
+from ringscope.course._facts import RunFacts
 from ringscope.course.report import Check, Report
 from ringscope.course.verdict import (
     GradingVerdict,
-    all_checks,
     deciding_check,
-    describe_check,
-    describe_outcome,
-    find_worst_tolerance,
-    list_notes,
-    name_subjects,
-    needs_two_answers,
+    list_applying_checks,
+    verdict_of,
     worst_of,
 )
-from ringscope.phrasing import join_words, pluralize, verb
-from ringscope.tolerance.report import ToleranceReport
+from ringscope.tolerance._ending import Ending, FinalDoubt, FinalHarm
+
+#: The causes of a pass:
+#: - "course": An unchanged test of the course has given full points.
+#: - "missed-harm": It has, but it has missed harm that Ringscope has measured.
+#: - "no-fault": All checks hold in a run without faults.
+#: - "survived": The faults have harmed nothing.
+#: - "excused": The faults have only cost what they must cost, such as an answer without a quorum.
+#: The causes of a failure:
+#: - "build": The C++ does not build as it is submitted.
+#: - "code": The code has crashed, or was stopped.
+#: - "bug": The faults do not explain some harm.
+#: - "data", "unreadable", "wrong-answer", "lists": That harm has occurred, but is no proven bug.
+#: - "points": A check of the course that applies has failed.
+#: - "guarantee": A guarantee is violated. If the faults explain this, the user has asked for it.
+#: The causes of an undecided result:
+#: - "unconfirmed": The course may give other points for the C++.
+#: - "too-early": A fault is still active, or the peers still have time to recover.
+#: - "no-evidence": Other evidence is missing.
+ResultCause = Literal[
+    "course", "missed-harm", "no-fault", "survived", "excused",
+    "build", "code", "bug", "data", "unreadable", "wrong-answer", "lists", "points", "guarantee",
+    "unconfirmed", "too-early", "no-evidence",
+]  # fmt: skip
+
+#: The harm that fails a run even if the faults explain it, the most important first.
+_FAILING_HARM: tuple[ResultCause, ...] = "data", "unreadable", "wrong-answer", "lists"
+_PASSES_BY_INTEREST: tuple[ResultCause, ...] = (
+    "missed-harm", "excused", "survived", "no-fault", "course",
+)  # fmt: skip
 
 
-class ResultLine(msgspec.Struct, frozen=True):
-    """One answer in the result of a run or a grading.
+# --- one run --------------------------------------------------------------------------------------
+
+
+def find_failing_harm(ending: Ending) -> FinalHarm | None:
+    """Return the most important harm that fails a run, or None if there is no such harm."""
+    return next(iter(list_failing_harm(ending)), None)
+
+
+def list_failing_harm(ending: Ending) -> list[FinalHarm]:
+    """Return the harm that fails a run. Bugs come first, and then damaged data."""
+    # No protocol has correct member lists during a split, so they count only after its end.
+    is_blocked = any(doubt.kind == "active-fault" for doubt in ending.doubts)
+    kinds = [kind for kind in _FAILING_HARM if not (kind == "lists" and is_blocked)]
+    failing = [harm for harm in ending.harms if harm.is_bug or harm.kind in kinds]
+    order = ["code", *_FAILING_HARM, "guarantee", "timeout"]
+    return sorted(failing, key=lambda harm: (not harm.is_bug, order.index(harm.kind)))
+
+
+def apply_ending(report: Report, facts: RunFacts, required: Collection[str]) -> Report:
+    """Return `report`, the checks of one run, with the harm and the doubts at the run's end.
+
+    `required` has the guarantees that the user has asked for. They apply under any faults.
+    """
+    if facts.tolerance is None or (ending := facts.tolerance.ending) is None:
+        return report
+    harm = find_failing_harm(ending)
+    # In an unchanged test, the course's script says how much evidence is enough.
+    doubt = ending.doubts[0] if ending.doubts and not facts.is_course_test else None
+    if ending.faults:
+        checks = [
+            check if check.guarantee in required else _with_exemption(check, facts, harm, doubt)
+            for check in report.properties
+        ]
+        unchecked = [check.id for check in checks if not check.applies]
+        report = replace(report, properties=checks, unchecked=unchecked)
+    outcome = verdict_of([report])
+    if harm and outcome != "failed":
+        return _with_survival_check(report, facts, False, harm.text)
+    if doubt and outcome == "passed":
+        return _with_survival_check(report, facts, None, doubt.text)
+    return report
+
+
+def _with_exemption(
+    check: Check, facts: RunFacts, harm: FinalHarm | None, doubt: FinalDoubt | None
+) -> Check:
+    if check.passed or check.kind != "guarantee":
+        return check
+    assert facts.tolerance is not None
+    if check.passed is None:
+        # Without a doubt, the audit has given the evidence that this guarantee lacks.
+        is_exempt = harm is None and doubt is None
+    elif harm:
+        is_exempt = check.guarantee in facts.tolerance.exempt and check.guarantee != harm.guarantee
+    else:
+        # After a doubt, it is not known whether the faults explain the violation.
+        is_exempt = check.guarantee in facts.tolerance.exempt or doubt is not None
+    return replace(check, applies=False) if is_exempt else check
+
+
+def _with_survival_check(
+    report: Report, facts: RunFacts, passed: bool | None, reason: str
+) -> Report:
+    assert facts.tolerance is not None
+    name = facts.scenario
+    check = Check(
+        f"{name}.survival", f"Survival in {name}", 0, 0, passed, reason,
+        tick=facts.tolerance.tick, kind="survival", owner=facts.run,
+    )  # fmt: skip
+    return replace(report, properties=[*report.properties, check])
+
+
+# --- all runs -------------------------------------------------------------------------------------
+
+
+class Result(NamedTuple):
+    """The result of one run, or of all runs of a grading.
 
     Attributes:
-        label: What the answer is about. It is empty for a plain verdict, such as "Passed".
-        headline: The answer in a few words, without a full stop.
-        detail: The evidence or the reason. It names the tested code, except for faults.
-        parts: Further lines, such as the answer for each added fault.
-        brief: The headline without the points, for a page that shows them elsewhere. It is empty
-            if `headline` has no points.
+        report: The report of the worst seed. The remaining fields are about this seed.
+        check: The check that shows the cause, or None after a pass.
+        facts: The run that shows the cause, or None if the checks say everything.
+        harm: The harm that is the cause, if any.
+        doubt: The doubt that is the cause, if any.
     """
 
-    label: Literal["", "Faults", "Course points", "Guarantees"]
-    headline: str
-    detail: str = ""
-    parts: tuple[str, ...] = ()
-    brief: str = ""
+    outcome: GradingVerdict
+    cause: ResultCause
+    report: Report
+    check: Check | None = None
+    facts: RunFacts | None = None
+    harm: FinalHarm | None = None
+    doubt: FinalDoubt | None = None
 
-    @property
-    def title(self) -> str:
-        """The label and the headline."""
-        return f"{self.label}: {self.headline}" if self.label else self.headline
-
-    @property
-    def text(self) -> str:
-        """The whole answer, with each of its parts on an indented line."""
-        return "\n  ".join([f"{self.title}. {self.detail}".rstrip(), *self.parts])
-
-
-def describe_result(reports: Sequence[Report]) -> list[ResultLine]:
-    """Return the answers for `reports` (one per seed), the most important first."""
-    worst = worst_of(reports)
-    faults = []
-    if find_worst_tolerance(reports):
-        faults.append(_describe_faults_of(reports))
-    if needs_two_answers(reports) or any(check.changed_premise for check in all_checks(worst)):
-        return [*faults, _with_subjects(_describe_checks(reports), reports)]
-    check = deciding_check(worst)
-    detail = describe_check(worst, check) if check else " ".join(list_notes(reports))
-    line = ResultLine("", describe_outcome(reports), detail, brief=_describe_briefly(reports))
-    return [_with_subjects(line, reports), *faults]
+    @classmethod
+    def of(cls, reports: Sequence[Report]) -> "Result":
+        """Return the result of `reports`, which has one report for each seed."""
+        report = worst_of(reports)
+        match verdict_of([report]):
+            case "passed":
+                return _explain_pass(report)
+            case "failed":
+                return _explain_failure(report)
+        return _explain_doubt(report)
 
 
-def _describe_briefly(reports: Sequence[Report]) -> str:
-    worst = worst_of(reports)
-    graded = [*worst.mp1.checks, *worst.mp2.checks]
-    if not graded:
-        return ""
-    outcome = describe_outcome(reports, with_points=False)
-    return _count_passed_checks(graded) if outcome == "Passed" else outcome
+def _explain_pass(report: Report) -> Result:
+    results = [_explain_pass_of_run(report, facts) for facts in report.facts]
+    results.append(Result("passed", "course", report))
+    return min(results, key=lambda result: _PASSES_BY_INTEREST.index(result.cause))
 
 
-def _count_passed_checks(checks: Sequence[Check]) -> str:
-    passed = sum(check.passed is True for check in checks)
-    if passed == len(checks):
-        return "Passed the check" if passed == 1 else f"Passed all {passed} checks"
-    clauses = [f"{passed} of {pluralize(len(checks), 'check')} passed", *count_lost_checks(checks)]
-    return ", ".join(clauses)
+def _explain_pass_of_run(report: Report, facts: RunFacts) -> Result:
+    ending = facts.ending
+    if facts.is_course_test:
+        harm = find_failing_harm(ending)
+        return Result("passed", "missed-harm" if harm else "course", report, None, facts, harm)
+    if not ending.faults:
+        return Result("passed", "no-fault", report, None, facts)
+    harm = next(iter(ending.harms), None)
+    return Result("passed", "excused" if harm else "survived", report, None, facts, harm)
 
 
-def _with_subjects(line: ResultLine, reports: Sequence[Report]) -> ResultLine:
-    detail = " ".join([line.detail, *name_subjects(reports)]).lstrip()
-    return msgspec.structs.replace(line, detail=detail)
+def _explain_failure(report: Report) -> Result:
+    failed = [check for check in list_applying_checks(report) if check.passed is False]
+    for check in failed:
+        if check.kind in ("build", "hand-in"):
+            return Result("failed", "build", report, check)
+    for check in failed:
+        if check.kind == "code":
+            return Result("failed", "code", report, check, _find_facts(report, check))
+    harmed = sorted(_list_harmed_runs(report, failed[0]), key=lambda found: found.cause != "bug")
+    # Wrong member lists are not required in every situation, but the course's checks are.
+    if harmed and not (harmed[0].cause == "lists" and failed[0].max):
+        return harmed[0]
+    cause: ResultCause = "points" if failed[0].max else "guarantee"
+    return Result("failed", cause, report, failed[0], _find_facts(report, failed[0]))
 
 
-def describe_faults(tolerance: ToleranceReport) -> ResultLine:
-    """Return the answer for all faults of a run, with those for single faults if they differ."""
-    answers = tolerance.faults
-    if len(answers) == 1 and answers[0].headline == tolerance.headline:
-        answers = ()
-    parts = tuple(f"Tick {answer.began}: {answer.text}" for answer in answers)
-    evidence = tolerance.evidence
-    return ResultLine("Faults", tolerance.headline, evidence[:1].upper() + evidence[1:], parts)
+def _list_harmed_runs(report: Report, check: Check) -> list[Result]:
+    results = []
+    for facts in report.facts:
+        harm = find_failing_harm(facts.ending)
+        if harm is None or (facts.is_course_test and not facts.requires_all):
+            continue
+        cause: ResultCause = "bug"
+        if not harm.is_bug:
+            cause = next(kind for kind in _FAILING_HARM if kind == harm.kind)
+        results.append(Result("failed", cause, report, check, facts, harm))
+    return results
 
 
-def _describe_faults_of(reports: Sequence[Report]) -> ResultLine:
-    worst = find_worst_tolerance(reports)
-    assert worst is not None
-    line = describe_faults(worst.tolerance)
-    results = Counter(found.result for report in reports for found in report.tolerance.values())
-    if results.total() == 1:
-        return line
-    counts = ", ".join(f"{count:,} {name.replace('_', ' ')}" for name, count in results.items())
-    source = f"This is {worst.scenario} with seed {worst.seed}. Of all runs with faults: {counts}."
-    return msgspec.structs.replace(line, detail=f"{line.detail} {source}")
+def _explain_doubt(report: Report) -> Result:
+    check = deciding_check(report)
+    if check is None:  # The report has no checks at all.
+        return Result("undecided", "no-evidence", report)
+    if check.kind == "hand-in":
+        return Result("undecided", "unconfirmed", report, check)
+    facts = _find_facts(report, check)
+    doubt = next(iter(facts.ending.doubts), None) if facts else None
+    is_early = doubt is not None and doubt.kind in ("active-fault", "too-early")
+    cause: ResultCause = "too-early" if is_early else "no-evidence"
+    return Result("undecided", cause, report, check, facts, doubt=doubt)
 
 
-def _describe_checks(reports: Sequence[Report]) -> ResultLine:
-    """Describe the points of the worst seed, or its guarantees if there are no points."""
-    report = min([worst_of(reports), *reports], key=lambda seed: seed.mp1.total + seed.mp2.total)
-    graded = [*report.mp1.checks, *report.mp2.checks]
-    seed = f" with seed {report.seed}, the worst of {len(reports):,}" if len(reports) > 1 else ""
-    failed = [describe_check(report, check) for check in _list_unexplained(report)]
-    if not graded:
-        detail = failed[:1] if deciding_check(report) else list_notes(reports)
-        return ResultLine("Guarantees", _count_guarantees(report) + seed, " ".join(detail))
-    points = f"{sum(check.points for check in graded)} of {sum(check.max for check in graded)}"
-    headline = ", ".join([points + seed, *count_lost_checks(graded)])
-    reasons = " ".join([explain_premises(graded), *failed[:1]]).strip()
-    return ResultLine("Course points", headline, reasons, brief=_count_passed_checks(graded))
-
-
-def _list_unexplained(report: Report) -> Iterator[Check]:
-    """Yield the lost checks that neither a changed premise nor the answer on faults covers."""
-    covered = set(report.unchecked)
-    for scenario, tolerance in report.tolerance.items():
-        names = *tolerance.exempt, tolerance.guarantee, "survival"
-        covered.update(f"{scenario}.{name}" for name in names)
-    for check in all_checks(report):
-        if not (check.passed or check.changed_premise or check.id in covered):
-            yield check
-
-
-def _count_guarantees(report: Report) -> str:
-    checks = [check for check in report.properties if check.id not in report.unchecked]
-    held = sum(check.passed is True for check in checks)
-    clauses = [f"{held} of {len(checks)} {verb(held, 'holds', 'hold')}"]
-    for passed, state in (False, "violated"), (None, "not decided"):
-        if names := _name_guarantees([check for check in checks if check.passed is passed]):
-            clauses.append(f"{join_words(names, 3)} {verb(len(names), 'is', 'are')} {state}")
-    return ", ".join(clauses)
-
-
-def _name_guarantees(checks: Sequence[Check]) -> list[str]:
-    return list(dict.fromkeys(check.id.rpartition(".")[2] for check in checks))
-
-
-def count_lost_checks(checks: Sequence[Check]) -> Iterator[str]:
-    """Yield clauses such as "1 check failed" and "2 checks do not apply"."""
-    results = Counter(check.passed for check in checks if not check.changed_premise)
-    for passed, state in (False, "failed"), (None, "undecided"):
-        if results[passed]:
-            yield f"{pluralize(results[passed], 'check')} {state}"
-    if changed := len(checks) - results.total():
-        yield f"{pluralize(changed, 'check')} {verb(changed, 'does', 'do')} not apply"
-
-
-def explain_premises(checks: Sequence[Check]) -> str:
-    """Say why some of `checks` do not apply, or return "" if all of them do."""
-    changed = [check for check in checks if check.changed_premise]
-    if not changed:
-        return ""
-    premises = join_words(dict.fromkeys(check.changed_premise for check in changed))
-    lost = pluralize(sum(check.max - check.points for check in changed), "point")
-    return (
-        f"The course's test {premises}. The added actions have changed that. To see whether the "
-        f"code earns the missing {lost}, grade it without them."
-    )
-
-
-def explain_outcome(
-    outcome: GradingVerdict, tolerance: ToleranceReport, lost: Sequence[Check]
-) -> str:
-    """Return a clause on why the checks give `outcome`, or "" if `tolerance` suggests the same.
-
-    `lost` has the checks that count for `outcome`, and have not passed.
-    """
-    if (outcome, tolerance.result) in (("passed", "survived"), ("failed", "broken")):
-        return ""
-    if outcome == "passed":
-        return "no check has failed, and the faults have shown no bug"
-    deciding = [check for check in lost if check.passed is False] or lost
-    graded = [check for check in deciding if check.max]
-    if graded and all(check.changed_premise for check in graded):
-        return "the course's checks count for the exit code even if they do not apply"
-    if graded:
-        return "points were lost in the course's test"
-    names = _name_guarantees(deciding)
-    subject = f"{verb(len(names), 'the check', 'the checks')} of {join_words(names, 3)}"
-    if outcome == "undecided":
-        return f"{subject} {verb(len(names), 'is', 'are')} not decided"
-    if set(names) <= set(tolerance.exempt):
-        return f"{subject} failed, which counts although the faults explain it"
-    return f"{subject} failed"
+def _find_facts(report: Report, check: Check) -> RunFacts | None:
+    return next((facts for facts in report.facts if facts.run == check.owner), None)

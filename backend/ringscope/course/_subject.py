@@ -40,6 +40,11 @@ class Subject(msgspec.Struct, frozen=True):
     membership: str | None = None
 
 
+def is_correct_store(subject: Subject) -> bool:
+    """Return whether `subject` is the built-in store without a planted bug."""
+    return subject.kind == "built-in" and subject.name == _CORRECT_STORE
+
+
 def subject_of(scenario: "Scenario") -> Subject:
     """Return the code that the peers of `scenario` run."""
     code = scenario.code

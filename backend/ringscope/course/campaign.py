@@ -1,9 +1,9 @@
 """Run and grade several scenarios with the same seed, and combine the results in one report."""
 
+import dataclasses
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
-from dataclasses import fields
 from functools import partial
 from typing import Any
 
@@ -25,11 +25,13 @@ from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
 from ringscope.history.node_errors import NodeErrors
 from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.run_id import run_id
 from ringscope.scenario.settings import ScenarioSettings
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, deferred_gc
 from ringscope.simulation.run_name import RunName
 from ringscope.tolerance.report import ToleranceReport, rank_of
+from ringscope.yielding import yielding
 
 
 def grade_seed(
@@ -37,6 +39,8 @@ def grade_seed(
     seed: int,
     each: Callable[..., Iterable[Report]] = map,
     yield_now: Callable[[], object] = lambda: None,
+    *,
+    audited_seed: int | None = None,
 ) -> Report:
     """Run all `scenarios` with `seed`, and return one report with all their checks.
 
@@ -44,13 +48,18 @@ def grade_seed(
         each: A function like `map`. Pass a parallel one to run the course's tests at the same time.
         yield_now: A hook for pausing or cancelling the work. It is called regularly, but only
             during the course's standard tests.
+        audited_seed: With this seed, a user's store is also audited in the course's plain tests.
+            That takes longer and never changes the verdict, but finds damage that the tests miss.
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
-    play = partial(_play_and_report, seed=seed, yield_now=yield_now)
-    reports = list(each(play, tested))
-    points = combine(seed, _list_grades(tested, reports))
-    reports += (play(scenario) for scenario in scenarios if not has_test(scenario))
-    return _with_results_of(reports, points)
+    untested = [scenario for scenario in scenarios if not has_test(scenario)]
+    play = partial(_play_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed)
+    return _merge_reports([*tested, *untested], [*each(play, tested), *map(play, untested)], seed)
+
+
+def _merge_reports(scenarios: Sequence[Scenario], reports: Sequence[Report], seed: int) -> Report:
+    """Return one report with everything in `reports`, which has one for each of the `scenarios`."""
+    return _with_results_of(reports, combine(seed, _list_grades(scenarios, reports)))
 
 
 def _list_grades(
@@ -78,8 +87,12 @@ def _with_results_of(reports: Sequence[Report], points: Report) -> Report:
         for name, found in report.tolerance.items():
             if name not in tolerance or rank_of(found.result) < rank_of(tolerance[name].result):
                 tolerance[name] = found
+    facts = [found for report in reports for found in report.facts]
+    if len(reports) > 1:
+        facts = [replace(found, is_one_of_several=True) for found in facts]
     return replace(
         points,
+        facts=facts,
         properties=list(checks),
         unchecked=[name for report in reports for name in report.unchecked if name not in lost],
         unchanged=unexercised_invariants(reports),
@@ -90,8 +103,29 @@ def _with_results_of(reports: Sequence[Report], points: Report) -> Report:
 
 
 def _list_lost_properties(report: Report) -> list[Check]:
-    counted = (check for check in report.properties if check.id not in report.unchecked)
-    return [check for check in counted if not check.passed]
+    return [check for check in report.properties if check.applies and not check.passed]
+
+
+def _split_report(scenarios: Sequence[Scenario], report: Report) -> list[Report]:
+    """Return a report for each of the `scenarios`, from their `report` by `grade_seed`.
+
+    Each one has the checks of its code as a whole, too, such as its build. Its graded checks are in
+    its field `mp1`, whichever assignment they belong to.
+    """
+    reports = []
+    for scenario, section in zip(scenarios, sections_by_scenario(scenarios, report), strict=True):
+        if not (report.properties or report.facts):
+            reports.append(Report(report.seed, section, EMPTY))
+            continue
+        owners = run_id(scenario, report.seed), scenario.code and scenario.code.reference
+        facts = [found for found in report.facts if found.run in owners][:1]
+        tolerance = {found.scenario: found.tolerance for found in facts if found.tolerance}
+        checks = [check for check in report.properties if check.owner in owners]
+        facts = [replace(found, is_one_of_several=False) for found in facts]
+        reports.append(
+            Report(report.seed, section, EMPTY, checks, tolerance=tolerance, facts=facts)
+        )
+    return reports
 
 
 def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[Section]:
@@ -132,10 +166,16 @@ def runs_to_grade(name: RunName) -> list[RunName]:
     """Return the runs to grade for `name`, which refers to a scenario or to a user's code.
 
     Code that implements a course assignment gets one run per course test. Otherwise the result is
-    `[name]`.
+    `[name]`. If `name` has other code for the peers, that code gets the tests.
     """
-    is_replaced = name.is_node and _expand_to_course_tests(name.scenario) != [name.scenario]
-    return name.course_tests() if is_replaced else [name]
+    if not name.is_node:
+        return [name]
+    from ringscope.scenario.with_node import can_be_graded
+
+    scenario = dataclasses.replace(name, node=None).scenario if name.node else name.scenario
+    if _expand_to_course_tests(scenario) == [scenario] or not can_be_graded(name.scenario):
+        return [name]
+    return name.course_tests()
 
 
 def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
@@ -165,7 +205,9 @@ def _expand_to_course_tests(scenario: Scenario) -> list[Scenario]:
 
 
 def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:
-    values = {field.name: getattr(scenario, field.name) for field in fields(ScenarioSettings)}
+    values = {
+        field.name: getattr(scenario, field.name) for field in dataclasses.fields(ScenarioSettings)
+    }
     varied = {name: value for name, value in values.items() if value != getattr(default, name)}
     given = (pair for pair in scenario.constants if pair not in default.constants)
     return varied | {name.lower(): value for name, value in given}
@@ -185,12 +227,17 @@ def has_test(scenario: Scenario) -> bool:
     return course_test(scenario) is not None
 
 
-def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], object]) -> Report:
+def _play_and_report(
+    scenario: Scenario, seed: int, yield_now: Callable[[], object], *, audits: bool
+) -> Report:
     run = RunInputs.of(scenario, seed)
     errors = NodeErrors()
     with deferred_gc():
         if counts_properties(run):
             return _check_run(run)
+        if audits and scenario.code and scenario.crud_test:
+            with yielding(yield_now):
+                return _check_run(run)
         log = DebugLog(store=scenario.crud_test is not None)
         observers = EventDispatcher([log, errors])
         with closing(run.cluster()) as cluster:
@@ -201,9 +248,12 @@ def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], obje
 
 
 def _check_run(run: RunInputs) -> Report:
-    """Return the report on a run whose properties count."""
+    """Return the report on a run, with its properties and its answer on faults."""
     scenario = run.scenario
-    if not has_test(scenario) and not any(isinstance(line, Fault) for line in scenario.timeline):
+    has_faults = scenario.drop_messages or any(
+        isinstance(line, Fault) for line in scenario.timeline
+    )
+    if not (has_faults or has_test(scenario) or scenario.code):
         from ringscope.history.properties import judge_run
 
         return run_report(run, (EMPTY, EMPTY), judge_run(scenario, run.seed), NodeErrors())

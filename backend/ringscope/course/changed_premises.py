@@ -114,6 +114,7 @@ class _StoreTest:
     ) -> None:
         self._scenario = scenario
         self._kind = plan.subject
+        self._failed_at = failed_at
         tested = batches.by_check[plan.id].operations
         self._keys = {operation.key for operation in tested if operation.tick <= failed_at}
         self._counted_keys = {operation.key for operation in batches.by_kind[plan.subject]}
@@ -141,7 +142,14 @@ class _StoreTest:
             return False
         if added.kind == "pause" and added.action.tick <= INSERT_TICK + scenario.schedule_delay:
             return True  # A store may wait for all first members.
+        if added.kind == "pause" and self._may_be_removed(added):
+            return True  # A removed replica is missing in the coordinator's list of replicas.
         return self._may_involve(added.peers)
+
+    def _may_be_removed(self, pause: AddedAction) -> bool:
+        began = pause.action.tick
+        ended = self._failed_at if pause.ended_at is None else pause.ended_at
+        return ended - began >= self._scenario.t_cleanup - self._scenario.t_fail
 
     def _may_involve(self, peers: frozenset[int]) -> bool:
         """Return whether the test may use one of `peers`. An empty set stands for any peer."""

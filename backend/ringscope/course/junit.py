@@ -9,8 +9,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 from xml.etree import ElementTree
 
+from ringscope.course._result_text import describe_result
 from ringscope.course.report import Check, Report, check_details
-from ringscope.course.verdict import GradingVerdict, all_checks, summary_of, verdict_of
+from ringscope.course.verdict import GradingVerdict, all_checks, verdict_of
 from ringscope.phrasing import escape_unprintable
 
 
@@ -34,18 +35,19 @@ def grading_as_junit(reports: Sequence[Report]) -> str:
     If the verdict is undecided, a failing test case is added, so that CI does not show a success.
     """
     verdict = verdict_of(reports)
+    result = " ".join(describe_result(reports).text.split())
     suites = [
         Suite(
             f"seed {report.seed}",
             all_checks(report),
-            notes=[summary_of([report])],
+            notes=describe_result([report]).text.split("\n"),
             properties=list(_list_properties(report)),
         )
         for report in reports
     ]
     if verdict == "undecided":  # CI systems treat skipped cases as a success.
-        suites.append(Suite("verdict", [Check("verdict", "", 0, 0, False, summary_of(reports))]))
-    return junit("ringscope", suites, verdict, summary_of(reports))
+        suites.append(Suite("verdict", [Check("verdict", "", 0, 0, False, result)]))
+    return junit("ringscope", suites, verdict, result)
 
 
 def _list_properties(report: Report) -> Iterator[tuple[str, str]]:
@@ -117,7 +119,7 @@ def _element(suite: Suite) -> ElementTree.Element:
             message = escape_unprintable(points + check.reason)
             failure = ElementTree.SubElement(case, "failure", message=message)
             failure.text = "\n".join(map(escape_unprintable, check_details(check)))
-        elif check.passed is None:
+        elif check.passed is None or not check.applies:
             ElementTree.SubElement(case, "skipped", message=escape_unprintable(check.reason))
     if suite.notes:
         notes = ElementTree.SubElement(element, "system-out")
@@ -136,4 +138,4 @@ def _case_names(checks: Sequence[Check]) -> Iterator[str]:
 
 
 def _has_failed(check: Check) -> bool:
-    return check.points < check.max or check.passed is False
+    return check.applies and (check.points < check.max or check.passed is False)

@@ -108,13 +108,14 @@ class LiveChecks:
             so_far = [change for change in changes if change.tick <= tick]
             is_final = tick >= self._scenario.ticks
             premise = membership_premise(self._scenario, plan, actions, so_far, is_final=is_final)
-            return replace(check, changed_premise=premise)
+            return replace(check, changed_premise=premise, applies=not premise)
         if (plan.id, failed_at) not in self._store_premises:
             intact_at = self._find_last_success(plan, failed_at)
             self._store_premises[plan.id, failed_at] = store_premise(
                 self._scenario, plan, failed_at, actions, self._batches, intact_at
             )
-        return replace(check, changed_premise=self._store_premises[plan.id, failed_at])
+        premise = self._store_premises[plan.id, failed_at]
+        return replace(check, changed_premise=premise, applies=not premise)
 
     def _find_last_success(self, plan: CheckPlan, failed_at: int) -> int | None:
         """Return the start of the last test before `plan` that found the key intact, or None."""

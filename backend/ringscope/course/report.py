@@ -6,6 +6,7 @@ from typing import Literal
 
 import msgspec
 
+from ringscope.course._facts import RunFacts
 from ringscope.course._subject import Subject
 from ringscope.tolerance.report import ToleranceReport
 
@@ -146,6 +147,12 @@ class Check(msgspec.Struct, frozen=True, gc=False):
         changed_premise: What the check assumes, if an added action has made that untrue. An
             example is "expects exactly one crash". The points still follow the course's rule.
         provisional_points: The points that the check gets if its provisional result stays.
+        applies: Whether the check counts for the result. It does not if the run has not tested it,
+            if an added action has changed its premise, or if the faults explain its failure.
+        kind: What a check without points is about. It is empty in older grades.
+        guarantee: The name of the property that the check is about, or "".
+        owner: For a check without points, the id of its run. For a check of the code as a whole,
+            such as its build, it is the code's `name@digest`.
     """
 
     id: str
@@ -164,6 +171,10 @@ class Check(msgspec.Struct, frozen=True, gc=False):
     provisional: bool | None = None
     changed_premise: str = ""
     provisional_points: int = 0
+    applies: bool = True
+    kind: Literal["", "guarantee", "code", "build", "hand-in", "survival"] = ""
+    guarantee: str = ""
+    owner: str = ""
 
 
 class Section(msgspec.Struct, frozen=True, gc=False):
@@ -196,6 +207,7 @@ class Report(msgspec.Struct, frozen=True):
         changed_scenarios: The scenarios that have the name of one of the course's, but other
             settings.
         replaced_scenarios: The scenarios that an upload has replaced on the server.
+        facts: What was measured in each run, except in a test of the course without any finding.
     """
 
     seed: int
@@ -208,6 +220,7 @@ class Report(msgspec.Struct, frozen=True):
     subjects: Sequence[Subject] = ()
     changed_scenarios: Sequence[str] = ()
     replaced_scenarios: Sequence[str] = ()
+    facts: Sequence[RunFacts] = ()
 
 
 def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[float, float]:

@@ -1,7 +1,7 @@
-"""Decide whether a single run has passed, failed or is undecided.
+"""Collect the checks of a single run, and give its verdict. `_result` has the rule.
 
-A plain course test passes if it gets full points and the user's code raises no error. A run with
-further actions, or without a course test, must also satisfy properties such as linearizability.
+A plain course test has its points, and a check for an error of the user's code. Any other run also
+has a check for each property, such as linearizability.
 """
 
 from collections.abc import Sequence
@@ -10,7 +10,9 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course._result import ResultLine, describe_faults, describe_result
+from ringscope.course._facts import RunFacts
+from ringscope.course._result import Result, ResultCause, apply_ending
+from ringscope.course._result_text import ResultLine, list_answers, summary_of
 from ringscope.course._subject import Subject, is_changed_test, subject_of
 from ringscope.course.counted_mp1 import CountedLog
 from ringscope.course.official import (
@@ -25,7 +27,7 @@ from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.rubric import OfficialResult
 from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
-from ringscope.course.verdict import HAND_IN, GradingVerdict, deciding_check, summary_of, verdict_of
+from ringscope.course.verdict import GradingVerdict, deciding_check, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
 from ringscope.history.node_errors import NodeErrors
@@ -47,21 +49,25 @@ PROVISIONAL = (
 )
 
 
+_NO_LOSS = "The test has lost no message, because MSG_DROP_PROB is 0. Set it, for example to 0.1."
+
+
 class RunVerdict(msgspec.Struct, frozen=True):
-    """The verdict on a finished run.
+    """The result of a finished run. As a condition, it is true only if the run has passed.
 
     Attributes:
-        summary: The outcome in words.
+        outcome: The result. "undecided" is shown as "Not decided".
+        summary: The result and its cause in one line.
         check: The first failed check, or else the first undecided one. Null if the run passed.
-        of_properties: The outcome if only the checked properties, such as linearizability, count.
-            It ignores the points of the course's test, but fails if the faults have shown a bug.
+        of_properties: The outcome if every property has to hold, and the points do not count.
         fault_tolerance: Whether the peers have survived the faults of the run.
         tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
             stored, if the run cannot be repeated.
-        answers: The result as the shell, the notebook and the page show it. After an added fault,
-            there is one answer for the faults and one for the course's points.
+        answers: The result as the shell, the notebook and the page show it. Any further entries
+            are details on the faults, and on the points or guarantees.
         subject: The code that ran. It is null in a grade that an older release stored, if the run
             cannot be repeated.
+        cause: Why the run has this outcome. It is null in a grade that an older release stored.
     """
 
     outcome: GradingVerdict
@@ -72,6 +78,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
     tolerance: ToleranceReport | None = None
     answers: tuple[ResultLine, ...] = ()
     subject: Subject | None = None
+    cause: ResultCause | None = None
 
     @classmethod
     def of(
@@ -86,33 +93,48 @@ class RunVerdict(msgspec.Struct, frozen=True):
 
         Without `tolerance`, which `RunJudge` computes, the fault tolerance is "unchecked".
         """
-        from ringscope.history.properties.evidence import lacking_evidence
+        report = run_report(run, points, properties, errors, tolerance)
+        return cls._of_report(run, report, properties, tolerance)
 
-        report = _with_tolerance(run, run_report(run, points, properties, errors), tolerance)
-        lacking = lacking_evidence(run.scenario, properties)
-        alone = _with_properties(Report(run.seed, EMPTY, EMPTY), run.name, properties, lacking)
-        alone = _fail_if_broken(run.name, alone, tolerance)
+    @classmethod
+    def _of_report(
+        cls,
+        run: RunInputs,
+        report: Report,
+        properties: "Sequence[PropertySummary]",
+        tolerance: ToleranceReport | None,
+    ) -> "RunVerdict":
+        result = Result.of([report])
         summary = summary_of([report])
-        answers = describe_result([report])
+        first, *details = list_answers([report])
         is_cpp_test = run.scenario.capabilities.is_remote and course_test(run.scenario)
-        if is_cpp_test and verdict_of([report]) == "passed":
+        if is_cpp_test and result.outcome == "passed":
             summary += f" {PROVISIONAL}"
-            answers = [_as_provisional(line) for line in answers]
-        if tolerance and not report.tolerance and _has_scripted_faults(run.scenario):
-            answers.append(describe_faults(tolerance))
+            first = replace(first, parts=(*first.parts, PROVISIONAL))
+        facts = _collect_facts(run, tolerance, requires_all=True)
+        alone = _with_guarantees(Report(run.seed, EMPTY, EMPTY), run, properties, facts)
         return cls(
-            verdict_of([report]),
+            result.outcome,
             summary,
             deciding_check(report),
             verdict_of([alone]),
             tolerance.result if tolerance else "unchecked",
             tolerance,
-            tuple(answers),
+            (first, *details),
             report.subjects[0],
+            result.cause,
         )
 
+    @property
+    def has_passed(self) -> bool:
+        """Whether the outcome is "passed"."""
+        return self.outcome == "passed"
+
+    def __bool__(self) -> bool:
+        return self.has_passed
+
     def __repr__(self) -> str:
-        """Say whether the peers have survived, and give the points with the reason for a loss."""
+        """Give the result, its cause, and what to do next."""
         return self._summarize().as_text()
 
     def _repr_html_(self) -> str:
@@ -121,45 +143,10 @@ class RunVerdict(msgspec.Struct, frozen=True):
     def _summarize(self) -> "Summary":
         from ringscope.summary import Summary
 
-        if not self.answers:
+        if self.cause is None:  # An older release has worded this verdict.
             return Summary(self.summary)
-        first, *others = self.answers
-        return Summary(first.title, [first.detail, *first.parts, *(line.text for line in others)])
-
-
-def _as_provisional(line: ResultLine) -> ResultLine:
-    if line.label == "Faults":
-        return line
-    return replace(line, parts=(PROVISIONAL,))
-
-
-def _has_scripted_faults(scenario: Scenario) -> bool:
-    has_crashes = scenario.crud_test in ("READ", "UPDATE") or scenario.single_failure is not None
-    return has_crashes or scenario.drop_messages
-
-
-def _with_tolerance(run: RunInputs, report: Report, tolerance: ToleranceReport | None) -> Report:
-    """Add `tolerance` to `report` if the run has faults of its own, or a pass would hide harm."""
-    if tolerance is None:
-        return report
-    has_faults = any(isinstance(action, Fault) for action in (*run.scenario.timeline, *run.actions))
-    is_harmed = tolerance.result in ("broken", "beyond_limits")
-    if has_faults or (is_harmed and verdict_of([report]) == "passed"):
-        report = replace(report, tolerance={run.name: tolerance})
-    # The verdict on an unchanged test is the course's own.
-    return _fail_if_broken(run.name, report, tolerance) if counts_properties(run) else report
-
-
-def _fail_if_broken(name: str, report: Report, tolerance: ToleranceReport | None) -> Report:
-    """Add a failed check to `report` if `tolerance` has measured a bug that no other check shows.
-
-    For example, the audit finds a lost key that no client has read again.
-    """
-    if tolerance is None or tolerance.result != "broken" or verdict_of([report]) == "failed":
-        return report
-    title = f"Survival in {name}"
-    check = Check(f"{name}.survival", title, 0, 0, False, tolerance.text, tick=tolerance.tick)
-    return replace(report, properties=[*report.properties, check])
+        line = self.answers[0]
+        return Summary(line.headline, [line.detail, line.advice, *line.parts])
 
 
 def counts_properties(run: RunInputs) -> bool:
@@ -172,18 +159,25 @@ def counts_properties(run: RunInputs) -> bool:
     return bool(course_test(scenario) is None or scenario.timeline or run.lines or has_other_loss)
 
 
-def check_submission(name: str, review: "Review") -> list[Check]:
+def check_submission(name: str, review: "Review", owner: str = "") -> list[Check]:
     """Return a check for what prevents submitting the C++ solution `name`, if anything does.
 
     The check has failed if the obstacle is proven, and is undecided if it is only suspected.
+    `owner` is the solution's `name@digest`.
     """
     if review.errors:
         reason = f"`make` fails, so the course gives no points. {review.errors[0]}"
-        return [Check(f"{name}.make", f"Build of {name}", 0, 0, False, reason)]
+        title = f"Build of {name}"
+        return [Check(f"{name}.make", title, 0, 0, False, reason, kind="build", owner=owner)]
     if (obstacle := review.main_obstacle) is None:
         return []
     passed = False if obstacle.is_proven else None
-    return [Check(name + HAND_IN, f"Submission of {name}", 0, 0, passed, str(obstacle.diagnostic))]
+    return [_check_hand_in(name, passed, str(obstacle.diagnostic), owner)]
+
+
+def _check_hand_in(name: str, passed: bool | None, reason: str, owner: str) -> Check:
+    title = f"Submission of {name}"
+    return Check(f"{name}.hand-in", title, 0, 0, passed, reason, kind="hand-in", owner=owner)
 
 
 def run_report(
@@ -191,31 +185,70 @@ def run_report(
     points: tuple[Section, Section],
     properties: "Sequence[PropertySummary]",
     errors: NodeErrors,
+    tolerance: ToleranceReport | None = None,
+    *,
+    requires_all: bool = False,
 ) -> Report:
     """Return a report with all checks that determine the verdict on `run`.
 
     It has the `points` for (MP1, MP2), and a check for any obstacle to submitting C++. For a
     plain course test, `errors` add a failed check. For other runs, each property adds a check.
+
+    Args:
+        tolerance: The answer on faults at the end of the run, if it was computed.
+        requires_all: Whether every property has to hold, in any run and under any faults.
     """
     scenario = run.scenario
-    capabilities = run.scenario.capabilities
-    is_test = course_test(run.scenario)
-    review = getattr(scenario.code, "review", None) if is_test else None
-    checks = check_submission(capabilities.name, review) if review else []
+    code = scenario.code
+    checks = []
+    if code and course_test(scenario) and (review := getattr(code, "review", None)):
+        checks = check_submission(scenario.capabilities.name, review, code.reference)
     changed = [run.name] if is_changed_test(scenario) else []
-    report = Report(run.seed, *points, subjects=[subject_of(scenario)], changed_scenarios=changed)
-    if counts_properties(run):
-        from ringscope.history.properties.evidence import lacking_evidence
+    report = Report(
+        run.seed, *points, checks, subjects=[subject_of(scenario)], changed_scenarios=changed
+    )
+    is_plain = not (requires_all or counts_properties(run))
+    if is_plain and not (tolerance or errors.events or _loses_no_message(scenario)):
+        return report
+    facts = _collect_facts(run, tolerance, requires_all=requires_all)
+    report = replace(report, facts=[facts])
+    if not is_plain:
+        report = _with_guarantees(report, run, properties, facts)
+    elif errors.events:
+        report = replace(report, properties=[*checks, _check_errors(facts, errors)])
+    if tolerance and _is_worth_reporting(tolerance, run, report):
+        report = replace(report, tolerance={run.name: tolerance})
+    return report
 
-        lacking = [] if is_test else lacking_evidence(scenario, properties)
-        return _with_properties(replace(report, properties=checks), run.name, properties, lacking)
-    if errors.events:
-        checks.append(_check_errors(run.name, errors))
-    return replace(report, properties=checks)
+
+def _loses_no_message(scenario: Scenario) -> bool:
+    return scenario.drop_messages and not scenario.drop_probability
 
 
-def _check_errors(name: str, errors: NodeErrors) -> Check:
-    """Return the failed check for the run called `name`, in which the user's code had `errors`."""
+def _collect_facts(
+    run: RunInputs, tolerance: ToleranceReport | None, *, requires_all: bool
+) -> RunFacts:
+    return RunFacts(
+        run.run_id,
+        run.name,
+        subject_of(run.scenario),
+        is_course_test=not counts_properties(run),
+        requires_all=requires_all,
+        tolerance=tolerance,
+        warning=_NO_LOSS if _loses_no_message(run.scenario) else "",
+    )
+
+
+def _is_worth_reporting(tolerance: ToleranceReport, run: RunInputs, report: Report) -> bool:
+    """Return whether the run has faults of its own, or harm that its points do not show."""
+    if any(isinstance(action, Fault) for action in (*run.scenario.timeline, *run.actions)):
+        return True
+    has_full_points = all(check.passed for check in (*report.mp1.checks, *report.mp2.checks))
+    return has_full_points and tolerance.result in ("broken", "beyond_limits")
+
+
+def _check_errors(facts: RunFacts, errors: NodeErrors) -> Check:
+    """Return the failed check for a run in which the user's code had `errors`."""
     first = errors.events[0]
     reason = errors.text
     explanation = None
@@ -223,36 +256,57 @@ def _check_errors(name: str, errors: NodeErrors) -> Check:
         reason += f" {POINTS_SO_FAR}"
         if errors.stop is first:
             explanation = explain_stop(errors.stop)
-    title = f"Code in {name}"
+    name = facts.scenario
     return Check(
-        f"{name}.code", title, 0, 0, False, reason, tick=first.tick, explanation=explanation
-    )
+        f"{name}.code", f"Code in {name}", 0, 0, False, reason,
+        tick=first.tick, explanation=explanation, kind="code", guarantee="code", owner=facts.run,
+    )  # fmt: skip
 
 
-def _with_properties(
-    report: Report,
-    name: str,
-    properties: "Sequence[PropertySummary]",
-    lacking: "Sequence[PropertySummary]",
+def _with_guarantees(
+    report: Report, run: RunInputs, properties: "Sequence[PropertySummary]", facts: RunFacts
 ) -> Report:
-    """Return `report` with a check added for each of the `properties` of the run called `name`.
+    """Return `report` with a check for each of the `properties`, and with the run's ending.
 
-    The verdict ignores a property that the run did not test, unless that property is in `lacking`.
-    Then the run cannot pass, and is undecided at best.
+    A property that the run did not test does not apply, unless a pass needs evidence for it.
     """
-    checks = list(report.properties)
-    unchecked = []
-    for summary in [*properties, *(missing for missing in lacking if missing not in properties)]:
-        check_id = f"{name}.{summary.name}"
-        title = f"{summary.name.capitalize()} in {name}"
-        reason = summary.text_with_count
-        checks.append(
-            Check(check_id, title, 0, 0, summary.passed, reason, tick=summary.violated_at)
-        )
-        if summary.is_unchecked and summary not in lacking:
-            unchecked.append(check_id)
-    unchanged = [claim for summary in properties for claim in summary.unchanged]
-    return replace(report, properties=checks, unchecked=unchecked, unchanged=unchanged)
+    from ringscope.history.properties.evidence import lacking_evidence
+
+    # In a test of the course, the points are the evidence.
+    needs_evidence = facts.requires_all or course_test(run.scenario) is None
+    lacking = lacking_evidence(run.scenario, properties) if needs_evidence else []
+    summaries = [*properties, *(missing for missing in lacking if missing not in properties)]
+    checks = [
+        _check_property(summary, facts, applies=summary in lacking or not summary.is_unchecked)
+        for summary in summaries
+    ]
+    report = replace(
+        report,
+        properties=[*report.properties, *checks],
+        unchecked=[check.id for check in checks if not check.applies],
+        unchanged=[claim for summary in properties for claim in summary.unchanged],
+    )
+    required = run.scenario.capabilities.listed_properties
+    if facts.requires_all:
+        required = [summary.name for summary in summaries]
+    return apply_ending(report, facts, required)
+
+
+def _check_property(summary: "PropertySummary", facts: RunFacts, *, applies: bool) -> Check:
+    name = summary.name
+    return Check(
+        f"{facts.scenario}.{name}",
+        f"{name.capitalize()} in {facts.scenario}",
+        0,
+        0,
+        summary.passed,
+        summary.text_with_count,
+        tick=summary.violated_at,
+        applies=applies,
+        kind="code" if name == "code" else "guarantee",
+        guarantee=name,
+        owner=facts.run,
+    )
 
 
 class RunJudge:
@@ -324,11 +378,18 @@ class RunJudge:
         return RunVerdict.of(self._run, points, properties, self.errors, tolerance)
 
     def report(
-        self, properties: "Sequence[PropertySummary]", results: Sequence[OfficialResult]
+        self,
+        properties: "Sequence[PropertySummary]",
+        results: Sequence[OfficialResult],
+        *,
+        requires_all: bool = False,
     ) -> Report:
-        """Return all checks of the finished run, and its answer on faults."""
-        report = run_report(self._run, self.points(results), properties, self.errors)
-        return _with_tolerance(self._run, report, self.tolerance(properties, self._run.ticks))
+        """Return all checks of the finished run. For `requires_all`, see `run_report`."""
+        points = self.points(results)
+        tolerance = self.tolerance(properties, self._run.ticks)
+        return run_report(
+            self._run, points, properties, self.errors, tolerance, requires_all=requires_all
+        )
 
     def points(self, results: Sequence[OfficialResult]) -> tuple[Section, Section]:
         """Return the finished run's (MP1, MP2) sections, with each check's `changed_premise`."""
@@ -344,5 +405,8 @@ class RunJudge:
 def _with_premises(section: Section, annotated: Section) -> Section:
     pairs = zip(section.checks, annotated.checks, strict=True)
     return Section.of(
-        [replace(check, changed_premise=live.changed_premise) for check, live in pairs]
+        [
+            replace(check, changed_premise=live.changed_premise, applies=live.applies)
+            for check, live in pairs
+        ]
     )

@@ -18,11 +18,13 @@ from ringscope.simulation.play import deferred_gc
 _THREADS = min(4, os.cpu_count() or 1)
 
 
-def grade_at_once(scenarios: Sequence[Scenario], seed: int) -> Report:
+def grade_at_once(
+    scenarios: Sequence[Scenario], seed: int, *, audited_seed: int | None = None
+) -> Report:
     """Run the scenarios in parallel threads with `seed`, and return one report for all of them.
 
     The result is the same as if they ran one after another. Use this only for C++ solutions, whose
-    peers run in a separate process.
+    peers run in a separate process. For `audited_seed`, see `grade_seed`.
     """
     cancelled = Event()
 
@@ -32,6 +34,8 @@ def grade_at_once(scenarios: Sequence[Scenario], seed: int) -> Report:
 
     with deferred_gc(), ThreadPoolExecutor(_THREADS) as threads:
         try:
-            return grade_seed(scenarios, seed, threads.map, raise_if_cancelled)
+            return grade_seed(
+                scenarios, seed, threads.map, raise_if_cancelled, audited_seed=audited_seed
+            )
         finally:  # Cancel the remaining runs after an error or Ctrl-C.
             cancelled.set()

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, NamedTuple, cast
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.actions.operations import OPERATIONS
 from ringscope.course._subject import Subject, subject_of
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.editions import NEWEST_EDITION
@@ -38,6 +39,7 @@ from ringscope.grader.logs.official_grade import MAX_EXPLAINED, grade_official
 from ringscope.grader.parallel_grading import grade_at_once
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario.run_id import run_id
 from ringscope.scenario.with_node import course_scenarios
 from ringscope.simulation.determinism import find_nondeterminism
 from ringscope.simulation.inputs import RunInputs
@@ -285,7 +287,8 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
             points.append(ScenarioPoints(scenario.name, total, section.max, scenario.text))
     source = scenarios[0].capabilities.words.source
     standing = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
-    lost = [check for check in in_fixing_order(checks) if check.points < check.max]
+    applying = [check for check in in_fixing_order(checks) if check.applies]
+    lost = [check for check in applying if check.points < check.max]
     losing = [tests[scenario_of_check(check)] for check in lost]
     advice = _choose_advice(scenarios, losing, report)
     if advice is None:
@@ -314,8 +317,9 @@ def _choose_advice(
 
 def _find_code_check(scenario: Scenario, report: Report) -> Check | None:
     """Return the failed check which says that the code crashed or was stopped in `scenario`."""
-    for check in report.properties:
-        if check.passed is False and check.id == f"{scenario.name}.code":
+    errors = [check for check in report.properties if check.kind == "code"]
+    for check in errors:
+        if check.passed is False and check.owner == run_id(scenario, report.seed):
             return check
     return None
 
@@ -401,6 +405,8 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
         error = _cause_of_error(run.errors[0])
         is_cpp_crash = run.names.is_cpp and error.id == defects.CRASHES.id
         return [explain_crash(error, run, _checks(run) if is_cpp_crash else ())]
+    if missing := _find_missing_handler(run.inputs.scenario):
+        return [missing]
     checks = _checks(run)
     failed = [check for check in checks if check.points < check.max and only in (None, check.id)]
     lost: list[Check] = failed[:1]
@@ -413,6 +419,20 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
             cause = replace(cause, tick=lost[0].tick)
         causes.append(cause)
     return causes
+
+
+def _find_missing_handler(scenario: Scenario) -> Cause | None:
+    """Return a cause if the node cannot get the operations of its store test, which are skipped."""
+    test = course_test(scenario)
+    if test not in STORE_TESTS:
+        return None
+    for kind in "create", test:
+        if not scenario.capabilities.handles(kind):
+            arguments = "key, value" if OPERATIONS[kind].stores else "key"
+            finding = f"The test sends {kind} operations, but the node has no method `{kind}`."
+            reason = f"the class lacks `def {kind}(self, client, {arguments})`"
+            return defects.MISSING_HANDLER.cause(finding, reasons=[reason])
+    return None
 
 
 def _checks(run: LiveRun) -> list[Check]:

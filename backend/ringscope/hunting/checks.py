@@ -233,7 +233,7 @@ def summarize_checks(
                 f"example: {counts.open_reason}"
             )
         if list(counter.counts) == [Code.name] and not counts.violated:
-            from ringscope.course.verdict import ONLY_CODE_CHECKED  # Few searches need this module.
+            from ringscope.course._result_text import ONLY_CODE_CHECKED  # Few searches need it.
 
             is_enough = scenario.capabilities.checks_itself()
             sentences.append(ONLY_CODE_CHECKED if is_enough else missing_invariant(scenario).text)

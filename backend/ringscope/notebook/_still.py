@@ -4,7 +4,7 @@ A saved notebook shows the still wherever it cannot show the dashboard. An untru
 GitHub remove scripts, frames and inline SVG, so a still has only text and an `<img>` element.
 """
 
-from ringscope.course._result import describe_faults
+from ringscope.course._result_text import describe_faults
 from ringscope.course.run_verdict import RunVerdict
 from ringscope.history.run_history import History
 from ringscope.notebook._damaged_keys import find_damage
@@ -32,19 +32,19 @@ def draw_still(
     """
     # Like the dashboard, we name the last tick that has run.
     when = f"at tick {snapshot.tick - 1}" if snapshot.tick else "before tick 0"
-    if verdict:
+    if verdict is not None:
         when += ", its last tick"
     damage = find_damage(history, snapshot.tick, tolerance)
     answer = _summarize_answer(verdict, tolerance)
     harm = [f"{clause}." for clause in damage.describe()]
     place = f'This is the run "{name}" {when}.'
-    summary = answer._replace(paragraphs=[*harm, *answer.paragraphs, place])
+    summary = answer._replace(paragraphs=[*answer.paragraphs, *harm, place])
     picture = ring(snapshot, f"{name} {when}", damage=damage)
     return {"text/plain": summary.as_text(), "text/html": summary.as_html() + picture._repr_html_()}
 
 
 def _summarize_answer(verdict: RunVerdict | None, tolerance: ToleranceReport | None) -> Summary:
-    if verdict:
+    if verdict is not None:
         return verdict._summarize()
     if tolerance is None:
         return Summary("No result yet")

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex
 
 import msgspec
 
+from ringscope.course._result_text import WORDS
 from ringscope.course.official import grade_run
 from ringscope.course.report import Check
 from ringscope.course.run_verdict import RunJudge, RunVerdict
@@ -222,8 +223,9 @@ class Run:
         properties = _describe_properties(
             summarize_properties(history.properties), has_users_code=bool(scenario.code)
         )
+        word = WORDS[self.verdict.outcome].lower()
         return (
-            f"Run {self.id} of {scenario.name}, seed {scenario.seed}, {self.verdict.outcome}: "
+            f"Run {self.id} of {scenario.name}, seed {scenario.seed}, {word}: "
             f"{scenario.peers} peers, {scenario.ticks} ticks, {len(history.operations)} "
             f"operations, {unsuccessful} of them unsuccessful, {properties}"
         )
@@ -273,7 +275,7 @@ class Run:
     def verdict(self) -> RunVerdict:
         """The verdict on the run. Its `outcome` is "passed", "failed" or "undecided".
 
-        Its `fault_tolerance` is "survived", "beyond_limits", "broken" or "unchecked".
+        Its `has_passed` is true only for "passed", and so is `assert run.verdict`.
         """
         return self._verdict
 
@@ -423,14 +425,14 @@ class Run:
         from ringscope.notebook.summaries import summarize_grade, with_advice
 
         verdict = None
-        if checks and (self.scenario.timeline or self.scenario.code):
+        if checks:
             with suppress(ScenarioError):  # A run that cannot be repeated has only its points.
                 verdict = self.verdict
                 judge = self._played.judge
                 mp1, mp2 = judge.points(judge.results())
                 checks = [*mp1.checks, *mp2.checks]
         summary = summarize_grade(self.scenario, checks, verdict)
-        has_passed = all(check.passed for check in checks)
+        has_passed = all(check.passed or not check.applies for check in checks)
         return with_advice(summary, [] if has_passed else [self._inputs])
 
     def _table(self, rows: Rows) -> Any:

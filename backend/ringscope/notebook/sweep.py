@@ -21,7 +21,7 @@ from ringscope.notebook.errors import brief, briefly, check_executor, check_type
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
-from ringscope.notebook.tables import table, with_summary
+from ringscope.notebook.tables import _with_result, table, with_summary
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.runs.sweep import combinations, measure_run, merge_columns, note_empty, note_varied
@@ -339,14 +339,16 @@ def grade(
 
     Returns:
         A table with one row per scenario, seed and check, with the points and the reason. The
-        column `subject` names the code that ran.
+        column `subject` names the code that ran. The table's attribute `has_passed` is true only
+        if all runs have passed. A check that does not apply has None in the column `passed`.
 
     Raises:
         ScenarioError: If a scenario or a seed is invalid.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
     from ringscope.course._subject import subject_of
-    from ringscope.notebook.grading import GradedRun, run_and_grade, summarize_runs
+    from ringscope.course.verdict import verdict_of
+    from ringscope.notebook.grading import _grade_run, _list_rows, _summarize_reports
 
     refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
     check_executor(executor)
@@ -354,19 +356,22 @@ def grade(
     chosen = [None] if seeds is None else read_seeds(seeds)
     columns = ("scenario", "seed", *CHECKS, "subject")
     rows = list[tuple[object, ...]]()
-    graded: list[GradedRun] = []
+    reports = []
     try:
         loaded = scenarios_to_grade(list(map(load, given)))
         runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
-        with closing(_map_on(executor, run_and_grade, runs)) as results:
-            for run, result in zip(runs, results, strict=True):
-                graded.append(result)
+        # One audited run of each test is enough to show the damage that the test misses.
+        work = [(run, index % len(chosen) == 0) for index, run in enumerate(runs)]
+        with closing(_map_on(executor, _grade_run, work)) as results:
+            for run, report in zip(runs, results, strict=True):
+                reports.append(report)
                 subject = subject_of(run.scenario).text
-                for check in result.checks:
+                for check in _list_rows(report, run.name):
                     rows.append((run.name, run.seed, *check_row(check), subject))
     except KeyboardInterrupt:
         raise _stopped_with(columns, rows) from None
-    return with_summary(table(columns, rows), partial(summarize_runs, loaded, graded))
+    summarized = with_summary(table(columns, rows), partial(_summarize_reports, loaded, reports))
+    return _with_result(summarized, has_passed=verdict_of(reports) == "passed")
 
 
 # --- sharing the work -----------------------------------------------------------------------------

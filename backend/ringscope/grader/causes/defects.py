@@ -69,6 +69,7 @@ UNEXPLAINED = Defect("unexplained", "Tests whose results Ringscope cannot explai
 
 # --- The first steps from a template --------------------------------------------------------------
 
+MISSING_HANDLER = Defect("missing-handler", "Write the handler for this operation")
 FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this peer is alive", link="sent")
 FIRST_ANSWER = Defect("first-answer", "Answer the peers that ask to join", link="joined")
 FIRST_RING = Defect("first-ring", "Build the ring", link="sent")

@@ -23,8 +23,7 @@ from msgspec.structs import replace
 from ringscope.course.campaign import sections_by_scenario, with_sections
 from ringscope.course.official import TESTS, course_test
 from ringscope.course.report import Check, Report, Section
-from ringscope.course.run_verdict import check_submission
-from ringscope.course.verdict import HAND_IN
+from ringscope.course.run_verdict import _check_hand_in, check_submission
 from ringscope.grader.causes import defects
 from ringscope.grader.confirming.explanation import (
     describe_driver_differences,
@@ -125,13 +124,6 @@ def with_official_points(
     Official runs use the course's own main program. Each report gets the result for its own seed.
     The last report also covers any higher seeds, and gets the worst of those results.
     """
-    # A crash in the simulator does not count if all official runs pass.
-    overruled: set[str] = set()
-    if not official.failures:
-        overruled = {f"{scenario.name}.code" for scenario in scenarios if scenario.code is code}
-        # Other code in the same grading has checks with the same ids.
-        others = (scenario for scenario in scenarios if scenario.code not in (None, code))
-        overruled -= {f"{scenario.name}.code" for scenario in others}
     later_seeds = [seed for seed in _list_seeds(official) if seed > reports[-1].seed]
     tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
     decided = []
@@ -142,7 +134,12 @@ def with_official_points(
         decisive = official.worst_sections(seeds)
         pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
         sections = [_choose_section(live, decisive.get(test or "")) for test, live in pairs]
-        properties = [check for check in report.properties if check.id not in overruled]
+        properties = report.properties
+        if not official.failures:  # A crash in the simulator does not count then.
+            runs = {
+                run_id(scenario, report.seed) for scenario in scenarios if scenario.code is code
+            }
+            properties = [c for c in properties if not (c.kind == "code" and c.owner in runs)]
         decided.append(replace(with_sections(scenarios, report, sections), properties=properties))
     return decided
 
@@ -241,16 +238,15 @@ class Confirmer:
 
     def with_obstacle_check(self, report: Report) -> Report:
         """Return the live `report` with the check for any obstacle that `run` has found."""
-        name = self._graded[0].capabilities.name
-        replaced = f"{name}.make", name + HAND_IN
-        others = [check for check in report.properties if check.id not in replaced]
+        others = [check for check in report.properties if check.owner != self._code.reference]
         return replace(report, properties=[*self._list_obstacle_checks(), *others])
 
     def _list_obstacle_checks(self) -> list[Check]:
         name = self._graded[0].capabilities.name
-        checks = check_submission(name, self._evidence.review)
+        owner = self._code.reference
+        checks = check_submission(name, self._evidence.review, owner)
         if self._evidence._was_saved and not checks:
-            return [Check(name + HAND_IN, f"Submission of {name}", 0, 0, None, _SAVED_MESSAGE)]
+            return [_check_hand_in(name, None, _SAVED_MESSAGE, owner)]
         return checks
 
     def _examine(self, files: Files) -> Iterator[Confirmed]:

@@ -4,15 +4,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from ringscope.course.campaign import (
     has_test,
     needs_confirmation,
     sections_by_scenario,
     with_sections,
 )
-from ringscope.course.report import Check, Report
+from ringscope.course.report import Report
 from ringscope.course.verdict import worst_of
 from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.standing import Standing, standing_in
@@ -59,7 +57,6 @@ def decide_grading(
     """
     decided = list(reports)
     standings = []
-    obstacles: list[Check] = []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
         tests = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
         if not tests or not (explains or needs_confirmation(tests[0])):
@@ -76,18 +73,10 @@ def decide_grading(
             for standing, official in steps:  # noqa: B007 (The last values are the result.)
                 on_progress(standing)
             decided = [confirmer.with_obstacle_check(report) for report in decided]
-            obstacles += confirmer._list_obstacle_checks()
             if official is not None:
                 decided = with_official_points(decided, scenarios, code, official)
         standings.append(standing)
-    # A check's id has only the folder's name, so a later folder of that name has removed it.
-    decided = [_with_checks(report, obstacles) for report in decided]
     return DecidedGrading(decided, standings)
-
-
-def _with_checks(report: Report, checks: Sequence[Check]) -> Report:
-    missing = [check for check in checks if check not in report.properties]
-    return replace(report, properties=[*missing, *report.properties])
 
 
 def confirm_standing(

@@ -135,7 +135,7 @@ class Cells:
         snapshot = msgspec.json.decode(viewed.snapshot(), type=Snapshot)
         # A playing run moves on meanwhile, but the answer must be about the tick of the picture.
         grade = viewed.grade(snapshot.tick)
-        tolerance = grade.verdict.tolerance if grade.verdict else grade.tolerance
+        tolerance = grade.tolerance if grade.verdict is None else grade.verdict.tolerance
         return draw_still(viewed.info().name, snapshot, viewed.history, grade.verdict, tolerance)
 
     # --- the pages --------------------------------------------------------------------------------

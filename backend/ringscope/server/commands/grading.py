@@ -190,6 +190,11 @@ def _to_grade(
     if isinstance(given, Conf):
         conf = choose_scenario(server, None, given.text, given.name, node, membership)
         return [(conf.name, conf.text)]
+    if node is not None:
+        own = choose_scenario(server, given, None, None, None, None)
+        scenario = server.library.check(own.text, own.name)
+        if scenarios_to_grade([scenario]) != [scenario]:  # `given` stands for the course's tests.
+            return _scenarios_of_node(server, node, membership)
     conf = choose_scenario(server, given, None, None, node, membership)
     scenarios = scenarios_to_grade([server.library.check(conf.text, conf.name)])
     return [(scenario.name, scenario.text) for scenario in scenarios]

@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course._result import describe_result
+from ringscope.course._result_text import list_answers, summary_of
+from ringscope.course._subject import Subject
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Report
-from ringscope.course.verdict import summary_of, verdict_of
+from ringscope.course.verdict import verdict_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
@@ -48,7 +49,7 @@ def grade_seeds(
         # Check the node for nondeterminism. The result is cached, and appears in the grade.
         first_complaint(scenario)
     for seed in range(first, last + 1):
-        yield grade_seed(parsed, seed)
+        yield grade_seed(parsed, seed, audited_seed=first)
 
 
 class Decided(msgspec.Struct, frozen=True):
@@ -210,13 +211,17 @@ def _states(
         for subject in grading.subjects
         if subject.kind == "user"
     }
+
+    def as_served(subject: Subject) -> Subject:
+        return served.get((subject.reference, subject.membership), subject)
+
     for report in reports:
         done = grading.done + len(grading.scenarios)
-        subjects = [
-            served.get((subject.reference, subject.membership), subject)
-            for subject in report.subjects
-        ]
-        report = replace(report, subjects=subjects, replaced_scenarios=grading.replaced_scenarios)
+        subjects = list(map(as_served, report.subjects))
+        facts = [replace(run, subject=as_served(run.subject)) for run in report.facts]
+        report = replace(
+            report, subjects=subjects, facts=facts, replaced_scenarios=grading.replaced_scenarios
+        )
         reports_so_far = (*grading.reports, report)
         grading = replace(grading, done=done, reports=reports_so_far, subjects=report.subjects)
         if done < grading.total:
@@ -224,7 +229,7 @@ def _states(
     decided = decide(grading.reports)
     summary = " ".join(filter(None, (summary_of(decided.reports), *decided.summaries)))
     verdict = verdict_of(decided.reports)
-    answers = describe_result(decided.reports)
+    answers = list_answers(decided.reports)
     yield replace(
         grading, reports=tuple(decided.reports), verdict=verdict, summary=summary, answers=answers
     )

@@ -24,6 +24,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits, is_large
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
+from ringscope.server.runs._given_grade import is_from_earlier_release
 from ringscope.server.runs._undo import remove_actions
 from ringscope.server.runs.eviction import choose_evicted
 from ringscope.server.runs.replays import ReplayCache, ReplayedLog
@@ -155,13 +156,13 @@ class RunManager:
         """Return the grade of a run after `tick` ticks, or its current grade if `tick` is None."""
         if tick is None and self._sessions.get(run) is None:
             stored = self._storage.grade(run)  # Only finished runs have a stored grade.
-            if stored and stored.verdict and stored.verdict.subject:
+            if stored and stored.verdict is not None and stored.verdict.subject:
                 return stored
             # An older release stored this grade without a verdict, an audit or a subject.
             # Computing them can fail, because the run's code may no longer exist.
             if stored:
                 with suppress(ProblemError):
-                    return _completed(stored, self.get_viewable(run).grade())
+                    return self.get_viewable(run).grade()
                 return stored
         return self.get_viewable(run).grade(tick)
 
@@ -332,7 +333,7 @@ class RunManager:
         self._storage.save_summary(session.stored)
         if self.publisher:
             self.publisher.run_changed(session)
-        if session.state == "finished":
+        if session.state == "finished" and session._given_grade is None:
             self._save_grade(session)
 
     def _save_grade(self, session: Session) -> None:
@@ -383,6 +384,7 @@ class RunManager:
             self._workers.compilation.wait(peers=self._parse(stored).inputs.peers)
             with self._sessions.reserve(is_large(stored.inputs)):
                 session = Session(stored, self._workers, self._runtime, self)
+                session._given_grade = self._find_given_grade(stored)
                 session.restore(
                     stored.tick,
                     lambda: required is None or self._storage.index.find(required) is not None,
@@ -402,6 +404,10 @@ class RunManager:
             session.close()
             raise
         return session
+
+    def _find_given_grade(self, run: StoredRun) -> RunGrade | None:
+        grade = self._storage.grade(run.id) if run.state == "finished" else None
+        return grade if grade and is_from_earlier_release(grade) else None
 
     def _make_room_in_storage(self, new: StoredRun) -> None:
         """Delete idle runs until `new` fits within the limit of stored runs, or none is left.
@@ -466,19 +472,3 @@ class RunManager:
 
 def _unknown(run: str) -> ProblemError:
     return not_found(f"there is no run {run[:64]!r}; it may have been deleted", "unknown-run")
-
-
-def _completed(stored: RunGrade, computed: RunGrade) -> RunGrade:
-    """Return the grade that an older release has `stored`, with the fields that it lacks."""
-    verdict = computed.verdict
-    is_repeated = (stored.mp1.total, stored.mp2.total) == (computed.mp1.total, computed.mp2.total)
-    if stored.verdict and verdict and is_repeated and stored.verdict.outcome == verdict.outcome:
-        return replace(stored, verdict=verdict, tolerance=computed.tolerance)
-    if stored.verdict and verdict:
-        verdict = replace(
-            stored.verdict,
-            fault_tolerance=verdict.fault_tolerance,
-            tolerance=verdict.tolerance,
-            subject=verdict.subject,
-        )
-    return replace(stored, verdict=verdict or stored.verdict, tolerance=computed.tolerance)

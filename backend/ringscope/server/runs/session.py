@@ -32,6 +32,7 @@ from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import MAX_STEP, ServerLimits, is_large
 from ringscope.server.problems import ProblemError, conflict, invalid
 from ringscope.server.runs import engine, explanations, tasks
+from ringscope.server.runs._given_grade import complete_given_grade
 from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runs.pacer import Pacer
 from ringscope.server.runtime import SLICE_SECONDS, Runtime, always_wanted
@@ -115,6 +116,7 @@ class Session:
         self._hold_lines_until = stored.tick if self._pending_lines else 0
         self._has_background_task = False
         self._is_auditing = False
+        self._given_grade: RunGrade | None = None  # The final grade by an earlier release.
         self._quiet_ticks = 0  # Ticks since the last notable event (mark).
         # Every step, pause and resume increments this. A step in progress stops when it changes.
         self._control_generation = 0
@@ -195,7 +197,7 @@ class Session:
         while (grade := self._run_live(task)).audit_progress is not None:
             while self._run_live(engine.continue_audits(seconds)):
                 self._runtime.yield_now()
-        return grade
+        return self._as_given(grade)
 
     def grade_so_far(self) -> RunGrade:
         """Return the current grade at once. If it needs an audit, start that in the background."""
@@ -203,6 +205,11 @@ class Session:
         if grade.audit_progress is not None and not self._is_auditing:
             self._is_auditing = True
             self._runtime.spawn(self._audit_in_background)
+        return self._as_given(grade)
+
+    def _as_given(self, grade: RunGrade) -> RunGrade:
+        if grade.final and self._given_grade:
+            return complete_given_grade(self._given_grade, grade)
         return grade
 
     def _audit_in_background(self) -> None:

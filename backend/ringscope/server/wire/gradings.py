@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from ringscope.course._result import ResultLine
+from ringscope.course._result_text import ResultLine
 from ringscope.course._subject import Subject
 from ringscope.course.report import Report
 from ringscope.course.verdict import GradingVerdict
@@ -20,8 +20,9 @@ class Grading(msgspec.Struct, frozen=True):
         error: The reason, if the state is `failed`.
         nodes: The names of the graded nodes. It is empty if the built-in store is graded.
         verdict: The verdict on all reports together, or null until they are complete.
-        summary: The verdict and the points, in words.
-        answers: The result as the shell shows it, or nothing until the reports are complete.
+        summary: The verdict and its cause, in one line.
+        answers: The result as the shell shows it, and then its details. It is empty until the
+            reports are complete.
         subjects: The code that is graded. It is empty in a grading that an older release stored.
         replaced_scenarios: Those of the `scenarios` that are uploads in place of a built-in or
             served scenario of the same name.
