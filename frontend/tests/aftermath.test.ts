@@ -51,6 +51,6 @@ it("a paused run waits for the answer to a fault that ends by itself, but not fo
     tolerance: { faults: [{ is_recovering: true }] },
   };
   const model = { live: { tick: 400 }, info: info(), operations: [], properties: [], grade } as unknown as RunModel;
-  const isOver = (until: number | null) => isPlayedOut({ tick: 150, until, is_fault: true } as ActionInfo, model, true);
+  const isOver = (until: number | null) => isPlayedOut({ tick: 150, until, is_fault: true } as ActionInfo, model);
   expect([isOver(250), isOver(null)]).toEqual([false, true]);
 });

@@ -202,6 +202,10 @@ export const check = (id: string, over: Partial<Check> = {}): Check => ({
   provisional: null,
   provisional_points: 0,
   changed_premise: "",
+  applies: true,
+  kind: "",
+  guarantee: "",
+  owner: "",
   ...over,
 });
 

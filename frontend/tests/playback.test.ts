@@ -16,7 +16,6 @@ const RUNNING: Situation = {
   inPast: false,
   isReplaying: false,
   isSimulated: true,
-  isPastGrade: false,
   isFastest: false,
 };
 const SITUATIONS = {
@@ -29,7 +28,6 @@ const SITUATIONS = {
   "the end of a log": { ...RUNNING, state: "finished", isSimulated: false },
   "the past": { ...RUNNING, inPast: true },
   replaying: { ...RUNNING, inPast: true, isReplaying: true },
-  "running past its grade": { ...RUNNING, isPastGrade: true },
 } as const satisfies Record<string, Situation>;
 type Where = keyof typeof SITUATIONS;
 
@@ -105,7 +103,6 @@ describe("the playback of a run", () => {
     ["running", {}, false, false],
     ["running", GUEST, false, true],
     ["running", { awaited: crash }, true, false],
-    ["running past its grade", {}, true, false],
     ["paused", {}, true, false],
     ["paused", { held: "run" }, false, false],
     ["the past", {}, true, true],

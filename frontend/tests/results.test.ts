@@ -1,11 +1,10 @@
 import { expect, it } from "vitest";
-import { continuedRun } from "../src/run/family";
 import type { Headline } from "../src/run/headline";
 import type { PropertyRow } from "../src/run/history";
 import { expectedFailures, failedChecks, nameOfCode, verdictOf, withVerdict } from "../src/run/results";
 import { whyViolated } from "../src/run/questions";
 import { shortTitleOf } from "../src/run/score";
-import type { NodeInfo, RunGrade, RunInfo } from "../src/wire";
+import type { NodeInfo, RunGrade } from "../src/wire";
 import { check as checkOf, info, operation } from "./fixtures";
 
 const answers = [{ label: "", headline: "Answer", detail: "" }];
@@ -138,16 +137,6 @@ it("only a mistake in a user's code comes before the verdict", () => {
     "Passed.",
     "Peer 3 is down.",
   ]);
-});
-
-it("a branch keeps the grade of a run only if it contains all of it", () => {
-  const family = [
-    { id: "a", parent: null, forked_at: null, ticks: 700 },
-    { id: "b", parent: "a", forked_at: 700, ticks: 1200 },
-    { id: "c", parent: "b", forked_at: 1200, ticks: 1700 },
-    { id: "d", parent: "b", forked_at: 100, ticks: 1200 },
-  ] as RunInfo[];
-  expect(family.map((run) => continuedRun(run, family)?.id)).toEqual([undefined, "a", "a", undefined]);
 });
 
 it("the verdict can start with the name of the graded code", () => {

@@ -17,7 +17,7 @@ const GREY = { ...RED, changed_premise: "expects no crash" };
 const report = (result: ToleranceReport["result"], over: Partial<ToleranceReport> = {}): ToleranceReport => ({
   ...{ result, headline: "Answer", evidence: "evidence.", limit: "", guarantee: "", exempt: [] },
   ...{ tick: null, key: null, transaction: null, is_recovering: false },
-  ...{ keys: null, blame: "", restored: 0, faults: [], misread: [], ...over },
+  ...{ keys: null, blame: "", restored: 0, faults: [], misread: [], ending: null, ...over },
 });
 const answer = (result: FaultAnswer["result"], began = 10): FaultAnswer => ({
   ...report(result),
@@ -44,7 +44,7 @@ function linesOf(grade: RunGrade, properties: PropertyChange[] = [], over: Parti
   const isNarrated = grade.mp2.checks.length > 0;
   const narration = { isNarrated, isScripted: isNarrated && !grade.tolerance };
   return statusLines({
-    ...{ grade, keptGrade: null, hasEnded: false, hasOwnFaults: false, subject: "", damage: NO_DAMAGE, ...state },
+    ...{ grade, hasEnded: false, hasOwnFaults: false, subject: "", damage: NO_DAMAGE, ...state },
     rows: propertiesAt(properties, 51),
     headlines: headlines({ ...state, properties, ...narration, keys: [], marks: [], node: null, role: undefined }),
   });
@@ -82,14 +82,6 @@ describe("after a user's fault", () => {
 
   it.each(["survived", "beyond_limits", "unchecked"] as const)("%s leaves the headline to the test", (result) => {
     expect(linesOf(gradeOf([check()], afterFault(result)))[0]).toEqual(narration);
-  });
-
-  it("the result of the test stays in the headline when the run continues after its end", () => {
-    const verdict = { answers: [{ brief: "Passed all 6 checks" }] };
-    const keptGrade = gradeOf([check({ passed: true })], null, { verdict });
-    expect(linesOf(gradeOf([GREY], afterFault("survived")), [], { keptGrade })[0]).toMatchObject({
-      ...{ detail: "Passed all 6 checks.", tone: "plain" },
-    });
   });
 
   it("a timeout leads only while it is recent", () => {
@@ -156,7 +148,7 @@ describe("after a user's fault", () => {
     expect(tonesOf(grade, [change("agreement", "violated")])).toContain("bad");
     expect(feedEvents(marks, [], [], { ...JUDGED, exempt: new Set(["accuracy"]) })[0]!.tone).toBe("plain");
     expect(problemSpans(marks, ["accuracy"])).toEqual([]);
-    expect([lostPoints(grade), failureSince(0, grade, true)]).toEqual([[], null]);
+    expect([lostPoints(grade), failureSince(0, grade)]).toEqual([[], null]);
   });
 
   it("the ring follows the harmed key until the next operation", () => {
@@ -165,9 +157,9 @@ describe("after a user's fault", () => {
   });
 
   it("the run pauses at a red check, at harm that costs points, and at a broken guarantee", () => {
-    expect([45, 50].map((since) => failureSince(since, gradeOf([RED]), true))).toEqual([49, null]);
-    expect(failureSince(45, gradeOf([GREY], report("beyond_limits")), true)).toBe(49);
-    expect(failureSince(45, gradeOf([RED], report("broken", { tick: 50 })), false)).toBe(50);
+    expect([45, 50].map((since) => failureSince(since, gradeOf([RED])))).toEqual([49, null]);
+    expect(failureSince(45, gradeOf([GREY], report("beyond_limits")))).toBe(49);
+    expect(failureSince(45, gradeOf([], report("broken", { tick: 50 })))).toBe(50);
   });
 });
 

@@ -43,13 +43,13 @@ export function settledAt(
 /**
  * Return the tick of the first failure at or after tick `since`, or null if there is none.
  *
- * A failure is a broken guarantee or, if `isGraded`, a failed check. A check that does not apply counts only if the
- * faults have done harm.
+ * A failure is a broken guarantee or a failed check. A check that does not apply counts only if the faults have done
+ * harm.
  */
-export function failureSince(since: number, grade: RunGrade | null, isGraded: boolean): number | null {
+export function failureSince(since: number, grade: RunGrade | null): number | null {
   const report = grade?.tolerance;
   const isHarmed = report?.result === "broken" || report?.result === "beyond_limits";
-  const lost = checksOf(isGraded ? grade : null).flatMap((check) => {
+  const lost = checksOf(grade).flatMap((check) => {
     const tick = check.result_at ?? check.tick;
     if (tick === null) return [];
     if (stateOf(check) === "failed") return tick;
@@ -64,16 +64,16 @@ export function failureSince(since: number, grade: RunGrade | null, isGraded: bo
  * Return whether the effects of an injected action are over.
  *
  * For an operation, that is when it has ended. For a fault, it is at the first failure, or else when the group has
- * recovered and, if `isGraded`, all checks have a result.
+ * recovered and all checks have a result.
  */
-export function isPlayedOut({ tick, until, is_fault }: ActionInfo, model: RunModel, isGraded: boolean): boolean {
+export function isPlayedOut({ tick, until, is_fault }: ActionInfo, model: RunModel): boolean {
   const { live, info, operations, properties, grade } = model;
   if (!live || !info) return false;
   if (!is_fault)
     return live.tick > tick + 1 && operations.every(({ started, ended }) => started < tick || ended !== null);
   if (typeof grade?.audit_progress === "number") return false;
-  if (grade && grade.tick <= live.tick && failureSince(tick, grade, isGraded) !== null) return true;
-  if (isGraded && scoreOf(grade)?.open) return false;
+  if (grade && grade.tick <= live.tick && failureSince(tick, grade) !== null) return true;
+  if (scoreOf(grade)?.open) return false;
   const patience = patienceOf(info);
   const isRecovering = grade?.tolerance?.faults.at(-1)?.is_recovering;
   // A fault that ends by itself always gets an answer. Another fault may stay undecided until the user ends it.

@@ -7,8 +7,7 @@
  */
 import { showToast } from "../ui/toasts.svelte";
 import type { Problem, RunGrade, RunInfo } from "../wire";
-import { fetchTopic, isProblem, readGrading, ApiError } from "./api";
-import { continuedRun } from "./family";
+import { isProblem, readGrading, ApiError } from "./api";
 import { gradeOfReplay, submissionOfReplay } from "./submissions";
 import { emptyModel, type ModelUpdate, reduce, type RunModel } from "./runModel";
 import { isInconsistent, ShownRun } from "./shownRun.svelte";
@@ -118,10 +117,7 @@ export abstract class LoadedRun extends ShownRun {
       const info = await this.source.fetch("info");
       if (version === this.infoVersion || !this.next.info) this.update({ type: "info", info }, true);
       if (info.origin === "log") return await this.loadGrading(info);
-      void this.loadFamily().then(async () => {
-        const ended = continuedRun(info, this.family);
-        this.keptGrade = ended && (await fetchTopic(ended.id, "grade").catch(() => null));
-      });
+      void this.loadFamily();
       // A newer grade may arrive on the socket during this request. It is not sent again, so do not overwrite it.
       const known = this.next.grade;
       const grade = await this.source.fetch("grade");

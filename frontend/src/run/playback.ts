@@ -44,8 +44,6 @@ export interface Situation {
   readonly isReplaying: boolean;
   /** Whether the server can compute more ticks. It cannot for a log replay or a saved run. */
   readonly isSimulated: boolean;
-  /** Whether the run is a branch that continues past the end of its ancestor. */
-  readonly isPastGrade: boolean;
   readonly isFastest: boolean;
 }
 
@@ -94,7 +92,7 @@ export const isMoving = ({ state, inPast, isReplaying }: Situation): boolean =>
 
 /** Return whether the run should pause after the effects of an action that is injected now. */
 export const stopsAfterAction = ({ held, awaited }: Playback, situation: Situation): boolean =>
-  !(isMoving(situation) || held) || awaited !== null || situation.isPastGrade;
+  !(isMoving(situation) || held) || awaited !== null;
 
 /** Return whether an action that is injected now must go into a new branch instead of this run. */
 export const actsInBranch = ({ isGuest }: Playback, { inPast, state }: Situation): boolean =>

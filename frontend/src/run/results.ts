@@ -41,17 +41,13 @@ export function propertiesResult(rows: readonly PropertyRow[], exempt?: Readonly
   return rows.length ? { text: "all hold", tone: "good" } : null;
 }
 
-/**
- * Return the *Why?* query for a check. If the run continues past its graded part, `end` is that part's last snapshot.
- */
-export const whyCheck = ({ id }: Check, end: number | null = null): string =>
-  `check=${id}${end === null ? "" : `&tick=${end}`}`;
+export const whyCheck = ({ id }: Check): string => `check=${id}`;
 
 const checksIn = (grade: RunGrade | null, state: CheckState): Check[] =>
   checksOf(grade).filter((check) => stateOf(check) === state);
 
-/** Return a headline about the failed checks, or null if there are none. For `end`, see `whyCheck`. */
-export function failedChecks(grade: RunGrade | null, end: number | null = null): Headline | null {
+/** Return a headline about the failed checks, or null if there are none. */
+export function failedChecks(grade: RunGrade | null): Headline | null {
   const failed = checksIn(grade, "failed");
   const [first] = failed;
   if (!first) return null;
@@ -63,7 +59,7 @@ export function failedChecks(grade: RunGrade | null, end: number | null = null):
     text: `${which}.`,
     tone: "bad",
     tick: first.result_at ?? first.tick ?? undefined,
-    why: whyCheck(first, end),
+    why: whyCheck(first),
   };
 }
 

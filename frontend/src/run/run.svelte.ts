@@ -253,7 +253,6 @@ export class Run extends LoadedRun {
       inPast: pastTick !== null,
       isReplaying: this.playing,
       isSimulated: this.isSimulated,
-      isPastGrade: this.keptGrade !== null,
       isFastest: !info?.speed,
     };
   }
@@ -380,13 +379,13 @@ export class Run extends LoadedRun {
   /** Pause the run once the effects of the user's last action are over. */
   protected afterProgress(): void {
     const { awaited } = this.playback;
-    if (awaited && isPlayedOut(awaited, this.next, !this.keptGrade)) void this.stopAfter(awaited);
+    if (awaited && isPlayedOut(awaited, this.next)) void this.stopAfter(awaited);
   }
 
   /** Pause the run. If the action is a fault that was followed by a failure, move the cursor to that failure. */
   private async stopAfter({ tick, is_fault }: ActionInfo): Promise<void> {
     const { grade, info, pastTick } = this.next;
-    const failureIn = (grade: RunGrade | null) => (is_fault ? failureSince(tick, grade, !this.keptGrade) : null);
+    const failureIn = (grade: RunGrade | null) => (is_fault ? failureSince(tick, grade) : null);
     const failure = failureIn(grade);
     if (info?.state !== "running") return;
     await this.handle({ type: "playedOut" });
@@ -490,10 +489,10 @@ export class Run extends LoadedRun {
       // At full speed the new ticks would be over before they are seen.
       if ((requested.ticks || requested.line) && !branch.speed) await setSpeed(branch.id, NORMAL_SPEED);
       if (then !== "waits") {
-        const { model, snapshot, shownGrade } = this;
+        const { model, snapshot, grade } = this;
         const info = await resumeRun(branch.id);
         const awaited = then === "playsOut" ? info.injected.at(-1)! : null;
-        leaveBranchStart({ model: modelOfBranch(model, info, snapshot, shownGrade), awaited });
+        leaveBranchStart({ model: modelOfBranch(model, info, snapshot, grade), awaited });
       }
       void this.handle({ type: "left" });
       this.onBranch(branch, focus);

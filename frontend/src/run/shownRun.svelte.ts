@@ -123,26 +123,23 @@ export abstract class ShownRun extends Cursor {
   readonly isOver = $derived(this.isSimulated && this.hasEnded);
   /** The length in ticks of the run that would receive an action now: this run, or a longer branch if `isOver`. */
   readonly horizon = $derived((this.info?.ticks ?? 0) + (this.isOver ? EXTRA_BRANCH_TICKS : 0));
-  /** If this run continues past the end of an ancestor, that ancestor's final grade, which still counts. */
-  keptGrade: RunGrade | null = $state.raw(null);
-  /** This run's grade for the snapshot `shown`. A past snapshot and its grade arrive together. */
-  protected readonly shownGrade = $derived(this.model.past && !this.isReplay ? this.model.pastGrade : this.model.grade);
-  private readonly isPastGrade = $derived.by(() => (this.shown?.tick ?? 0) >= (this.keptGrade?.tick ?? Infinity));
-  /** The grade whose points count at the cursor. A replayed log has only the grade of the whole log. */
-  readonly grade: RunGrade | null = $derived.by(() => (this.isPastGrade ? this.keptGrade : this.shownGrade));
+  /** The grade of the snapshot `shown`, which arrives with it. A replayed log has only the grade of the whole log. */
+  readonly grade: RunGrade | null = $derived(
+    this.model.past && !this.isReplay ? this.model.pastGrade : this.model.grade,
+  );
   /** Whether the system has survived the user's faults up to the cursor. It is null before the first such fault. */
-  readonly tolerance = $derived(this.shownGrade?.tolerance ?? null);
+  readonly tolerance = $derived(this.grade?.tolerance ?? null);
   /** Every change in the damaged keys, including those after the cursor. */
   readonly damageChanges: readonly DamageChange[] = $derived(this.model.damage);
   private readonly findDamage = createDamageCache();
   /** The keys that are damaged at the cursor. */
   readonly damage: Damage = $derived(
-    this.findDamage(this.damageChanges, this.shown?.tick ?? 0, reportIn(this.shownGrade), this.operations),
+    this.findDamage(this.damageChanges, this.shown?.tick ?? 0, reportIn(this.grade), this.operations),
   );
   /** The progress from 0 to 1 while the server checks the keys in a copy of the run, and else null. */
-  readonly auditProgress = $derived(this.shownGrade?.audit_progress ?? null);
+  readonly auditProgress = $derived(this.grade?.audit_progress ?? null);
   // A string compares by value, so a new grade with the same names does not update the dependents of `exempt`.
-  private readonly exemptNames = $derived(exemptIn(this.shownGrade).join(" "));
+  private readonly exemptNames = $derived(exemptIn(this.grade).join(" "));
   /** The names of the properties that are violated at the cursor, but for which the peers are not to blame. */
   readonly exempt: ReadonlySet<string> = $derived(new Set(this.exemptNames.match(/\S+/g)));
   /** Whether the grade has any checks. The scenarios of lessons and of users' nodes rarely have any. */
@@ -158,7 +155,7 @@ export abstract class ShownRun extends Cursor {
   /** All operations of the run, including those after the cursor. */
   readonly allOperations = $derived(this.model.operations);
   /** The newest grade of the run, wherever the cursor is. */
-  readonly lastGrade = $derived(this.keptGrade ?? this.model.grade);
+  readonly lastGrade = $derived(this.model.grade);
   /** The transaction numbers of the operations that failed as the course's test requires. */
   readonly expected = $derived(expectedFailures(this.allOperations, this.lastGrade));
   /** The transaction numbers of the operations whose answers violate consistency. */
@@ -187,7 +184,7 @@ export abstract class ShownRun extends Cursor {
       expected,
       exempt,
       isMembershipTest,
-      awaitsGrade: ({ started }: OperationView) => this.hasTest && isTestPending(this.shownGrade, started),
+      awaitsGrade: ({ started }: OperationView) => this.hasTest && isTestPending(this.grade, started),
       isScripted: this.hasTest && !this.tolerance,
       isNarrated: this.hasTest,
       lacking: this.grade?.lacking_evidence,
@@ -200,7 +197,7 @@ export abstract class ShownRun extends Cursor {
     if (!shown) return [];
     // The detail of a verdict names the code. Beside a user's code, the headline does too, to prevent a mix-up.
     const isServing = servedFiles.all?.some(({ node }) => node !== null);
-    const needsName = !this.isReplay && (isServing || !this.shownGrade?.verdict?.subject);
+    const needsName = !this.isReplay && (isServing || !this.grade?.verdict?.subject);
     const code = needsName ? nameOfCode(this.info) : "";
     // Only official runs can confirm that C++ passes in the course, so this verdict is limited to "this run".
     const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
@@ -216,15 +213,14 @@ export abstract class ShownRun extends Cursor {
       rows: this.verdicts,
       headlines: this.headlines,
       damage: this.damage,
-      grade: this.shownGrade,
-      keptGrade: this.isPastGrade ? this.keptGrade : null,
+      grade: this.grade,
       hasOwnFaults: !this.hasTest && Boolean(this.info?.faults.length),
     });
   });
   /** Whether the verdict at the cursor says that the run has passed. */
   readonly hasPassed = $derived.by(() => {
     if (this.status[0]?.tone !== "good") return false;
-    return this.hasEnded || (this.grade !== this.keptGrade && Boolean(passedChecks(this.grade)));
+    return this.hasEnded || Boolean(passedChecks(this.grade));
   });
   /** The operation to draw on the ring. It is in progress at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
@@ -262,8 +258,7 @@ export abstract class ShownRun extends Cursor {
     const hasGoodVerdict = this.isOver && this.grade?.verdict && this.grade.verdict.outcome !== "failed";
     const isSuccessful = this.hasPassed || (hasGoodVerdict && !this.status.some(({ tone }) => tone === "bad"));
     const hasSurvived = !this.tolerance || (this.tolerance.result === "survived" && !scoreOf(this.grade)?.lost);
-    if (!isSuccessful || !hasSurvived) return null;
-    if (!this.isSimulated || this.keptGrade) return null;
+    if (!isSuccessful || !hasSurvived || !this.isSimulated) return null;
     return challengeOf(this.info!, this.operations, this.grade!);
   });
 

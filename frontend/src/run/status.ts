@@ -19,7 +19,7 @@ import type { PropertyRow } from "./history";
 import { failedChecks, type Judged, passedChecks, verdictOf, withVerdict } from "./results";
 import { scoreOf } from "./score";
 import { describeSurvival, findLeadingReport, reportIn, withSurvival } from "./survival";
-import { describeCurrentTest, describeEndedTest } from "./testHeadline";
+import { describeCurrentTest } from "./testHeadline";
 
 export interface StatusInput extends Judged {
   readonly shown: Snapshot;
@@ -29,8 +29,6 @@ export interface StatusInput extends Judged {
   readonly damage: Damage;
   /** The grade of the snapshot `shown`. */
   readonly grade: RunGrade | null;
-  /** The final grade of the graded part, if `shown` is past its end. Its points count instead of those in `grade`. */
-  readonly keptGrade: RunGrade | null;
   readonly hasEnded: boolean;
   /** Whether the scenario has faults, and is not a test of the course. */
   readonly hasOwnFaults: boolean;
@@ -53,16 +51,10 @@ export function statusLines(input: StatusInput): readonly Headline[] {
 
 /** Return the lines on the run itself. `story` is the one among them that tells how far the course's test is. */
 function tellStory(input: StatusInput): { lines: readonly Headline[]; story: Headline | null } {
-  const { shown, operations, headlines, grade, keptGrade, subject } = input;
-  // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
-  if (input.hasEnded && (!keptGrade || scoreOf(grade)?.won === scoreOf(keptGrade)?.won)) {
+  const { shown, operations, headlines, grade, subject } = input;
+  if (input.hasEnded) {
     const verdict = describeEnd(input);
     return { lines: withVerdict(verdict, headlines), story: verdict };
-  }
-  if (keptGrade) {
-    const ended = describeEndedTest(keptGrade);
-    const lines = withVerdict(failedChecks(keptGrade, keptGrade.tick), afterTrouble(ended, headlines));
-    return { lines, story: ended };
   }
   // The grade of a replayed log belongs to the end of the log.
   const canPass = grade && grade.tick <= shown.tick && headlines.every(({ tone }) => tone !== "bad");

@@ -40,13 +40,6 @@ export function describeCurrentTest(
   return { text, tone: "good", ...describeSuccess(current, tested, crashed) };
 }
 
-/** Return the headline for a run that continues after its final `grade`, or null if that grade has no checks. */
-export function describeEndedTest({ tick, verdict }: RunGrade): Headline | null {
-  const result = verdict?.answers.find(({ brief }) => brief)?.brief;
-  if (!result) return null;
-  return { text: `The test ended at tick ${tick - 1}.`, detail: `${result}.`, tone: "plain" };
-}
-
 /** Return the peers that the test has crashed at its `start`. A user's fault in that tick makes them unknown. */
 function listCrashedByTest(start: number, peers: readonly PeerView[], { tolerance }: RunGrade): PeerView[] {
   const addedLines = tolerance?.faults.flatMap(({ lines }) => lines) ?? [];

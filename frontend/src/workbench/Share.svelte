@@ -100,15 +100,6 @@
 {#if route && run.info}
   {@const here = location.origin + formatUrl(route)}
   <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={() => (route = null)}>
-    {#if run.keptGrade && run.isGraded}
-      <p class="banner" role="note">
-        <span>
-          <strong>The shared copy can have other points.</strong>
-          This page shows the grade at tick {run.keptGrade.tick - 1}, where the test ended. The link and the files are
-          graded with the later ticks too. To share this grade, share the original run.
-        </span>
-      </p>
-    {/if}
     {#if run.info.conf}{@render packedLink(run.info, route)}{:else}{@render serverLink(here)}{/if}
     {@render list(
       files.filter(([name]) => COMMON_FILES.includes(name)),

@@ -28,7 +28,6 @@
   const score = $derived(scoreOf(grade));
   const asOf = $derived.by(() => {
     if (run.isReplay) return "Whole log";
-    if (grade && grade === run.keptGrade) return `Final grade at tick ${grade.tick - 1}; later ticks do not count`;
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
     return grade?.final ? "Final" : "So far";
   });
@@ -133,7 +132,7 @@
             {/snippet}
             {#if isExpanded || offersWhy(check)}
               <div class="ask">
-                <WhyButton {run} question={whyCheck(check, run.keptGrade?.tick)} about={check.title} />
+                <WhyButton {run} question={whyCheck(check)} about={check.title} />
               </div>
             {/if}
             {#if isExpanded}{@render story(check)}{/if}

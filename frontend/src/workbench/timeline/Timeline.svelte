@@ -119,8 +119,6 @@
           <span data-finished>The scenario ends here. Press Play or add an action to continue.</span>
         {:else if run.isAtRest}
           Your action has taken effect. Press Play to continue.
-        {:else if run.keptGrade && run.isGraded}
-          The graded part ended at tick {run.keptGrade.tick - 1}.
         {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
           Click any peer on the ring to crash it.
         {/if}

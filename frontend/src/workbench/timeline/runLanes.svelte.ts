@@ -32,7 +32,7 @@ function stable<T>(compute: () => T, dataOf = (value: T): unknown => value): { r
 /** Return the reactive lanes of a run. A lane without spans is left out, except for the faults. */
 export function lanesOf(getRun: () => Run): { readonly current: readonly SpanLane[] } {
   const run = $derived(getRun());
-  const tests = stable(() => testSpans(run.lastGrade, run.grade, (run.keptGrade?.tick ?? run.ticks) - 1));
+  const tests = stable(() => testSpans(run.lastGrade, run.grade, run.ticks - 1));
   const exempt = stable(() => exemptIn(run.model.grade));
   const userFaults = stable(() => userFaultsOf(run.model.grade?.tolerance?.faults ?? [], run.tolerance?.faults ?? []));
   const activeSince = stable(() => run.model.live?.faults.map(({ since }) => since) ?? []);
