@@ -132,6 +132,8 @@ def _describe_lost_checks(
     `printed` has the (owner, reason) of the checks that were shown before. These are left out.
     """
     lost = [check for check in list_applying_checks(report) if not check.passed]
+    if any(check.passed is False for check in lost):
+        lost = [check for check in lost if check.passed is False or check.kind != "guarantee"]
     if any(check.kind in ("code", "build") for check in lost):
         lost = [check for check in lost if not check.max]  # The others follow from the error.
     lost += (check for check in report.mp1.checks if check.changed_premise)

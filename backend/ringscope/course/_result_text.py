@@ -36,7 +36,7 @@ WORDS: dict[GradingVerdict, str] = {
 #: The note on a pass of a node that has no property other than "code".
 ONLY_CODE_CHECKED = "No exception was raised, and no assert failed. Nothing else was checked."
 
-_ASK_WHY = "Why? in the dashboard, or `ringscope why`, shows what happened."
+_ASK_WHY = "To see what happened, use `ringscope why`, or “Why?” in the dashboard."
 _USE_MILDER_FAULTS = "use fewer or milder faults"
 _NO_CHANGE = "This run gives no reason to change the code."
 #: How to get the missing evidence, for each kind of doubt.
@@ -48,8 +48,8 @@ _ADVICE_ON_DOUBTS: dict[DoubtKind, str] = {
     "too-early": f"{_NO_CHANGE} Raise TICKS, so that the peers have time to recover.",
     "too-many-down": f"{_NO_CHANGE} Crash fewer peers, or restart them before the run ends.",
     "timeout": (
-        "It is not known whether the code has to change. To find out, ask Why? in the dashboard, "
-        "or `ringscope why`, about this operation. If it is only slow, raise OPERATION_TIMEOUT."
+        "It is not known whether the code has to change. To find out, examine this operation with "
+        "`ringscope why`, or “Why?” in the dashboard. If it is only slow, raise OPERATION_TIMEOUT."
     ),
     "removal": (
         "It is not known whether the code has to change. To find out, replace the fault with a "
@@ -238,7 +238,8 @@ def describe_check(report: Report, check: Check) -> str:
     name = f"{check.title} ({check.id})" if is_ambiguous else check.title
     if check.changed_premise:
         return f"{name}: This check does not apply, because it {check.changed_premise}."
-    return f"{name}: {check.reason}"
+    reason = check.reason.rstrip()
+    return f"{name}: {reason}" if reason.endswith((".", "?", "!")) else f"{name}: {reason}."
 
 
 def list_notes(reports: Sequence[Report], result: Result) -> Iterator[str]:
@@ -250,13 +251,15 @@ def list_notes(reports: Sequence[Report], result: Result) -> Iterator[str]:
     if unexercised:
         yield f"But {quoted(unexercised)} {verb(len(unexercised), 'was', 'were')} never exercised."
     untested = [check for check in report.properties if check.passed is None]
-    # After a fault, the evidence names what was checked.
-    if result.cause not in ("survived", "excused"):
+    # An audit has checked what the guarantees on keys and answers have not.
+    tolerance = result.facts.tolerance if result.facts else None
+    is_audited = bool(tolerance and tolerance.keys and result.cause in ("survived", "excused"))
+    if not is_audited:
         named = ("faults", "invariant") if unexercised else ("faults",)
         if ids := [check.id for check in untested if check.guarantee not in named]:
             yield f"Not checked: {join_words(ids, 6)}."
     is_only_code = all(check.kind == "code" for check in list_applying_checks(report))
-    if is_only_code and not unexercised:
+    if is_only_code and not (unexercised or is_audited):
         yield ONLY_CODE_CHECKED
     yield from [check.reason for check in untested if check.guarantee == "faults"][:1]
     yield from dict.fromkeys(facts.warning for facts in report.facts if facts.warning)
@@ -318,7 +321,10 @@ def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:
 
 def _advise_on_guarantee(check: Check, facts: RunFacts) -> str:
     if check.passed is None:
-        return f"{_NO_CHANGE} Raise TICKS, or extend the scenario so that it tests this."
+        advice = f"{_NO_CHANGE} Raise TICKS, or extend the scenario so that it tests this."
+        if facts.requires_all:
+            advice += " It counts because --properties asks for every guarantee."
+        return advice
     is_exempt = facts.tolerance is not None and check.guarantee in facts.tolerance.exempt
     if not is_exempt:
         return _ASK_WHY

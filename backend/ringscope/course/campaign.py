@@ -172,7 +172,9 @@ def runs_to_grade(name: RunName) -> list[RunName]:
         return [name]
     from ringscope.scenario.with_node import can_be_graded
 
-    scenario = dataclasses.replace(name, node=None).scenario if name.node else name.scenario
+    scenario = name.scenario
+    if name.node is not None:
+        scenario = dataclasses.replace(name, node=None).scenario
     if _expand_to_course_tests(scenario) == [scenario] or not can_be_graded(name.scenario):
         return [name]
     return name.course_tests()

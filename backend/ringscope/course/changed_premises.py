@@ -13,6 +13,7 @@ from ringscope.course.premises import is_certain, premises_of
 from ringscope.course.tested_operations import OperationBatches
 from ringscope.course.timetable import CheckPlan
 from ringscope.history.properties import PropertyChange
+from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
 from ringscope.scenario.scenario import INSERT_TICK
 
@@ -114,7 +115,6 @@ class _StoreTest:
     ) -> None:
         self._scenario = scenario
         self._kind = plan.subject
-        self._failed_at = failed_at
         tested = batches.by_check[plan.id].operations
         self._keys = {operation.key for operation in tested if operation.tick <= failed_at}
         self._counted_keys = {operation.key for operation in batches.by_kind[plan.subject]}
@@ -142,14 +142,15 @@ class _StoreTest:
             return False
         if added.kind == "pause" and added.action.tick <= INSERT_TICK + scenario.schedule_delay:
             return True  # A store may wait for all first members.
-        if added.kind == "pause" and self._may_be_removed(added):
-            return True  # A removed replica is missing in the coordinator's list of replicas.
-        return self._may_involve(added.peers)
+        return self._may_involve(added.peers) or self._may_be_removed_replica(added.peers)
 
-    def _may_be_removed(self, pause: AddedAction) -> bool:
-        began = pause.action.tick
-        ended = self._failed_at if pause.ended_at is None else pause.ended_at
-        return ended - began >= self._scenario.t_cleanup - self._scenario.t_fail
+    def _may_be_removed_replica(self, peers: frozenset[int]) -> bool:
+        """Return whether one of `peers` would be a replica, had the coordinator not removed it."""
+        for operation in self._operations:
+            ring = Ring(sorted({*operation.replicas, *peers}), *self._scenario.placement)
+            if not peers.isdisjoint(ring.replicas(operation.key)):
+                return True
+        return False
 
     def _may_involve(self, peers: frozenset[int]) -> bool:
         """Return whether the test may use one of `peers`. An empty set stands for any peer."""

@@ -45,6 +45,10 @@ class _SummarizedTable(Table):
         self._original = original
         self._summarize = summarize
 
+    def __bool__(self) -> bool:
+        # `assert rs.grade(...)` must not succeed after a failure. A DataFrame raises an error.
+        return bool(vars(self).get("has_passed", True))
+
     def __reduce__(self) -> tuple[object, ...]:
         return Table, (dict(self),)
 

@@ -4,7 +4,8 @@ A read of a value that nobody wrote is a bug in a store, but normal for a counte
 promises neither consistency nor durability may be either. So we try it in the audit's copy of the
 run: one client writes A, then B, then A again, and reads the key after each write.
 
-- A store returns a written value after the second write.
+- A store returns a written value after the second write. If it damages every value, its answer
+  still depends on the last write alone.
 - A node that combines its writes returns another value after the third write than after the first.
 """
 
@@ -19,7 +20,7 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.tolerance._experiments import Steps
 from ringscope.tolerance.record import RunRecord
 
-#: "unknown" means that the node changes each value in the same way, or has not answered.
+#: "unknown" means that the node has given the same answer each time, or has not answered.
 ValueHandling = Literal["stores", "computes", "unknown"]
 _KEY = "ringscope_audit"
 
@@ -48,7 +49,9 @@ def measure_value_handling(copy: Cluster, record: RunRecord) -> Steps[ValueHandl
         answers.append(read.value)
     if answers[1] in (first, second):
         return "stores"
-    return "unknown" if answers[0] == answers[2] else "computes"
+    if answers[0] != answers[2]:
+        return "computes"
+    return "unknown" if answers[0] == answers[1] else "stores"
 
 
 def _choose_values(record: RunRecord) -> tuple[str, str]:

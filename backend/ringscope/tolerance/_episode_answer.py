@@ -40,6 +40,7 @@ class EpisodeAnswer:
     Attributes:
         harms: All harm in the episode, the worst first.
         planned: The transactions in the episode whose timeout the course's test has anyway.
+        recovered: The keys that were lost or unanswered until a restart in the episode.
         restoration: The lost keys that a restart in the episode has brought back, or None.
         doubt: Why an episode without harm has too little evidence, or None.
     """
@@ -61,7 +62,9 @@ class EpisodeAnswer:
             for timeout in harm.finding.timeouts
         }
         self.doubt: Doubt | None = None
-        self.restoration = _find_restoration(self.period, self.incidents)
+        restarts = _list_last_restarts(self.incidents)
+        self.recovered = _list_recovered_keys(self.period, restarts)
+        self.restoration = _find_restoration(self.period, restarts, self.recovered)
         self.report = self._with_restoration(self._report())
         if audit and audit.keys.total:
             self.report = replace(self.report, keys=audit.keys)
@@ -135,19 +138,26 @@ def _with_remark(report: ToleranceReport, label: str, harm: Harm) -> ToleranceRe
     return replace(report, evidence=f"{report.evidence} {label}: {as_clause(harm.finding.text)}")
 
 
-def _find_restoration(period: Period, incidents: Sequence[Incident]) -> Restoration | None:
-    """Compare the audit of `period` with one just before its last series of restarts."""
-    restarts = _list_last_restarts(incidents)
+def _list_recovered_keys(period: Period, restarts: Sequence[Incident]) -> set[str]:
+    """Compare the audit of `period` with one just before the series of `restarts`."""
     audit = period.audit
     if not restarts or audit is None or audit.keys.unchecked:
-        return None
+        return set()
     tick = restarts[0].began
     before = period.run.audit(tick).damaged
     keys = {key for key, state in before.items() if state in ("lost", "unanswered")}
     keys -= audit.damaged.keys()
     # A key that a client has created again is intact, but the restart has not brought it back.
-    keys -= _list_created_keys(period.run.record, tick, audit.tick)
-    keys -= _list_deleted_keys(period.run.record, audit.tick)
+    return keys - _list_created_keys(period.run.record, tick, audit.tick)
+
+
+def _find_restoration(
+    period: Period, restarts: Sequence[Incident], recovered: set[str]
+) -> Restoration | None:
+    if not (recovered and period.audit):
+        return None
+    # A deleted key gets the right answer again, but it has not come back.
+    keys = recovered - _list_deleted_keys(period.run.record, period.audit.tick)
     if not keys:
         return None
     headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"

@@ -95,8 +95,8 @@ class Survival:
                     yield doubt
         for violation in period.violations:
             is_removal = violation.property == "accuracy" and period.includes(violation.tick)
-            if is_removal and (doubt := find_early_removal(violation, faults)):
-                yield doubt
+            if is_removal and (removal := find_early_removal(violation, faults)):
+                yield removal
         yield from self._list_doubts_about_keys()
 
     def _has_audit_seen_late_effects(self) -> bool:

@@ -185,8 +185,7 @@ class _WholeRun:
         """Yield the harm in all episodes, except for keys that a later restart has brought back."""
         for index, answer in enumerate(self._answers):
             audit = answer.period.audit
-            later = (other.restoration for other in self._answers[index + 1 :])
-            restored = {key for found in later if found for key in found.keys}
+            restored = {key for later in self._answers[index + 1 :] for key in later.recovered}
             is_undone = bool(audit and restored and restored.issuperset(audit.damaged))
             for harm in answer.harms:
                 is_loss = harm.finding.kind in (DAMAGED_KEYS, UNHELD_KEYS)

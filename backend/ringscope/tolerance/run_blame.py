@@ -173,7 +173,9 @@ class RunBlame:
         copies = self._record.copies_before(tick)
         if violation.property == "replicas" and copies.has_keys and self._follows_assignment:
             return examine_missing_copies(violation, run, copies)
-        found = with_hidden_violations(violation, run, _list_excuses(self._record, tick))
+        found = with_hidden_violations(
+            violation, run, _list_excuses(self._record, violation.tick + 1)
+        )
         return (self._with_allowances(entry, run) for entry in found)
 
     def _with_allowances(self, violation: Violation, run: Evidence) -> Violation:

@@ -108,7 +108,7 @@ class _Causes(NamedTuple):
         total = len(started.replicas)
         if 0 < total < started.quorum and (obstacles or self._was_down(_INTRODUCER)):
             clause = (
-                f"it needs {started.quorum} replicas, but its coordinator could find only {total}"
+                f"a quorum is {started.quorum} replicas, but the coordinator found only {total}"
             )
             return Limit("no-quorum", clause)
         down = {peer for peer in started.replicas if self._was_down(peer)}
@@ -127,7 +127,7 @@ class _Causes(NamedTuple):
             states.append("not reliably reachable")
         return Limit(
             "no-quorum",
-            f"it needs {started.quorum} of {total} replicas, but {peer_set(missing)} "
+            f"a quorum is {started.quorum} of {total} replicas, but {peer_set(missing)} "
             f"{verb(len(missing), 'was', 'were')} {' or '.join(states)}",
         )
 
@@ -137,7 +137,7 @@ class _Causes(NamedTuple):
         scenario = self.faults.scenario
         running = len(faults.presence.running)
         if running < started.quorum and any(map(self._was_down, faults.presence.down)):
-            clause = f"it needs {started.quorum} replicas, but the group had shrunk to {running}"
+            clause = f"a quorum is {started.quorum} replicas, but the group had shrunk to {running}"
             return Limit("no-quorum", clause)
         if self.awaited:
             clause = f"the store waits for {peer_set(self.awaited)}, which may have newer data"

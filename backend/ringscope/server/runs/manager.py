@@ -156,10 +156,10 @@ class RunManager:
         """Return the grade of a run after `tick` ticks, or its current grade if `tick` is None."""
         if tick is None and self._sessions.get(run) is None:
             stored = self._storage.grade(run)  # Only finished runs have a stored grade.
-            if stored and stored.verdict is not None and stored.verdict.subject:
+            if stored and not is_from_earlier_release(stored):
                 return stored
-            # An older release stored this grade without a verdict, an audit or a subject.
-            # Computing them can fail, because the run's code may no longer exist.
+            # An older release stored this grade without a cause, and perhaps without an audit.
+            # Computing these can fail, because the run's code may no longer exist.
             if stored:
                 with suppress(ProblemError):
                     return self.get_viewable(run).grade()

@@ -67,7 +67,8 @@ def find_loss_of_state(run: Evidence, broken: Violation) -> int | None:
 
 def find_missed_write(run: Evidence, broken: Violation) -> int | None:
     """Return the tick of a write of the key of `broken` that a fault kept from a copy, or None."""
-    if not _is_on_ring(run.scenario, broken):
+    has_faults = any(incident.action for incident in run.disturbances.incidents.all)
+    if not (has_faults and _is_on_ring(run.scenario, broken)):
         return None
     asked, answered = run.critical_ticks(broken)
     return run.show(_OldCopies(run, broken.key or ""), answered).missed.find_start(asked)
