@@ -60,9 +60,9 @@ SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
 SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
 EVERYDAY = [
     quick("--help", Bound(18, 290, "")),
-    quick("run read", Bound(135, 85_000)),
+    quick("run read", Bound(138, 85_000)),
     quick("why read --operation 103", Bound(201, 61_000)),
-    quick("grade", Bound(141, 200_000)),
+    quick("grade", Bound(144, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
     slow(command("grade gossip --jobs 1"), Bound(256, 680_000), "grade a node"),
     slow(command("hunt --schedules 8 --jobs 1"), Bound(286, 180_000, "numpy rich"), "hunt"),

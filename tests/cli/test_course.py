@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 from tests.cli.conftest import Invoke, process
+from tests.tolerance.stores import store_variant
 
 import ringscope as rs
 from ringscope.cli import grade
@@ -25,7 +26,7 @@ def test_grade_prints_the_report_of_all_course_scenarios_as_json(invoke: Invoke)
     [line] = result.output.splitlines()
     report = json.loads(line)
     fields = ["seed", "mp1", "mp2", "properties", "unchecked", "unchanged", "runs", "verdict"]
-    assert list(report) == [*fields, "tolerance", "subjects", "changed_scenarios"]
+    assert list(report) == [*fields, "cause", "tolerance", "subjects", "changed_scenarios"]
     assert (report["properties"], report["verdict"]) == ([], "passed")
     assert tuple(report["runs"]) == COURSE_SCENARIOS
     assert report["runs"]["read"] == run_id(load_scenario(shipped()["read"]), report["seed"])
@@ -71,14 +72,13 @@ def test_report_has_one_line_per_scenario_and_the_verdict_last(invoke: Invoke) -
 
 def test_lost_check_is_explained_once(invoke: Invoke, losing: Path) -> None:
     output = invoke("grade", str(losing)).output
-    scenario, reason, *properties, faults, points, exit_code = output.splitlines()
-    assert all(line.startswith("  losing.") for line in properties)
-    assert scenario.split()[1:4] == ["0/3", "beyond", "limits"]
+    result, _, details = output.partition("\n\n")
+    scenario, *_, reason = details.splitlines()
+    assert result.startswith("Not decided. ")
+    assert "Course points: 0 of 3" in result
+    assert scenario.split()[1:4] == ["0/3", "not", "decided"]
     assert reason.startswith("  create.1 (0/3) does not apply")
     assert output.count("Expected 20") == 1
-    assert faults.startswith("Faults: Beyond the limits")
-    assert points.startswith("Course points: 0 of 3")
-    assert exit_code.startswith("Exit code 1: ")
 
 
 def test_table_option_also_lists_passed_checks(invoke: Invoke, small: Path) -> None:
@@ -241,3 +241,20 @@ def test_ctrl_c_keeps_the_seeds_that_are_done(
     with pytest.raises(KeyboardInterrupt) as stop:
         rs.grade(small, seeds="1-5")
     assert {*stop.value.table.seed} == {1, 2}
+
+
+def test_a_repeated_seeds_option_grades_all_its_seeds(invoke: Invoke, small: Path) -> None:
+    output = invoke("grade", str(small), "--seeds", "1-2", "--seeds", "7", "--json").stdout
+    assert [json.loads(line)["seed"] for line in output.splitlines()] == [1, 2, 7]
+
+
+@pytest.mark.slow
+def test_a_node_in_place_of_another_node_gets_the_courses_tests(
+    invoke: Invoke, tmp_path: Path
+) -> None:
+    named, tested = (store_variant(tmp_path, name) for name in ("correct", "no-repair"))
+    result = invoke("grade", str(named), "--node", str(tested), "--json")
+    report = json.loads(result.stdout)
+    assert result.exit_code == 1
+    assert list(report["runs"]) == ["create", "delete", "read", "update"]
+    assert [subject["name"] for subject in report["subjects"]] == [tested.name]

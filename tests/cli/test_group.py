@@ -46,7 +46,7 @@ def test_bad_input_exits_with_2_and_an_error_message(arguments: list[str], invok
 def test_internal_error_is_reported_as_a_bug_with_a_traceback_only_on_request(
     invoke: Invoke, monkeypatch: pytest.MonkeyPatch, small: Path
 ) -> None:
-    def broken(*_: object) -> Report:
+    def broken(*_: object, **options: object) -> Report:
         raise ValueError("of ours")
 
     monkeypatch.setattr("ringscope.course.campaign.grade_seed", broken)

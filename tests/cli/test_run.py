@@ -160,7 +160,7 @@ def test_many_seeds_say_how_many_runs_kept_each_property(
         "not checked"
     )
     assert re.search(r"consistency +│ not checked in 3", result.output)
-    assert "Worst seed" not in result.output
+    assert "See it again" not in result.output
     assert not (tmp_path / "runs").exists()
 
     conf = tmp_path / "gone.conf"
@@ -168,7 +168,7 @@ def test_many_seeds_say_how_many_runs_kept_each_property(
     result = invoke("run", str(conf), "--properties", "--seeds", "4-5")
     assert result.exit_code == 1
     assert "0/2 = 0.0%" in result.output
-    assert "Worst seed: 4 violates durability" in result.output
+    assert "Failed with 2 of 2 seeds, for example seed 4" in result.output
     lines = invoke("run", str(conf), "--properties", "--seeds", "4-5", "--json").output.splitlines()
     assert [json.loads(line)["seed"] for line in lines] == [4, 5]
 

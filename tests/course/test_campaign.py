@@ -81,7 +81,7 @@ def test_a_detector_gets_the_membership_tests_with_the_settings_that_the_user_ch
     assert {(test.t_fail, test.ticks, *test.constants) for test in tests} == {
         (7, 700, ("PATIENCE", 9))
     }
-    name = Mock(is_node=True, scenario=default)
+    name = Mock(is_node=True, node=None, scenario=default)
     assert runs_to_grade(name) == name.course_tests()
     name.is_node = False
     assert runs_to_grade(name) == [name]

@@ -41,7 +41,12 @@ def report(*properties, seed=1, mp1=None, mp2=None, **fields):
     return Report(seed, *map(Section.of, checks), properties, **fields)
 
 
+def untested(name):
+    return replace(check(f"a.{name}", None), applies=False, kind="guarantee", guarantee=name)
+
+
 PASSED, OPEN, FAILED = check("passed"), check("open", None), check("failed", False)
+GREY_OF_0_14 = replace(FAILED, changed_premise="expects no crash")
 
 
 @pytest.mark.parametrize(
@@ -52,11 +57,14 @@ PASSED, OPEN, FAILED = check("passed"), check("open", None), check("failed", Fal
         (report(PASSED, OPEN), "undecided", OPEN),
         (report(OPEN, FAILED, check("later", False)), "failed", FAILED),
         (report(PASSED, OPEN, unchecked=["open"]), "passed", None),
+        (report(PASSED, replace(FAILED, applies=False)), "passed", None),
+        # Release 0.14 has stored such checks, and they have failed its runs.
+        (report(PASSED, GREY_OF_0_14), "failed", GREY_OF_0_14),
     ],
 )
 def test_the_first_of_the_worst_checks_decides(graded, verdict, deciding):
     assert (verdict_of([graded]), deciding_check(graded)) == (verdict, deciding)
-    assert ("TITLE: REASON" in summary_of([graded])) == bool(deciding)
+    assert ("TITLE: " in summary_of([graded])) == bool(deciding)
     root = ElementTree.fromstring(grading_as_junit([graded]))
     assert (root.get("verdict"), root.get("failures") != "0") == (verdict, verdict != "passed")
 
@@ -77,11 +85,8 @@ def test_an_invariant_is_unexercised_only_if_no_run_with_properties_exercised_it
         ([report(mp1=10, mp2=4, unchecked=["a"])], "Failed (10 + 4 of 10 + 10 points)."),
         ([report(PASSED)] * 2, "Passed with 2 of 2 seeds."),
         ([report(PASSED), report(FAILED, seed=7)], "Failed with 1 of 2 seeds, for example seed 7."),
-        ([report(PASSED, unchecked=["a.invariant"])], "Passed. Not checked: a.invariant."),
-        (
-            [report(PASSED, check("a.faults", None), unchecked=["a.faults"])],
-            "Passed. TITLE: REASON",
-        ),
+        ([report(PASSED, untested("invariant"))], "Passed. Not checked: a.invariant."),
+        ([report(PASSED, untested("faults"))], "Passed. REASON"),
     ],
 )
 def test_the_headline_has_the_seeds_the_points_and_the_gaps_of_a_pass(reports, headline):
@@ -90,7 +95,7 @@ def test_the_headline_has_the_seeds_the_points_and_the_gaps_of_a_pass(reports, h
 
 def test_the_headline_names_an_unexercised_invariant_instead_of_its_property():
     headline = headline_of(
-        [report(PASSED, unchecked=["a.invariant", "a.progress"], unchanged=["one leader"])]
+        [report(PASSED, untested("invariant"), untested("progress"), unchanged=["one leader"])]
     )
     assert [name in headline for name in ("one leader", "a.progress", "a.invariant")] == [
         True,

@@ -255,15 +255,16 @@ def is_store_premise_changed(check_id, lines, intact_at=None, replicas=(2, 3, 4)
         (["AT 160 FAIL 2"], True),
         (["AT 160 FAIL 10"], True),
         (["AT 160 FAIL 6"], False),  # It coordinates an update only after the check has failed.
-        (["AT 160 FAIL 7"], False),
-        (["AT 160 FAIL 7", "AT 160 LEAVE 8"], True),
-        (["AT 160 FAIL 7", "AT 160 PAUSE 8"], False),
+        (["AT 160 FAIL 9"], False),
+        (["AT 160 FAIL 9", "AT 160 LEAVE 6"], True),
+        (["AT 160 FAIL 9", "AT 160 PAUSE 6"], False),
+        (["AT 160 PAUSE 7"], True),  # On the ring it is a replica, so it has been removed.
         (["AT 50 FAIL 7"], False),
         (["AT 12 FAIL 7"], True),  # The group forms until T_FAIL ticks after the last start.
         (["AT 13 FAIL 7"], False),
         (["AT 12 DROP 0.5 UNTIL 20"], False),
-        (["AT 100 PAUSE 7"], True),
-        (["AT 101 PAUSE 7"], False),
+        (["AT 100 PAUSE 9"], True),
+        (["AT 101 PAUSE 9"], False),
         (["AT 30 PAUSE 7 UNTIL 59"], False),
         (["AT 30 DROP 0.5 UNTIL 60"], True),  # That is twice T_CLEANUP before the create.
         (["AT 30 DROP 0.5 UNTIL 59"], False),

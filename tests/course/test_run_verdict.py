@@ -32,7 +32,7 @@ def test_verdict_names_the_deciding_check(text, outcome, check, of_properties):
     assert (verdict.outcome, verdict.of_properties) == (outcome, of_properties)
     assert (verdict.check and verdict.check.id) == check
     assert verdict.summary.startswith(outcome.capitalize())
-    assert f", {outcome}: " in repr(run)
+    assert f", {verdict.answers[0].headline.partition(' (')[0].lower()}: " in repr(run)
 
 
 def test_injected_action_affects_the_verdict_like_a_scenario_line():
@@ -55,17 +55,23 @@ def test_a_large_group_gets_its_verdict_without_a_whole_log(ticks, outcome, invo
 def test_undecided_run_exits_with_1_only_with_the_properties_option(options, invoke):
     Path("late.conf").write_text(LATE_CRASH)
     result = invoke("run", "late.conf", *options.split())
-    assert (result.exit_code, "Undecided. Completeness in late: " in result.stdout) == (1, True)
+    assert (result.exit_code, "\nNot decided" in result.stdout) == (1, True)
     assert invoke("run", "late.conf").exit_code == 0
 
 
-def test_properties_option_bases_the_exit_code_on_properties_alone_and_prints_a_note(invoke):
+def test_properties_option_exits_with_the_result_that_it_prints(invoke):
     Path("slow.conf").write_text("MAX_NNB: 4\nKEYS: 5\nTICKS: 120\nCRUD_TEST: CREATE\nREPLICAS: 2")
-    judged, graded = invoke("run", "slow.conf", "--properties"), invoke("grade", "slow.conf")
-    assert (judged.exit_code, graded.exit_code) == (0, 1)
-    summary, remark = judged.stdout.splitlines()[-2:]
-    _, reason, verdict = graded.stdout.splitlines()
-    outcome, _, subject = verdict.partition(". ")
-    assert summary.startswith(outcome)
-    assert summary.endswith(f"{reason.partition(': ')[2]} {subject}")
-    assert "depends only on the verdict for the properties (passed)." in remark
+    judged = invoke("run", "slow.conf", "--properties", "--json")
+    verdict = json.loads(judged.stdout)[0]["verdict"]
+    assert (judged.exit_code, verdict["outcome"], verdict["cause"]) == (1, "failed", "points")
+    assert verdict["of_properties"] == "passed"
+
+
+def test_properties_option_asks_for_a_guarantee_that_the_faults_explain(invoke):
+    Path("pause.conf").write_text("MAX_NNB: 4\nTICKS: 160\nAT 30 PAUSE 3 UNTIL 70")
+    judged = invoke("run", "pause.conf", "--properties", "--json")
+    verdict = json.loads(judged.stdout)[0]["verdict"]
+    assert (judged.exit_code, verdict["cause"]) == (1, "guarantee")
+    assert verdict["check"]["guarantee"] == "accuracy"
+    assert "--properties" in verdict["answers"][0]["advice"]
+    assert invoke("grade", "pause.conf").exit_code == 0

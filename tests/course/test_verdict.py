@@ -31,7 +31,7 @@ def test_run_without_keys_passes_and_lists_the_unchecked_properties():
     ("timeline", "verdict"),
     [
         ("", "undecided"),
-        ("AT 20 BROADCAST 7\nAT 21 READ\n", "undecided"),
+        ("AT 20 BROADCAST 7\nAT 21 READ\n", "failed"),  # Only the audit sees the loss.
         ("AT 20 BROADCAST 7\nAT 150 READ\n", "failed"),
     ],
 )
@@ -43,11 +43,12 @@ def test_a_node_whose_answers_were_never_checked_does_not_pass(timeline, verdict
 @pytest.mark.parametrize(
     ("node", "timeline", "skipped", "failures"),
     [
+        (None, "", {"replicas", "durability", "consistency", "progress"}, 0),
         (
             None,
             "AT 30 SKEW 2 BY 5",
-            {"replicas", "durability", "consistency", "progress", "faults"},
-            0,
+            {"replicas", "durability", "consistency", "progress", "faults", "survival"},
+            1,
         ),
         (KeepsNothing, "AT 20 BROADCAST 7\nAT 21 READ", {"code", "consistency", "progress"}, 1),
     ],

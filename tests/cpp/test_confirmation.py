@@ -368,3 +368,14 @@ def test_code_that_measures_time_is_graded_by_the_real_clock(invoke: Invoke, mp1
     )
     edited(mp1, "MP1Node.cpp", "  auto &list", f"  {measure}\n  auto &list")
     assert grade(invoke, "singlefailure")[0] == 0
+
+
+def test_two_folders_with_one_name_do_not_share_a_failure(
+    invoke: Invoke, tmp_path: Path, few_seeds: None
+) -> None:
+    mp1_with_framework(tmp_path / "ada" / "mp1")
+    broken = mp1_with_framework(tmp_path / "bob" / "mp1")
+    edited(broken, "Makefile", "Log.o", "Missing.o Log.o")
+    result = invoke("grade", "ada/mp1", "bob/mp1")
+    words = [line.split()[2] for line in result.stdout.splitlines() if "/30 " in line]
+    assert (result.exit_code, words) == (1, ["passed"] * 3 + ["failed"] * 3)

@@ -49,6 +49,13 @@ def test_advice_for_a_store_without_stabilisation_names_members_changed(tmp_path
     assert "members_changed" in advice(tmp_path, store)[0].reasons[0]
 
 
+def test_advice_for_a_store_without_delete_names_the_missing_method(tmp_path):
+    store = (NODES_DIR / "store.py").read_text("utf-8").replace("def delete(", "def remove(")
+    cause, _ = advice(tmp_path, store)
+    assert cause.id == "missing-handler"
+    assert "def delete(self, client, key)" in cause.reasons[0]
+
+
 @pytest.mark.parametrize(("old", "new", "link", "line"), [
     ("self.store[key] = value", "pass", "stored", "def on_request"),
     ("self.store.setdefault(key, value)", "pass", "stored", "def members_changed"),

@@ -310,7 +310,7 @@ def test_shell_and_notebook_report_unchecked_properties(tmp_path):
     assert "does not check code, consistency, progress" in repr(run)
     assert "AT 20 DROP MESSAGE read never took effect" in repr(rs.run(conf))
     grade = CliRunner().invoke(main, ["grade", str(conf)])
-    assert "never took effect" in grade.output.splitlines()[-2]
+    assert "never took effect" in grade.output.splitlines()[0]
 
 
 @pytest.mark.parametrize("seeds", [[], ["--seeds", "1-2", "--jobs", "1"]])
@@ -328,7 +328,7 @@ def test_run_that_checks_too_little_exits_with_failure(tmp_path, lines, code, se
     (conf := tmp_path / "mine.conf").write_text(f"TICKS: 40\n{lines}\n")
     options = ["--properties", "--out", str(tmp_path), *seeds]
     run = CliRunner().invoke(main, ["run", str(conf), *options])
-    assert (run.exit_code, "Undecided. " in run.stdout) == (code, bool(code))
+    assert (run.exit_code, "\nNot decided" in run.stdout) == (code, bool(code))
     assert CliRunner().invoke(main, ["grade", str(conf)]).exit_code == code
 
 

@@ -102,7 +102,8 @@ def test_exercised_invariant_does_not_hide_an_unexercised_invariant():
         invariant_a=lambda nodes: nodes[0].moving < 2, invariant_b=lambda nodes: not nodes[0].still
     )
     run = rs.run("MAX_NNB: 3\nTICKS: 45", node=node)
-    assert run.verdict.summary.startswith("Passed, but “invariant_b” was never exercised.")
+    assert run.verdict.has_passed
+    assert "“invariant_b” was never exercised" in run.verdict.answers[0].detail
     assert "never exercises “invariant_b”" in repr(run)
     found = verdicts("", node, ticks=45)["invariant"]
     assert (found.standing, found.unchanged) == ("holds", ("invariant_b",))

@@ -55,7 +55,7 @@ def test_a_scenario_is_a_name_a_path_or_a_text_and_can_be_varied(tmp_path: Path)
 
 def test_repr_of_a_run_is_a_summary_line_and_survives_pickling(run: rs.Run) -> None:
     assert repr(run) == (
-        f"Run {run.id} of scenario, seed 7, undecided: 6 peers, 60 ticks, 2 operations, 1 of them "
+        f"Run {run.id} of scenario, seed 7, passed: 6 peers, 60 ticks, 2 operations, 1 of them "
         "unsuccessful, does not check consistency"
     )
     assert repr(pickle.loads(pickle.dumps(run))) == repr(run)

@@ -43,8 +43,8 @@ def test_a_still_shows_the_answer_on_faults_and_the_damage():
     report = ToleranceReport("broken", "Broken", "a key is lost.")
     assert still_after(11, tolerance=report)["text/plain"].splitlines() == [
         "Faults: Broken",
-        "1 of 3 keys is on no running peer.",
         "A key is lost.",
+        "1 of 3 keys is on no running peer.",
         'This is the run "mine" at tick 10.',
     ]
 

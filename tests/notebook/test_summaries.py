@@ -26,12 +26,9 @@ def headline(result: object) -> str:
     return repr(result).partition("\n")[0]
 
 
-def test_verdict_leads_with_survival_and_does_not_blame_correct_code(extra_crash):
+def test_verdict_leads_with_the_result_and_does_not_blame_correct_code(extra_crash):
     verdict = extra_crash.verdict
-    assert (verdict.outcome, headline(verdict)) == (
-        "failed",
-        f"Faults: {verdict.tolerance.headline}",
-    )
+    assert (verdict.outcome, headline(verdict)) == ("passed", "Passed")
     for shown in repr(verdict), verdict._repr_html_():
         assert "expects exactly one crash" in shown
         assert "failed" not in shown.lower()
@@ -48,17 +45,19 @@ def test_summary_of_a_verdict_is_not_compared_or_encoded(extra_crash):
     assert headline(copy) == headline(verdict)
 
 
-def test_grade_shows_total_survival_and_whole_reasons(extra_crash):
+def test_grade_shows_the_result_the_total_and_whole_reasons(extra_crash):
     for grade in extra_crash.grade, rs.grade(extra_crash):
-        assert headline(grade) == f"{grade.points.sum()} of 30 points, 2 checks do not apply"
-        for text in extra_crash.verdict.answers[0].text, *grade.query("points < max").reason:
+        assert headline(grade) == "Passed"
+        assert f"{grade.points.sum()} of 30, 2 checks do not apply" in repr(grade)
+        for text in extra_crash.verdict.answers[0].detail, *grade.query("points < max").reason:
             assert text in repr(grade)
             assert escape(text) in grade._repr_html_()
 
 
 @pytest.mark.slow
 def test_grading_with_several_seeds_counts_each_scenario_once():
-    assert headline(rs.grade("create", "singlefailure", seeds=[1, -2])) == "33 of 33 points"
+    grade = rs.grade("create", "singlefailure", seeds=[1, -2])
+    assert headline(grade) == "Passed with 2 of 2 seeds (30 + 3 of 30 + 3 points)"
 
 
 @pytest.mark.slow
@@ -67,7 +66,7 @@ def test_grades_of_the_tutorials_first_store_say_what_to_fix_next(tmp_path):
     store = tmp_path / "first.py"
     store.write_text(re.search(r"```python\n(.*?)```", tutorial, re.DOTALL)[1])
     for grade in rs.grade(store), rs.run("read", "AT 120 FAIL 3", node=store).grade:
-        assert repr(grade).splitlines()[1] == "Fix next: Lost copies are not replaced"
+        assert "Fix next: Lost copies are not replaced" in repr(grade).splitlines()[:4]
         assert "Fix next: Lost copies are not replaced" in grade._repr_html_()
 
 

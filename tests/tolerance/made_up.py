@@ -67,6 +67,10 @@ class WithOwnLists(OnRing):
         self.members = set(self.peers)
 
 
+class PromisesConsistency(OnRing):
+    properties = ("consistency",)
+
+
 OffRing = Mirror
 #: The arguments of `MadeUpRun` for a store that is held to the course's assignment.
 ASSIGNMENT = {"node": OnRing, "is_course_test": True}

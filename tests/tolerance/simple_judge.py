@@ -8,7 +8,13 @@ from contextlib import closing
 from math import inf
 
 from ringscope.actions.operations import Read
-from ringscope.events import OperationEnded, OperationStarted
+from ringscope.events import (
+    MembersJoined,
+    MembersRemoved,
+    OperationEnded,
+    OperationStarted,
+    PeerStarted,
+)
 from ringscope.faults.network import Heal
 from ringscope.scenario.course_driver import course_timeline
 from ringscope.simulation.cluster import Cluster
@@ -21,6 +27,7 @@ class Clients:
 
     def __init__(self, scenario, clicks, tick):
         self.started, self.ended = {}, {}
+        self.lists = defaultdict(set)
         longer = scenario.with_(ticks=tick + 1000)
         actions = [*course_timeline(scenario, scenario.seed), *scenario.timeline, *clicks]
         with closing(Cluster(longer, actions=clicks, trace=False)) as self.cluster:
@@ -29,6 +36,7 @@ class Clients:
             self.own = dict(self.started)
             self.cluster.inject(Heal(0))
             self.wait(100)
+            self.live = set(self.cluster.live_members())
             keys = sorted({op.key for op in self.own.values() if op.writes})
             for peer in self.cluster.live_members():
                 for key in keys:
@@ -43,6 +51,12 @@ class Clients:
                     self.started[event.transaction] = event
                 elif isinstance(event, OperationEnded) and event.outcome in ANSWERS:
                     self.ended[event.transaction] = event
+                elif isinstance(event, PeerStarted):
+                    self.lists[event.peer] = set()
+                elif isinstance(event, MembersJoined | MembersRemoved):
+                    change = set.add if isinstance(event, MembersJoined) else set.discard
+                    for observer, member in zip(event.observers, event.members, strict=True):
+                        change(self.lists[observer], member)
 
     def allowed_values(self):
         """For each key with a confirmed write, the values that no such write has replaced."""
@@ -69,6 +83,31 @@ class Clients:
         # A key without a confirmed write may be absent, but it cannot have any other value.
         sent = {(op.key, op.value) for op in self.own.values() if op.writes}
         return damaged | {key for key in read for v in read[key] if v and (key, v) not in sent}
+
+    def has_wrong_lists(self):
+        """Whether a live peer lists a dead one at the end, or does not list a live one."""
+        return any(self.lists[peer] | {peer} != self.live for peer in self.live)
+
+    def wrong_answers(self):
+        """The answers that a dictionary cannot give. The run's operations must not overlap."""
+        possible = defaultdict(lambda: {None})
+        wrong = []
+        for number, op in self.own.items():
+            end = self.ended.get(number)
+            before = possible[op.key]
+            written = None if op.kind == "delete" else op.value
+            if end is None:  # A write without an answer may have taken effect.
+                possible[op.key] = before | {written} if op.writes else before
+                continue
+            expects_key = (end.outcome == "success") != (op.kind == "create")
+            fitting = {value for value in before if (value is not None) == expects_key}
+            if op.kind == "read" and expects_key:
+                fitting &= {end.value}
+            if not fitting:
+                wrong.append(end)
+            if op.writes and end.outcome == "success":
+                possible[op.key] = {written}
+        return wrong
 
     def results(self):
         """What each of the run's own operations got, or None if it got no answer."""

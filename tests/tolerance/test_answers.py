@@ -15,13 +15,13 @@ READ = "AT 62 READ tea VIA 1"
 OUTAGE = "".join(f"AT 40 FAIL {peer}\n" for peer in range(1, 11))
 
 
-def test_an_extra_crash_is_survived_although_the_course_test_fails():
+def test_an_extra_crash_is_survived_although_the_course_test_loses_points():
     scenario = rs.load("singlefailure", "AT 262 FAIL 9", ticks=300)
     cluster = RunInputs.of(scenario).cluster()
     events = [event for _ in range(300) for event in cluster.step()]
     took = max(event.tick for event in events if isinstance(event, MembersRemoved)) - 262
     verdict = verdict_on(scenario)
-    assert (verdict.outcome, verdict.fault_tolerance) == ("failed", "survived")
+    assert (verdict.outcome, verdict.fault_tolerance) == ("passed", "survived")
     assert f" {took} ticks" in verdict.tolerance.evidence
 
 

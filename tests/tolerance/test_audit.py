@@ -135,8 +135,8 @@ def test_an_invented_value_is_a_bug_even_behind_an_exempt_answer():
 @pytest.mark.parametrize(
     ("promised", "result", "keys"),
     [
-        (None, "unchecked", KeyCounts(unchecked=1)),
-        (["convergence"], "unchecked", KeyCounts(unchecked=1)),
+        (None, "survived", KeyCounts(unchecked=1)),
+        (["convergence"], "survived", KeyCounts(unchecked=1)),
         (["consistency"], "broken", KeyCounts(wrong=1)),
         (["durability"], "broken", KeyCounts(wrong=1)),
     ],

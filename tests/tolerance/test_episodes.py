@@ -64,6 +64,13 @@ def test_a_restart_with_the_disk_brings_a_lost_key_back(tick, disk, restored):
     assert report.result == ("survived" if restored else "beyond_limits")
 
 
+def test_a_restart_does_not_bring_back_a_key_that_a_client_has_deleted():
+    text = "MAX_NNB: 3\nTICKS: 260\nAT 10 CREATE tea green\nAT 30 DELETE tea"
+    report = report_on(text, "AT 40 FAIL REPLICAS 2 tea\nAT 120 RESTART 1 KEEP")
+    assert [fault.keys.unanswered for fault in report.faults] == [1, 0]
+    assert (report.result, report.restored, report.faults[-1].restored) == ("survived", 0, 0)
+
+
 def test_harm_by_the_scenario_is_shown_as_such():
     report = report_on("clogged-link", "AT 23 FAIL 3")
     assert (report.result, report.blame) == ("beyond_limits", "other")

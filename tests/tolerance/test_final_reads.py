@@ -8,7 +8,7 @@ from tests.tolerance.made_up import (
     MadeUpRun,
     OffRing,
     OnRing,
-    added,
+    PromisesConsistency,
     finish,
     operation,
     removed,
@@ -178,11 +178,11 @@ def blame(damaged, *parts, **options):
         (LOST._replace(is_allowed=True), [], {}, "beyond_limits", "lost-holders"),
         (LOST._replace(read=None), [], {}, "beyond_limits", "coordinator-down"),
         (LOST, ["AT 40 FAIL 2"], {"node": OnRing}, "broken", "consistency"),
-        (LOST, TWO_DOWN, {"node": OnRing}, "beyond_limits", "lost-newest"),
+        (LOST, TWO_DOWN, {"node": OnRing}, "broken", "consistency"),  # It had time for repair.
         (LOST, ALL_DOWN, {"node": OnRing}, "beyond_limits", "lost-holders"),
         (LOST, TWO_DOWN, ASSIGNMENT, "broken", "consistency"),
-        (LOST, ["AT 9 DROP 0.5 UNTIL 12"], ASSIGNMENT, "beyond_limits", "replicas-disagree"),
-        (LOST, ["AT 9 DROP 0.5 UNTIL 12"], {"node": OnRing}, "broken", "consistency"),
+        (LOST, ["AT 9 DROP 0.5 UNTIL 12"], ASSIGNMENT, "beyond_limits", "missed-write"),
+        (LOST, ["AT 9 DROP 0.5 UNTIL 12"], {"node": PromisesConsistency}, "broken", "consistency"),
     ],
 )
 def test_a_final_read_has_the_exemptions_of_a_clients_read(
@@ -208,10 +208,10 @@ HIDDEN = operation(10, "create", "green")
         ([written(10), *ALL_DOWN], (1, 5), {}, "beyond_limits", "lost-replicas"),
         ([HIDDEN], (), {"node": OffRing}, "broken", "progress"),
         ([written(10), removed(140, 5)], (2, 3, 4), {"node": OnRing}, "broken", "progress"),
-        ([written(10), "AT 40 FAIL 2"], (3, 4, 5), {"node": OnRing}, "unchecked", ""),
+        ([written(10), "AT 40 FAIL 2"], (3, 4, 5), {"node": OnRing}, "broken", "progress"),
     ],
 )
-def test_a_key_without_an_answer_is_a_bug_if_progress_was_due(
+def test_a_key_without_an_answer_is_a_bug_if_its_quorum_was_reachable(
     parts, replicas, options, result, reason
 ):
     read = timeout(150, replicas=replicas)
@@ -258,24 +258,6 @@ def test_the_timeout_of_another_read_does_not_explain_a_silent_key():
     assert blame(damaged, written(10), *earlier, read, node=OnRing)[0] == "broken"
 
 
-@pytest.mark.parametrize(
-    ("crashes", "is_explained"),
-    [
-        ([*TWO_DOWN, added("AT 40 FAIL 4")], True),
-        (ALL_DOWN, False),
-        ([added("AT 40 FAIL 4")], False),
-    ],
-)
-def test_hidden_copies_may_be_lost_if_the_user_has_helped_to_crash_all_replicas(
-    crashes, is_explained
-):
-    read = timeout(150, replicas=(1, 5))
-    run = MadeUpRun(HIDDEN, *crashes, read, **ASSIGNMENT)
-    examiner = DamageBlame(run.record, 100, run.record.scenario)
-    finish(examiner.load(run.events))
-    assert examiner._may_have_lost_hidden_copies(examiner._evidence("tea")) == is_explained
-
-
 def test_a_key_with_too_few_copies_is_read_through_all_peers():
     run, cluster = recorded(CREATE, node=None)
     final = FinalReads(cluster, run, ["tea"])
@@ -299,14 +281,6 @@ def test_a_node_is_read_through_one_peer_only_if_it_shows_many_keys_on_the_ring(
 
 def test_a_tombstone_is_no_copy():
     assert not read_finally(CREATE + "AT 30 DELETE tea", node=None).copies
-
-
-def test_copies_that_were_seen_are_not_hidden():
-    crashes = *TWO_DOWN, added("AT 40 FAIL 4")
-    run = MadeUpRun(written(10), *crashes, **ASSIGNMENT)
-    examiner = DamageBlame(run.record, 100, run.record.scenario)
-    finish(examiner.load(run.events))
-    assert not examiner._may_have_lost_hidden_copies(examiner._evidence("tea"))
 
 
 def test_a_bug_in_the_fourth_damaged_key_is_found():

@@ -5,6 +5,7 @@ from tests.tolerance.made_up import (
     ASSIGNMENT,
     MadeUpRun,
     OnRing,
+    PromisesConsistency,
     WithOwnLists,
     added,
     intact,
@@ -276,9 +277,10 @@ def test_a_store_must_survive_the_crashes_of_the_course_whatever_it_tolerates(cr
 @pytest.mark.parametrize(
     ("options", "value", "expected"),
     [
-        (ASSIGNMENT, "green", ("beyond_limits", "replicas-disagree")),
+        (ASSIGNMENT, "green", ("beyond_limits", "missed-write")),
         (ASSIGNMENT, "junk", ("broken", None)),
-        ({"node": OnRing}, "green", ("broken", None)),
+        ({"node": OnRing}, "green", ("beyond_limits", "missed-write")),
+        ({"node": PromisesConsistency}, "green", ("broken", None)),
     ],
 )
 def test_the_assignment_allows_an_outdated_answer_after_a_missed_write(options, value, expected):

@@ -9,7 +9,7 @@ from tests.tolerance.stores import Broadcaster
 
 from ringscope.events import OperationEnded
 from ringscope.history.properties.property import DISTURBANCES
-from ringscope.tolerance._audit import Audit, _describe_corrupt_copy
+from ringscope.tolerance._audit import Audit, _suspect_corrupt_copy
 from ringscope.tolerance._invented import list_invented_reads
 from ringscope.tolerance._key_states import _is_plainly_right, check_key
 from ringscope.tolerance.report import KeyCounts
@@ -123,7 +123,7 @@ def test_a_value_is_invented_if_no_client_had_sent_it_for_that_key(events, is_in
     ],
 )
 def test_a_copy_is_suspect_if_only_the_others_show_a_written_value(history, copies, is_suspect):
-    assert bool(_describe_corrupt_copy({"tea": copies}, {"tea": history})) == is_suspect
+    assert bool(_suspect_corrupt_copy({"tea": copies}, {"tea": history})) == is_suspect
 
 
 @pytest.mark.parametrize(

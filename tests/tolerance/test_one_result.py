@@ -1,6 +1,7 @@
 """The shell, REST, the page's messages and the library show the same result of a run."""
 
 import json
+import sys
 
 import msgspec
 import pytest
@@ -13,6 +14,7 @@ from tests.server.conftest import (
     stored,
 )
 from tests.tolerance.conftest import verdict_on
+from tests.tolerance.stores import store_variant
 
 import ringscope as rs
 from ringscope.cli import main
@@ -30,9 +32,8 @@ def changed_checks(section):
 def test_all_interfaces_give_the_same_answers_and_changed_premises(client, tmp_path):  # noqa: F811
     (path := tmp_path / "mine.conf").write_text(SECOND_CRASH)
     verdict = rs.run(path).verdict
-    assert [line.label for line in verdict.answers] == ["Faults", "Course points"]
-    assert verdict.summary.split()[0] == "Failed"
-    assert verdict.check.changed_premise
+    assert [line.label for line in verdict.answers] == ["", "Faults", "Course points"]
+    assert (verdict.outcome, verdict.cause) == ("passed", "survived")
 
     client.post("/api/scenarios", json={"name": "mine", "text": SECOND_CRASH})
     graded = client.post("/api/grade?wait=60", json={"scenario": "mine"}).json
@@ -42,9 +43,9 @@ def test_all_interfaces_give_the_same_answers_and_changed_premises(client, tmp_p
     assert graded["answers"] == live["verdict"]["answers"] == answers
 
     for command in ["grade"], ["run", "--properties", "--out", str(tmp_path)]:
-        lines = CliRunner().invoke(main, [*command, str(path)]).output.splitlines()
-        assert lines[-3:-1] == [line.text for line in verdict.answers]
-        assert lines[-1].startswith("Exit code ")
+        result = CliRunner().invoke(main, [*command, str(path)])
+        assert result.exit_code == 0
+        assert verdict.answers[0].text in result.output
 
     printed = json.loads(CliRunner().invoke(main, ["grade", str(path), "--json"]).stdout)
     for report in printed, graded["reports"][0], live:
@@ -52,11 +53,50 @@ def test_all_interfaces_give_the_same_answers_and_changed_premises(client, tmp_p
 
 
 @pytest.mark.slow
-def test_full_points_with_a_violated_property_are_not_summarised_as_failed_points():
-    verdict = verdict_on("create", "AT 200 PARTITION HALVES UNTIL 240", keys=5, ticks=400)
-    assert (verdict.outcome, verdict.summary.split()[0]) == ("failed", "Failed")
-    assert "Failed (3 of 3" not in verdict.summary
-    assert verdict.answers[1].headline == "3 of 3"
+def test_a_healed_split_passes_unless_every_guarantee_is_asked_for(tmp_path):
+    text = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 5\nTICKS: 400\nAT 200 PARTITION HALVES UNTIL 240"
+    (path := tmp_path / "split.conf").write_text(text)
+    verdict = verdict_on(text)
+    assert (verdict.outcome, verdict.of_properties) == ("passed", "failed")
+
+    result = CliRunner().invoke(main, ["run", "--properties", "--out", str(tmp_path), str(path)])
+    assert result.exit_code == 1
+    assert "--properties asks for every guarantee" in result.output
+
+
+def test_python_can_assert_a_pass():
+    lost = rs.load(TEA, "AT 40 FAIL REPLICAS 3 tea")
+    too_late = rs.load(TEA, "AT 158 FAIL 4")
+    for scenario, has_passed in (
+        (rs.load(TEA, "AT 40 FAIL 4"), True),
+        (lost, False),
+        (too_late, False),
+    ):
+        verdict = rs.run(scenario).verdict
+        table = rs.grade(scenario)
+        assert [bool(verdict), verdict.has_passed] == [has_passed] * 2
+        assert [table.has_passed, table.passed.all()] == [has_passed] * 2
+
+
+def test_a_failed_grading_is_false_without_pandas(monkeypatch):
+    monkeypatch.setitem(sys.modules, "pandas", None)
+    assert rs.grade(rs.load(TEA, "AT 40 FAIL 4"))
+    assert not rs.grade(rs.load(TEA, "AT 40 FAIL REPLICAS 3 tea"))
+
+
+@pytest.mark.slow
+def test_grade_names_the_damage_that_an_unchanged_test_misses(tmp_path):
+    path = str(store_variant(tmp_path, "repairs-eight-keys"))
+    result = CliRunner().invoke(main, ["grade", "read", "--node", path, "--json"])
+    printed = json.loads(result.stdout)
+    assert (result.exit_code, printed["verdict"], printed["cause"]) == (0, "passed", "missed-harm")
+    assert printed["tolerance"]["read"]["keys"]["lost"] > 0
+    assert rs.grade(rs.load("read", node=path)).has_passed
+
+
+def test_a_test_of_message_loss_says_if_no_message_could_be_lost():
+    text = "MAX_NNB: 3\nSINGLE_FAILURE: 1\nDROP_MSG: 1\nTICKS: 200"
+    assert "MSG_DROP_PROB" in verdict_on(text).summary
 
 
 def test_a_viewer_gets_the_progress_of_an_audit_and_a_request_waits_for_its_result():

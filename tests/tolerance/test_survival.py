@@ -22,6 +22,7 @@ from tests.tolerance.stores import WithoutClients, WithoutRead
 
 from ringscope.events import CopyDropped
 from ringscope.tolerance._audit import Audit
+from ringscope.tolerance.recovery import Doubt
 from ringscope.tolerance.report import KeyCounts
 
 CRASH = "AT 40 FAIL 5"
@@ -95,7 +96,7 @@ def test_a_waiting_client_is_a_doubt_for_one_timeout_after_the_fault(tick, expec
     [
         (intact(), SURVIVED),
         (Audit(0), SURVIVED),
-        (intact(doubt="a copy is corrupt."), UNCHECKED),
+        (intact(doubt=Doubt("a copy is corrupt.")), UNCHECKED),
         (Audit(0, KeyCounts(intact=1, unchecked=1)), UNCHECKED),
     ],
 )
@@ -246,7 +247,7 @@ def test_a_fault_without_effect_does_not_take_back_an_earlier_survival():
 
 
 def test_a_later_survival_does_not_decide_an_earlier_fault():
-    audits = {0: intact(doubt="a copy is corrupt."), 100: intact()}
+    audits = {0: intact(doubt=Doubt("a copy is corrupt.")), 100: intact()}
     report = MadeUpRun(added(CRASH), added("AT 100 FAIL 4"), audits=audits).report()
     assert [answer.result for answer in report.faults] == ["unchecked", "survived"]
     assert report.result == "unchecked"
@@ -478,7 +479,10 @@ def test_an_answer_that_stays_open_covers_the_ticks_after_its_audit():
 
 @pytest.mark.parametrize(
     ("tick", "audit", "words"),
-    [(45, intact(), "Not decided yet after"), (60, intact(doubt="a doubt."), "Not decided after")],
+    [
+        (45, intact(), "Not decided yet after"),
+        (60, intact(doubt=Doubt("a doubt.")), "Not decided after"),
+    ],
 )
 def test_an_answer_says_yet_only_if_waiting_can_change_it(tick, audit, words):
     assert MadeUpRun(added(CRASH), audits={0: audit}).report(tick).headline.startswith(words)

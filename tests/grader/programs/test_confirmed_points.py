@@ -14,6 +14,7 @@ from ringscope.grader.standing import ScenarioPoints, Standing, with_obstacle
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.review import Review
 from ringscope.scenario import parse_scenario
+from ringscope.scenario.run_id import run_id
 
 ERROR = Diagnostic("MP2Node.cpp", 7, "error", "no such member")
 SUSPICION = Diagnostic("Log.h", 0, "hand-in", "changed")
@@ -131,7 +132,8 @@ def test_live_run_is_shown_if_the_official_run_has_the_same_results():
 def test_live_crash_is_overruled_if_all_official_runs_of_that_solution_pass(
     points, code, total, kept
 ):
-    live = report_of(1, 7, [check_of(0, name="read.code"), check_of(0, name="read.progress")])
+    crash = replace(check_of(0, name="read.code"), kind="code", owner=run_id(READ, 1))
+    live = report_of(1, 7, [crash, check_of(0, name="read.progress")])
     [report] = with_official_points([live], [READ], code, official_of(read=[points]))
     assert (report.mp2.total, [check.id for check in report.properties]) == (total, kept)
 

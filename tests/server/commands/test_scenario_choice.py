@@ -7,6 +7,7 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner
 from tests.server.conftest import PATIENCE, application
+from tests.tolerance.stores import store_variant
 
 from ringscope.cli import main
 from ringscope.server.commands import ROUTES
@@ -133,10 +134,10 @@ CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 20\nTICKS: 200\n"
     [
         (CREATE, "passed"),
         (CREATE + "AT 150 FAIL 1\n", "passed"),
-        (CREATE + "".join(f"AT 150 FAIL {peer}\n" for peer in range(1, 9)), "undecided"),
+        (CREATE + "".join(f"AT 150 FAIL {peer}\n" for peer in range(1, 9)), "failed"),
         (CREATE + "AT 195 FAIL 1\n", "undecided"),
         ("MAX_NNB: 5\nTICKS: 90\nAT 40 CREATE a b\nAT 60 READ a\n", "passed"),
-        ("MAX_NNB: 5\nTICKS: 90\nAT 40 CREATE a b\nAT 50 FAIL REPLICAS 3 a\n", "undecided"),
+        ("MAX_NNB: 5\nTICKS: 90\nAT 40 CREATE a b\nAT 50 FAIL REPLICAS 3 a\n", "failed"),
         ("MAX_NNB: 1\nTICKS: 90\nAT 40 CREATE a b\nAT 50 FAIL 1\nAT 60 RESTART 1\n", "failed"),
     ],
 )
@@ -149,6 +150,16 @@ def test_json_junit_and_cli_give_the_same_verdict(api, tmp_path, text, verdict):
         grading["verdict"] == root.get("verdict") == json.loads(shell.stdout)["verdict"] == verdict
     )
     assert (root.get("failures") == "0") == (shell.exit_code == 0) == (verdict == "passed")
+
+
+@pytest.mark.slow
+def test_a_node_in_place_of_another_node_gets_the_courses_tests(tmp_path):
+    files = tuple(store_variant(tmp_path, name) for name in ("correct", "no-repair"))
+    with application(Config(tmp_path / "instance", files=files)) as client:
+        body = {"scenario": "correct", "node": "no-repair", "wait": PATIENCE}
+        grading = client.post("/api/grade", json=body).json
+    assert grading["scenarios"] == ["create", "delete", "read", "update"]
+    assert grading["verdict"] == "failed"
 
 
 def test_api_root_lists_all_requests_and_errors_point_to_the_list(api):

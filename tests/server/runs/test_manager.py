@@ -475,11 +475,32 @@ def test_a_verdict_stored_without_an_audit_gets_it_and_keeps_its_outcome(
     text = "MAX_NNB: 4\nTICKS: 60\nAT 20 FAIL 3\n"
     grade = runs.start(new_run(RunInputs("crash", text, 1), tick=60)).grade()
     old = replace(grade.verdict, outcome=outcome, fault_tolerance="unchecked", answers=())
-    old = replace(old, subject=None)
+    old = replace(old, subject=None, cause=None)
     runs._storage.save_grade(replace(grade, verdict=old))
     verdict = open_runs().grade(grade.run).verdict
     assert (verdict.outcome, verdict.fault_tolerance) == (outcome, "survived")
     assert verdict.subject.kind == "built-in"
+
+
+def test_a_grade_of_release_0_14_stays_as_it_was_given_when_its_run_is_opened(
+    open_runs: Open,
+) -> None:
+    runs, replace = open_runs(), msgspec.structs.replace
+    text = "MAX_NNB: 4\nTICKS: 160\nAT 30 PAUSE 3 UNTIL 70\n"
+    today = runs.start(new_run(RunInputs("pause", text, 1), tick=160)).grade()
+    assert today.verdict.outcome == "passed"
+    given = replace(today.verdict, outcome="failed", summary="Failed.", answers=(), cause=None)
+    runs._storage.save_grade(replace(today, verdict=given))
+
+    restarted = open_runs()
+    unopened = restarted.grade(today.run)
+    session = restarted.find(today.run)
+    restarted.on_change(session)
+    stored = restarted._storage.grade(today.run)
+    for grade in unopened, session.grade(), session.grade_so_far(), stored:
+        assert (grade.verdict.outcome, grade.verdict.summary) == ("failed", "Failed.")
+    assert unopened.note == session.grade().note
+    assert "Passed" in unopened.note
 
 
 def test_a_full_database_refuses_new_runs_but_lets_a_run_finish(
