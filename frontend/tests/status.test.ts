@@ -3,10 +3,11 @@ import { failureSince } from "../src/run/aftermath";
 import { type Damage, NO_DAMAGE } from "../src/run/damage";
 import { headlines } from "../src/run/headline";
 import { lostPoints, propertiesAt } from "../src/run/history";
+import { findResult } from "../src/run/runResult";
 import { type StatusInput, statusLines } from "../src/run/status";
 import { arrangeAnswers, describeSurvival, exemptIn, findHarmedKey } from "../src/run/survival";
 import { feedEvents } from "../src/views/events/feed";
-import type { Check, FaultAnswer, PropertyChange, RunGrade, ToleranceReport } from "../src/wire";
+import type { Check, FaultAnswer, FinalHarm, PropertyChange, RunGrade, RunVerdict, ToleranceReport } from "../src/wire";
 import { problemSpans } from "../src/workbench/timeline/markSpans";
 import { mark, NO_SUBJECTS, operation, peer, snapshot } from "./fixtures";
 
@@ -38,13 +39,15 @@ const change = (name: string, standing: PropertyChange["standing"]): PropertyCha
 });
 const CRASHED = snapshot(51, { peers: [peer(1), peer(2), peer(3, { state: "failed", since: 45, suspected_by: 1 })] });
 const JUDGED = { expected: new Set<number>(), wrong: new Set<number>() };
+const lost = { kind: "unheld", position: 0, since: 45 } as const;
+const damage: Damage = { keys: new Map(["a", "b"].map((key) => [key, { key, ...lost }])), total: 9, restored: [] };
 
 function linesOf(grade: RunGrade, properties: PropertyChange[] = [], over: Partial<StatusInput> = {}) {
   const state = { shown: CRASHED, operations: [], ...JUDGED, exempt: new Set(exemptIn(grade)), ...over };
   const isNarrated = grade.mp2.checks.length > 0;
   const narration = { isNarrated, isScripted: isNarrated && !grade.tolerance };
   return statusLines({
-    ...{ grade, hasEnded: false, hasOwnFaults: false, subject: "", damage: NO_DAMAGE, ...state },
+    ...{ grade, hasEnded: false, result: null, subject: "", damage: NO_DAMAGE, ...state },
     rows: propertiesAt(properties, 51),
     headlines: headlines({ ...state, properties, ...narration, keys: [], marks: [], node: null, role: undefined }),
   });
@@ -77,8 +80,6 @@ it("joining is not amber in any scenario", () => {
 
 describe("after a user's fault", () => {
   const [narration] = linesOf(gradeOf([check()]));
-  const lost = { kind: "unheld", position: 0, since: 45 } as const;
-  const damage: Damage = { keys: new Map(["a", "b"].map((key) => [key, { key, ...lost }])), total: 9, restored: [] };
 
   it.each(["survived", "beyond_limits", "unchecked"] as const)("%s leaves the headline to the test", (result) => {
     expect(linesOf(gradeOf([check()], afterFault(result)))[0]).toEqual(narration);
@@ -126,14 +127,10 @@ describe("after a user's fault", () => {
     expect(linesOf(gradeOf([check()], tolerance))[0]!.detail).not.toContain("Peer 3");
   });
 
-  it("a problem at the end of the run leads if no answer for a fault has it", () => {
-    const verdict = { outcome: "passed", answers: [{ label: "Course points", brief: "Passed" }] };
-    const leadOf = (tolerance: ToleranceReport) =>
-      linesOf(gradeOf([check({ passed: true })], tolerance, { final: true, verdict }), [], { hasEnded: true })[0];
-    expect(leadOf(afterFault("survived"))).toMatchObject({ text: "Passed.", tone: "good" });
-    expect(leadOf(report("unchecked", { faults: [answer("survived")] }))).toMatchObject({
-      ...{ tolerance: "unchecked", test: { text: "Passed." } },
-    });
+  it("nothing is called passed while keys are damaged", () => {
+    const grade = gradeOf([check({ passed: true, points: 9, result_at: 47 })], afterFault("beyond_limits"));
+    expect(tonesOf(grade)).toContain("good");
+    expect(JSON.stringify(linesOf(grade, [], { damage }))).not.toMatch(/passed/i);
   });
 
   it("the answer shows the progress of the recovery", () => {
@@ -163,13 +160,65 @@ describe("after a user's fault", () => {
   });
 });
 
-it("a scenario with its own faults leads with the answer that the server puts first", () => {
-  const lead = (outcome: string, label: string) => {
-    const verdict = { outcome, tolerance: report("survived"), answers: [{ label, headline: "Passed" }] };
-    return linesOf(gradeOf([], null, { final: true, verdict }), [], { hasEnded: true, hasOwnFaults: true })[0];
-  };
-  expect(lead("passed", "")).toMatchObject({ text: "Passed.", detail: "Answer: evidence." });
-  expect(lead("failed", "Faults")).toMatchObject({ tolerance: "survived", text: "Answer:" });
+describe("at the end of a run", () => {
+  const TESTED = "Tested code: your file a.py.";
+  const WORDS = { headline: "Word (9 of 9)", brief: "Word", detail: "Cause.", advice: "Advice." };
+  function ended(verdict: Partial<RunVerdict>, note = ""): RunGrade {
+    const answers = [{ ...WORDS, parts: ["Part.", TESTED, "Note."] }];
+    const usual = { outcome: "failed", cause: "bug", answers, check: null, subject: { text: "your file a.py" } };
+    return gradeOf([], verdict.tolerance, { final: true, note, verdict: { ...usual, ...verdict } });
+  }
+  const resultOf = (verdict: Partial<RunVerdict>, properties: PropertyChange[] = []) =>
+    findResult(ended(verdict), propertiesAt(properties, 51), [])!;
+
+  it.each([
+    ["passed", "beyond_limits", "good"],
+    ["failed", "survived", "bad"],
+    ["undecided", "survived", "doubtful"],
+  ] as const)("the result %s leads after the answer %s, in the tone %s", (outcome, answer, tone) => {
+    const grade = ended({ outcome, tolerance: afterFault(answer) });
+    const result = findResult(grade, [], []);
+    const lines = linesOf(grade, [change("code", "violated")], { hasEnded: true, result, damage });
+    expect(lines[0]).toBe(result);
+    expect(lines[0]).toMatchObject({ outcome, tone, text: "Word.", detail: "Cause.", advice: "Advice." });
+    expect(lines.slice(1, 3)).toMatchObject([{ key: "a" }, { covers: ["code"] }]);
+  });
+
+  it("the name of the tested code is set apart from the other parts", () => {
+    expect(resultOf({})).toMatchObject({ tested: TESTED, parts: ["Part.", "Note."] });
+  });
+
+  it.each([
+    ["Passed.", "Passed.", ""],
+    ["Undecided. Raise TICKS in a.conf. Or not.", "Undecided.", "Raise TICKS in a.conf. Or not."],
+  ])("an earlier release's verdict shows its summary %s and the grade's note", (summary, text, detail) => {
+    const grade = ended({ outcome: "undecided", cause: null, summary }, "Note.");
+    expect(findResult(grade, [], [])).toMatchObject({ text, detail, advice: "Note.", tone: "doubtful" });
+  });
+
+  it("the result links to the evidence for its cause", () => {
+    const timeout = report("beyond_limits", { transaction: 7 });
+    const violated = [change("accuracy", "violated")];
+    const guarantee = check({ max: 0, guarantee: "accuracy" });
+    expect(resultOf({ cause: "points", check: RED, tolerance: timeout }).why).toBe("check=read.1");
+    expect(resultOf({ cause: "guarantee", check: guarantee, tolerance: timeout }, violated).why).toBe(
+      "violated=accuracy",
+    );
+    expect(resultOf({ cause: "excused", tolerance: timeout }).why).toBe("operation=7");
+    expect(resultOf({ cause: "data", check: RED, tolerance: report("broken", { key: "a" }) }).key).toBe("a");
+    expect(resultOf({ cause: "bug", check: RED, tolerance: report("broken") }).why).toBe("check=read.1");
+    expect(resultOf({ cause: "survived", tolerance: report("survived") })).not.toHaveProperty("tick");
+  });
+
+  it("a guarantee that fails the run is not exempt", () => {
+    const harms = [{ kind: "wrong-answer", guarantee: "consistency" } as FinalHarm];
+    const ending = { faults: "", harms, doubts: [], evidence: "" };
+    const tolerance = report("beyond_limits", { exempt: ["accuracy", "consistency"], ending });
+    expect(exemptIn(ended({ cause: "wrong-answer", check: RED, tolerance }))).toEqual(["accuracy"]);
+    const asked = check({ guarantee: "accuracy" });
+    expect(exemptIn(ended({ cause: "guarantee", check: asked, tolerance }))).toEqual(["consistency"]);
+    expect(exemptIn(ended({ outcome: "undecided", check: asked, tolerance }))).toEqual(tolerance.exempt);
+  });
 });
 
 it("the newest answer gets the card, and the worst earlier one is named", () => {

@@ -1,12 +1,9 @@
-/** Summarises a run's result in headlines: its points, the status of its properties, and its final verdict. */
-import type { Check, OperationView, ResultLine, RunGrade, RunInfo } from "../wire";
+/** Summarises a run's grade in headlines: its points, and the status of its properties. */
+import type { Check, OperationView, RunGrade, RunInfo } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
-import { joinWords, plural } from "./phrasing";
-import { whyViolated } from "./questions";
 import { type CheckState, checksOf, scoreOf, stateOf } from "./score";
-import { exemptIn } from "./survival";
 
 /** The transaction numbers of operations that failed as the test expects, and of those that got a wrong answer. */
 export interface Judged {
@@ -43,6 +40,10 @@ export function propertiesResult(rows: readonly PropertyRow[], exempt?: Readonly
 
 export const whyCheck = ({ id }: Check): string => `check=${id}`;
 
+export function linksToCheck(check: Check): Pick<Headline, "tick" | "why"> {
+  return { tick: check.result_at ?? check.tick ?? undefined, why: whyCheck(check) };
+}
+
 const checksIn = (grade: RunGrade | null, state: CheckState): Check[] =>
   checksOf(grade).filter((check) => stateOf(check) === state);
 
@@ -55,15 +56,10 @@ export function failedChecks(grade: RunGrade | null): Headline | null {
     failed.length > 1
       ? `${failed.length} checks have failed, starting with “${first.title}”`
       : `The check “${first.title}” has failed`;
-  return {
-    text: `${which}.`,
-    tone: "bad",
-    tick: first.result_at ?? first.tick ?? undefined,
-    why: whyCheck(first),
-  };
+  return { text: `${which}.`, tone: "bad", ...linksToCheck(first) };
 }
 
-/** Return a short name for the code of a run, to start a sentence with. The verdict's detail has its exact version. */
+/** Return a short name for the code of a run, to start a sentence with. The result has its exact version. */
 export function nameOfCode(info: RunInfo | null): string {
   if (!info) return "";
   if (!info.node) return "The built-in store";
@@ -81,111 +77,10 @@ export function passedChecks(grade: RunGrade | null, subject = ""): Headline | n
   return { text: `${passed}.`, tone: "good" };
 }
 
-/** Return the start of a clause about properties, such as "accuracy was" or "3 guarantees were". */
-function propertiesWere(rows: readonly { readonly name: string }[]): string {
-  const names = rows.length > 2 ? `${rows.length} guarantees` : joinWords(rows.map(({ name }) => name));
-  return `${names} ${rows.length > 1 ? "were" : "was"}`;
-}
-
-function describeViolations(violated: readonly PropertyRow[]): Headline | null {
-  if (!violated.length) return null;
-  // Prefer a violation that concerns a key, because clients notice a wrong answer or a lost key.
-  const { changedAt, key, name, standing } = violated.find(({ key }) => key !== null) ?? violated[0]!;
-  const question = standing === "violated" && name !== "code" ? { why: whyViolated(name) } : {};
-  return {
-    text: `${propertiesWere(violated)} violated`,
-    tone: "bad",
-    tick: changedAt - 1,
-    key,
-    covers: [name],
-    ...question,
-  };
-}
-
-/** Return a clause about properties that are undecided, or required but unchecked. Returns null if there are none. */
-function describeUndecided({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): Headline | null {
-  const [open, lacking] = [rows.filter(isUndecided), lacking_evidence.map((name) => ({ name }))];
-  const outside = open.find(({ name }) => name === "assumptions");
-  if (outside)
-    return { text: "the run did not meet the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
-  if (open.length) {
-    const which = open.length > 1 ? `${open.length} guarantees hold` : `the guarantee “${open[0]!.name}” holds`;
-    return { text: `it is not known whether ${which}`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
-  }
-  return lacking.length ? { text: `${propertiesWere(lacking)} not checked`, tone: "doubtful" } : null;
-}
-
-/** Return a clause about the most serious flaw in a run that has passed, or null if it has no flaws. */
-function describeWorstFlaw(
-  grade: RunGrade,
-  operations: readonly OperationView[],
-  { expected }: Judged,
-  rows: readonly PropertyRow[],
-): Headline | null {
-  const recovered = describeViolations(rows.filter(({ before }) => before));
-  if (recovered) return { ...recovered, text: `${recovered.text} for a while`, tone: "doubtful" };
-  // A membership test crashes coordinators in the middle of operations, so a lost operation is not the code's fault.
-  const settled = ["success", "failure", ...(grade.mp1.checks.length ? ["lost"] : [])];
-  const unanswered = operations.filter(
-    ({ transaction, outcome }) => !settled.includes(outcome ?? "") && !expected.has(transaction),
-  );
-  const [first] = unanswered;
-  if (first)
-    return {
-      text: `${plural(unanswered.length, "operation")} got no answer`,
-      tone: "doubtful",
-      tick: first.ended ?? first.started,
-      why: `operation=${first.transaction}`,
-    };
-  const hasMissed = rows.some(({ name, isUntested }) => name === "faults" && isUntested);
-  return (
-    describeUndecided(grade, rows) ??
-    (hasMissed ? { text: "a line of the scenario had no effect", tone: "doubtful" } : null)
-  );
-}
-
-/** Return the first sentence of an answer. It leaves the points to the Grade panel. */
-function titleOf({ label, headline, brief }: ResultLine): string {
-  if (brief) return `${brief}.`;
-  return label ? `${label}: ${headline}.` : `${headline}.`;
-}
-
-/**
- * Return the headline for a finished run. The server writes its words, and the worst problem sets its tone and links.
- *
- * @param subject The name of the tested code, to start the sentence with. It may be empty.
- */
-export function verdictOf(
-  grade: RunGrade | null,
-  operations: readonly OperationView[],
-  judged: Judged,
-  rows: readonly PropertyRow[],
-  subject = "",
-): Headline {
+/** Return the headline for a finished run without a result. A replayed log never gets one, as it has only points. */
+export function describeEndWithoutResult(grade: RunGrade | null, subject: string): Headline {
   if (!grade?.final) return { text: "Finished. The grade is being computed.", tone: "plain" };
-  const failed = failedChecks(grade);
-  // The replay of a log has only its points.
-  if (!grade.verdict) return failed ?? passedChecks(grade, subject) ?? { text: "Finished.", tone: "good" };
-
-  const { outcome, summary, answers } = grade.verdict;
-  // The answer on faults has its own place in the status bar.
-  const answer = answers.find(({ label }) => label !== "Faults");
-  // An older release has stored only the summary.
-  const text = [subject, answer ? titleOf(answer) : summary].filter(Boolean).join(": ");
-  const violations = rows.filter(({ standing }) => standing === "violated");
-  const blamed = describeViolations(violations.filter(({ name }) => !exemptIn(grade).includes(name)));
-  const exempt = describeViolations(violations);
-  const violated = blamed ?? (exempt && { ...exempt, tone: "doubtful" as const });
-  if (outcome === "passed") {
-    const flaw = violated ?? describeWorstFlaw(grade, operations, judged, rows);
-    const tested = grade.verdict.subject ? ` Tested code: ${grade.verdict.subject.text}.` : "";
-    if (flaw) return { ...flaw, text, detail: `But ${flaw.text}.${tested}` };
-    const isExercised = rows.every(({ unchanged }) => !unchanged.length);
-    return { text, detail: answer?.detail ?? "", tone: isExercised ? "good" : "doubtful" };
-  }
-  const words = { text, detail: answer?.detail ?? "" };
-  if (outcome === "undecided") return { ...describeUndecided(grade, rows), ...words, tone: "doubtful" };
-  return { tone: scoreOf(grade)?.inapplicable ? "plain" : "bad", ...(failed ?? violated), ...words };
+  return failedChecks(grade) ?? passedChecks(grade, subject) ?? { text: "Finished.", tone: "good" };
 }
 
 /**

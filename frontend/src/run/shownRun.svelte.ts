@@ -32,12 +32,12 @@ import { cellTable, type Concepts, conceptsOf, restrictTo, withAttributes, withL
 import { AFTERGLOW_TICKS } from "./operations";
 import { blockSizeOf, type PeerAppearance, peerAppearances } from "./peers";
 import { expectedFailures, nameOfCode, passedChecks } from "./results";
+import { findResult, type RunResult } from "./runResult";
 import { isTestPending, scoreOf } from "./score";
 import { standings } from "./standings.svelte";
 import { statusLines } from "./status";
 import { exemptIn, findHarmedKey, reportIn } from "./survival";
 import type { RunSource, Topic } from "./source";
-import { servedFiles } from "./servedFiles.svelte";
 import { emptyModel, type RunModel } from "./runModel";
 
 const NO_KEYS: readonly KeyView[] = [];
@@ -48,6 +48,8 @@ const HAS_TEST = /^\s*(CRUD_TEST|SINGLE_FAILURE)/m;
 const HAS_MEMBERSHIP_TEST = /^\s*SINGLE_FAILURE/m;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
+
+const UNCONFIRMED_POINTS = "The points are not confirmed, because the code may not work in the course as it is.";
 
 /** If more operations than this are active at once, the ring only shows an operation that the user has sent. */
 const FEW_OPERATIONS = 2;
@@ -191,31 +193,26 @@ export abstract class ShownRun extends Cursor {
     };
     return headlines({ shown, keys, operations, properties, marks, node, role, ...grading });
   });
-  /** The lines of the status bar: the headlines, led by the result at the cursor. */
-  readonly status: readonly Headline[] = $derived.by(() => {
-    const { shown, operations, expected, wrong, hasEnded } = this;
-    if (!shown) return [];
-    // The detail of a verdict names the code. Beside a user's code, the headline does too, to prevent a mix-up.
-    const isServing = servedFiles.all?.some(({ node }) => node !== null);
-    const needsName = !this.isReplay && (isServing || !this.grade?.verdict?.subject);
-    const code = needsName ? nameOfCode(this.info) : "";
-    // Only official runs can confirm that C++ passes in the course, so this verdict is limited to "this run".
-    const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
+  /** Whether the course may not give the C++ its points, because of an obstacle to submission. */
+  private readonly hasObstacle = $derived.by(() => {
     const standing = this.node?.language === "C++" ? standings.of(this.node.reference) : null;
-    return statusLines({
-      hasObstacle: [standing?.next, ...(standing?.warnings ?? [])].some((cause) => cause?.kind === "build"),
-      shown,
-      operations,
-      expected,
-      wrong,
-      hasEnded,
-      subject,
-      rows: this.verdicts,
-      headlines: this.headlines,
-      damage: this.damage,
-      grade: this.grade,
-      hasOwnFaults: !this.hasTest && Boolean(this.info?.faults.length),
-    });
+    return [standing?.next, ...(standing?.warnings ?? [])].some((cause) => cause?.kind === "build");
+  });
+  /** The server's result if the cursor is at the end of the run, and otherwise null. A replayed log has none. */
+  readonly result: RunResult | null = $derived.by(() => {
+    const result = this.hasEnded ? findResult(this.grade, this.verdicts, this.headlines) : null;
+    const hasDoubtfulPoints = this.hasObstacle && this.isGraded && result?.outcome === "passed";
+    return hasDoubtfulPoints ? { ...result, advice: UNCONFIRMED_POINTS } : result;
+  });
+  /** The lines of the status bar, with the leading line first. */
+  readonly status: readonly Headline[] = $derived.by(() => {
+    const { shown, operations, headlines, damage, grade, result, hasEnded, hasObstacle } = this;
+    if (!shown) return [];
+    const code = this.isReplay ? "" : nameOfCode(this.info);
+    // Only official runs can confirm that C++ passes in the course, so the sentence is limited to "this run".
+    const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
+    const rows = this.verdicts;
+    return statusLines({ shown, operations, rows, headlines, damage, grade, result, hasEnded, subject, hasObstacle });
   });
   /** Whether the verdict at the cursor says that the run has passed. */
   readonly hasPassed = $derived.by(() => {

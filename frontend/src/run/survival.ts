@@ -9,6 +9,8 @@ import type { PropertyRow } from "./history";
 import { whyOperation, whyViolated } from "./questions";
 
 type Answer = ToleranceReport | FaultAnswer;
+type Evidence = Pick<Answer, "guarantee" | "transaction" | "tick" | "key">;
+export type EvidenceLinks = Pick<Headline, "why" | "tick" | "key" | "peer">;
 
 export const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
   survived: "good",
@@ -21,14 +23,20 @@ export const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
 export const reportIn = (grade: RunGrade | null): ToleranceReport | null =>
   grade?.tolerance ?? grade?.verdict?.tolerance ?? null;
 
-/** Return the names of the violated properties for which the peers are not to blame. */
-export const exemptIn = (grade: RunGrade | null): readonly string[] => reportIn(grade)?.exempt ?? [];
+/** Return the names of the violated properties for which the peers are not to blame, and which do not fail the run. */
+export function exemptIn(grade: RunGrade | null): readonly string[] {
+  const exempt = reportIn(grade)?.exempt ?? [];
+  if (grade?.verdict?.outcome !== "failed") return exempt;
+  const { cause, check, tolerance } = grade.verdict;
+  const harm = tolerance?.ending?.harms.find(({ kind }) => kind === cause);
+  return exempt.filter((name) => name !== check?.guarantee && name !== harm?.guarantee);
+}
 
 /** Return the key whose harm `report` describes, so that the ring can show it. It is null after a later operation. */
 export const findHarmedKey = (report: ToleranceReport | null, operations: readonly OperationView[]): string | null =>
   report?.key && report.tick !== null && (operations.at(-1)?.started ?? 0) <= report.tick ? report.key : null;
 
-function findQuestion({ guarantee, transaction }: Answer, rows: readonly PropertyRow[]): string | undefined {
+function findQuestion({ guarantee, transaction }: Evidence, rows: readonly PropertyRow[]): string | undefined {
   // An exception needs no explanation, because its text names the line of code.
   const isExplained = rows.some(
     ({ name, standing }) => name === guarantee && standing === "violated" && name !== "code",
@@ -37,37 +45,30 @@ function findQuestion({ guarantee, transaction }: Answer, rows: readonly Propert
   return transaction === null ? undefined : whyOperation(transaction);
 }
 
+/** Return the links to `evidence`. The peer comes from the line among `lines` that is about the same guarantee. */
+export function linksToEvidence(
+  evidence: Evidence,
+  rows: readonly PropertyRow[],
+  lines: readonly Headline[],
+): EvidenceLinks {
+  const { guarantee, tick, key } = evidence;
+  const peer = lines.find(({ covers }) => covers?.includes(guarantee))?.peer ?? null;
+  const why = findQuestion(evidence, rows);
+  return { tick: tick ?? undefined, key, peer, ...(why && { why }) };
+}
+
 /** Return the headline for `answer`. During the recovery, it also shows the progress that `lines` report. */
 export function describeSurvival(answer: Answer, rows: readonly PropertyRow[], lines: readonly Headline[]): Headline {
-  const { result, headline, evidence, guarantee, tick, key, is_recovering } = answer;
+  const { result, headline, evidence, guarantee, is_recovering } = answer;
   const progress = is_recovering && lines.find(({ isProgress }) => isProgress);
-  const why = findQuestion(answer, rows);
   return {
     text: `${headline}:`,
     detail: progress ? `${evidence} ${progress.text}` : evidence,
     tone: TONES[result],
     tolerance: result,
-    tick: tick ?? undefined,
-    key,
-    peer: lines.find(({ covers }) => covers?.includes(guarantee))?.peer ?? null,
     covers: [guarantee],
-    ...(why && { why }),
+    ...linksToEvidence(answer, rows, lines),
   };
-}
-
-/**
- * Return the answer for the whole run if it must lead the status bar, and otherwise null.
- *
- * After a user's fault, it leads if it reports a bug, or a problem that the answer for no single fault has. Otherwise
- * it leads if it disagrees with the checks.
- */
-export function findLeadingReport(grade: RunGrade | null): ToleranceReport | null {
-  const report = grade?.tolerance;
-  if (!report) return grade?.verdict?.answers[0]?.label === "Faults" ? grade.verdict.tolerance : null;
-  if (report.result === "broken") return report;
-  const isTold = report.result === "survived" || report.faults.some(({ result }) => result === report.result);
-  // Harm by the scenario's own faults has its own headlines while it lasts.
-  return !isTold && grade.final ? report : null;
 }
 
 const WORST_FIRST: readonly Answer["result"][] = ["broken", "beyond_limits", "unchecked", "survived"];
@@ -89,9 +90,4 @@ export function arrangeAnswers(
   const rankOf = ({ result }: FaultAnswer) => WORST_FIRST.indexOf(result);
   const ranked = earlier.toReversed().sort((a, b) => rankOf(a) - rankOf(b));
   return { cards, named: ranked.slice(0, MAX_EARLIER_LINES - 1), others: ranked.slice(MAX_EARLIER_LINES - 1) };
-}
-
-/** Return the verdict of a scenario that has its own faults, with `report` as its second line. */
-export function withSurvival(verdict: Headline, { result, headline, evidence }: ToleranceReport): Headline {
-  return { ...verdict, detail: `${headline}: ${evidence}`, tolerance: result };
 }

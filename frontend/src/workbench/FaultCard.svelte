@@ -6,6 +6,7 @@
   import type { FaultAnswer } from "../wire";
   import HeadlineLink from "./HeadlineLink.svelte";
   import HeadlineSign from "./HeadlineSign.svelte";
+  import UndoFault from "./UndoFault.svelte";
 
   let {
     run,
@@ -23,12 +24,6 @@
   // The leading line is on screen anyway, so the evidence need not repeat it.
   const otherLines = $derived(run.headlines.filter(({ text }) => text !== run.status[0]?.text));
   const headline = $derived(describeSurvival(answer, run.verdicts, otherLines));
-  const canUndo = $derived(run.isSimulated && !run.pendingActions.length);
-
-  function undo() {
-    void run.undoFaults(answer);
-    onfollow();
-  }
 </script>
 
 <article class:in-bar={isInBar} data-answer={answer.result} aria-label={answer.headline}>
@@ -39,9 +34,7 @@
   </p>
   <div class="buttons">
     <HeadlineLink {run} {headline} subject={answer.headline} {onfollow} />
-    {#if canUndo}
-      <button class="link small" title="Open a branch without {answer.lines.join(', ')}" onclick={undo}>Undo</button>
-    {/if}
+    <UndoFault {run} {answer} {onfollow} />
   </div>
 </article>
 
@@ -74,9 +67,6 @@
   .buttons {
     display: grid;
     justify-items: center;
-  }
-  .link {
-    min-height: 1.5rem;
   }
   .in-bar .text {
     display: -webkit-box;

@@ -3,7 +3,8 @@
    * The status bar of a run.
    *
    * It shows the most important status message (a "headline") with its evidence. Next to it, it shows the pending
-   * actions or suggests an action, and has the answers for the user's faults.
+   * actions or suggests an action, and has the answers for the user's faults. At the end of the run, it shows the
+   * result. The answers are then among the details, so that they do not compete with it.
    */
   import { tick } from "svelte";
   import { type Headline, isTrouble } from "../run/headline";
@@ -20,7 +21,9 @@
   import FaultCard from "./FaultCard.svelte";
   import HeadlineLink from "./HeadlineLink.svelte";
   import HeadlineSign from "./HeadlineSign.svelte";
+  import ResultText from "./ResultText.svelte";
   import { isRepeatedClick } from "./shortcuts";
+  import UndoFault from "./UndoFault.svelte";
 
   /** `verdict` is the result of the open exercise, or null. It takes priority over the run's own verdict. */
   let { run, verdict }: { run: Run; verdict: Headline | null } = $props();
@@ -42,27 +45,32 @@
   const first = $derived(lines[0]!);
   const isPassed = $derived(first.tone === "good" && (verdict !== null || run.hasPassed));
   const answers = $derived(run.tolerance?.faults ?? []);
+  /** The run's result if it is the leading line, and otherwise null. */
+  const result = $derived(first === run.result ? run.result : null);
+  const hasCards = $derived(answers.length > 0 && !result);
   /** Whether the newest answer links to the same evidence as the headline, so that one button is enough. */
   const isLinkOnCard = $derived.by(() => {
-    const newest = answers.at(-1);
-    if (!newest) return false;
-    const { why, key } = describeSurvival(newest, run.verdicts, []);
+    if (!hasCards) return false;
+    const { why, key } = describeSurvival(answers.at(-1)!, run.verdicts, []);
     return first.why ? first.why === why : Boolean(key) && first.key === key;
   });
   /** The answer for the whole run, if it says something that the bar does not. */
   const wholeRun = $derived.by(() => {
     const report = run.tolerance;
     const isTold = lines.some(({ tolerance }) => tolerance) || answers.some(({ result }) => result === report?.result);
-    return report && !isTold ? [describeSurvival(report, run.verdicts, [])] : [];
+    return report && !isTold && !run.result ? [describeSurvival(report, run.verdicts, [])] : [];
   });
   /** The lines that a click unfolds. They repeat the first lines if a narrow bar may have cut them off. */
   const further = $derived([
-    ...(first.tolerance || first.test || answers.length ? [first] : []),
+    ...(first.tolerance || first.test || hasCards ? [first] : []),
     ...(first.test ? [first.test] : []),
     ...wholeRun,
     ...lines.slice(1),
   ]);
+  const parts = $derived(result?.parts ?? []);
+  const hasDetails = $derived(further.length + parts.length + answers.length > 0);
   const furtherLabel = $derived.by(() => {
+    if (result) return "Details";
     // A count of routine notes would change every few ticks, and draw attention for no reason.
     if (first.detail || further.includes(first) || !further.some(isTrouble)) return "Details";
     return isPassed ? plural(further.length, "note") : `and ${further.length} more`;
@@ -90,28 +98,39 @@
 <section
   class="status {first.tone}"
   class:passed={isPassed}
-  class:shared={answers.length}
+  class:shared={hasCards}
   data-tone={first.tone}
-  data-tolerance={run.tolerance?.result ?? first.tolerance}
+  data-outcome={run.result?.outcome}
+  data-tolerance={run.tolerance?.result}
   aria-label="Status"
 >
-  <div class="first" class:detailed={first.detail || first.test} class:error={first.covers?.includes("code")}>
+  <div
+    class="first"
+    class:final={result}
+    class:detailed={first.detail || first.test}
+    class:error={first.covers?.includes("code")}
+  >
     <HeadlineSign tone={first.tone} />
-    <div class="words">
-      <span class="text" title={first.text}><Sentence text={textOf(first)} /></span>
-      <div class="details small">
-        {#if first.detail}<p class="detail" title={first.detail}><Sentence text={first.detail} /></p>{/if}
-        {#if first.test}
-          <p class="detail" data-test title={fullTextOf(first.test)}><Sentence text={fullTextOf(first.test)} /></p>
-        {/if}
+    {#if result}
+      <ResultText {result} />
+    {:else}
+      <div class="words">
+        <span class="text" title={first.text}><Sentence text={textOf(first)} /></span>
+        <div class="details small">
+          {#if first.detail}<p class="detail" title={first.detail}><Sentence text={first.detail} /></p>{/if}
+          {#if first.test}
+            <p class="detail" data-test title={fullTextOf(first.test)}><Sentence text={fullTextOf(first.test)} /></p>
+          {/if}
+        </div>
       </div>
-    </div>
+    {/if}
     <div class="line buttons">
       {#if run.auditProgress !== null}
         <span class="small" data-audit>Checking keys: {Math.floor(100 * run.auditProgress)} %</span>
       {/if}
       {#if !isLinkOnCard}{@render evidence(first)}{/if}
-      {#if further.length}
+      {#if result && answers.length}<UndoFault {run} answer={answers.at(-1)!} onfollow={() => (open = false)} />{/if}
+      {#if hasDetails}
         <button class="link" aria-expanded={open} onclick={() => (open = !open)}>{furtherLabel}</button>
       {/if}
     </div>
@@ -145,9 +164,10 @@
   {:else if run.challenge && !verdict}
     <button class="primary" onclick={takeChallenge}>Now make it fail</button>
   {/if}
-  {#if answers.length}<FaultAnswers {run} {answers} bind:isOpen={open} />{/if}
-  {#if open && further.length}
+  {#if hasCards}<FaultAnswers {run} {answers} bind:isOpen={open} />{/if}
+  {#if open && hasDetails}
     <ul class="raised">
+      {#each parts as part, i (i)}<li class="text" data-result-part><Sentence text={part} /></li>{/each}
       {#each answers.toReversed() as answer (answer.began)}
         <li><FaultCard {run} {answer} onfollow={() => (open = false)} /></li>
       {/each}
@@ -207,6 +227,9 @@
     gap: 0 0.625rem;
     align-items: center;
     min-width: 0;
+  }
+  .first.final {
+    grid-template: "sign text buttons" / auto minmax(0, 1fr) auto;
   }
   .words {
     display: contents;
@@ -296,10 +319,23 @@
     }
   }
   @media (761px <= width <= 1200px) {
-    .shared {
+    .shared,
+    .status:has(.final) {
       column-gap: 0.5rem;
       padding-inline: 0.5rem;
     }
+    /* The result is never cut off, so it needs the width. Otherwise the bar would take the height of the ring. */
+    .final {
+      font-size: var(--small);
+    }
+    .final .buttons {
+      display: grid;
+      grid-auto-flow: column;
+      grid-template-rows: auto auto;
+      gap: 0 0.5rem;
+      place-items: center;
+    }
+    .final ~ .primary,
     .shared > .primary,
     .shared :global(.cures button) {
       max-width: min-content;
@@ -341,6 +377,14 @@
       flex-direction: column;
       gap: 0;
       align-items: end;
+    }
+    /* The result is long, so it gets the whole width. */
+    .first.final {
+      grid-template: "sign text" ". buttons" / auto minmax(0, 1fr);
+    }
+    .final .buttons {
+      flex-direction: row;
+      gap: 1rem;
     }
     /* In one line, the progress would take half of the headline's width. */
     [data-audit] {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Announces moves of the time cursor, new timeline events and the result of a fault to screen readers. */
+  /** Announces moves of the time cursor, new timeline events and the result of a fault or of the run to screen readers. */
   import type { Run } from "../run/run.svelte";
   import { announce } from "../run/phrasing";
 
@@ -21,8 +21,18 @@
   }
 
   let lastHeadlines: readonly string[] = [];
+  let lastResult = "";
 
   function describeNewResult(): string {
+    const { result } = run;
+    const text = result ? [result.text, result.detail, result.advice, result.tested].filter(Boolean).join(" ") : "";
+    const isNew = text !== lastResult;
+    lastResult = text;
+    if (!result) return describeNewAnswer();
+    return isNew ? text : "";
+  }
+
+  function describeNewAnswer(): string {
     const answers = run.tolerance ? [...run.tolerance.faults.slice(-1), run.tolerance] : [];
     const decided = answers.filter(({ is_recovering }) => !is_recovering);
     const report = decided.find(({ headline }) => !lastHeadlines.includes(headline));

@@ -42,6 +42,8 @@
   const next = $derived(checksOf(grade).find((check) => stateOf(check) === "pending"));
   /** The points that failed checks have lost. Only these are red. */
   const failedPoints = $derived(score ? score.lost - score.inapplicable : 0);
+  /** Full points are not green if the run has not passed, for example because keys are lost. */
+  const canPass = $derived(!run.result || run.result.outcome === "passed");
 
   /** Return whether a collapsed row has a *Why?* button. The compact panel has space for only one. */
   function offersWhy(check: Check): boolean {
@@ -81,7 +83,7 @@
         {:else if score.open}
           <b>{score.won}</b> points so far{#if failedPoints}, <span class="bad">{failedPoints} lost</span>{/if}
         {:else}
-          <b class:bad={failedPoints} class:good={!score.lost}>{score.won}</b> of {score.max} points
+          <b class:bad={failedPoints} class:good={!score.lost && canPass}>{score.won}</b> of {score.max} points
         {/if}
       </p>
       <span class="columns small quiet" aria-hidden="true">

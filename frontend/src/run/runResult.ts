@@ -1,0 +1,90 @@
+/**
+ * Lays out the result of a finished run: Passed, Failed or Not decided, with its cause and advice.
+ *
+ * The server decides the result and writes the words, so that the page, REST and the shell always agree.
+ */
+import type { ResultLine, RunGrade, RunVerdict } from "../wire";
+import type { Headline } from "./headline";
+import type { PropertyRow } from "./history";
+import { linksToCheck } from "./results";
+import { type EvidenceLinks, linksToEvidence } from "./survival";
+
+export type Outcome = RunVerdict["outcome"];
+
+/** The word and the tone of each outcome. Nothing else decides the tone of a result. */
+export const OUTCOMES: Readonly<Record<Outcome, { readonly word: string; readonly tone: Headline["tone"] }>> = {
+  passed: { word: "Passed", tone: "good" },
+  failed: { word: "Failed", tone: "bad" },
+  undecided: { word: "Not decided", tone: "doubtful" },
+};
+
+/** The headline of a finished run. Its `text` begins with the result's word, and its `detail` is the cause. */
+export interface RunResult extends Headline {
+  readonly outcome: Outcome;
+  readonly detail: string;
+  /** Whether the code has to change, and what to do next. It may be empty. */
+  readonly advice: string;
+  /** The sentence that names the tested code. It is empty if `detail` names the code. */
+  readonly tested: string;
+  /** The remaining lines of the result. */
+  readonly parts: readonly string[];
+}
+
+/** The evidence for these causes is in the answer on faults. For any other cause, it is in the deciding check. */
+const CAUSES_FROM_FAULTS: readonly RunVerdict["cause"][] = [
+  "bug",
+  "data",
+  "unreadable",
+  "wrong-answer",
+  "lists",
+  "excused",
+  "missed-harm",
+  "too-early",
+  "no-evidence",
+];
+
+/** Return the result in `grade`, or null if it has none. `rows` and `lines` are those of the run's last snapshot. */
+export function findResult(
+  grade: RunGrade | null,
+  rows: readonly PropertyRow[],
+  lines: readonly Headline[],
+): RunResult | null {
+  const verdict = grade?.verdict;
+  if (!verdict) return null;
+  const { outcome, subject } = verdict;
+  const { headline, brief, detail, advice, parts } = wordsOf(verdict, grade.note);
+  // The built-in store passes every test, so a result without the name of its code could be taken for the user's.
+  const tested = parts.findLast((part) => subject && part.includes(subject.text)) ?? "";
+  return {
+    ...findLinks(verdict, rows, lines),
+    outcome,
+    tone: OUTCOMES[outcome].tone,
+    // The Grade panel has the points.
+    text: `${brief || headline}.`,
+    detail,
+    advice,
+    tested,
+    parts: parts.filter((part) => part !== tested),
+  };
+}
+
+/** Return the words of `verdict`. Those of an earlier release are its summary, and the `note` of its grade. */
+function wordsOf({ cause, answers, summary }: RunVerdict, note: string): ResultLine {
+  if (cause !== null) return answers[0]!;
+  const [headline = "", ...rest] = summary.split(/\.(?= |$)/);
+  return { label: "", headline, brief: "", detail: rest.join(".").trim(), advice: note, parts: [] };
+}
+
+function findLinks(
+  { cause, check, tolerance }: RunVerdict,
+  rows: readonly PropertyRow[],
+  lines: readonly Headline[],
+): EvidenceLinks {
+  if (tolerance && CAUSES_FROM_FAULTS.includes(cause)) {
+    const links = linksToEvidence(tolerance, rows, lines);
+    const hasEvidence = links.why !== undefined || links.tick !== undefined || links.key !== null;
+    if (hasEvidence) return links;
+  }
+  if (!check) return {};
+  return check.max ? linksToCheck(check) : linksToEvidence({ ...check, key: null, transaction: null }, rows, lines);
+}
