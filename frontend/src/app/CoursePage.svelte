@@ -15,6 +15,7 @@
   import { ApiError, fetchTopic, readCourseOf, readDeterminism, readScenarios, startRun, stepRun } from "../run/api";
   import { joinWords, verdict } from "../run/phrasing";
   import { whyCheck } from "../run/results";
+  import { findResult, type Outcome, OUTCOMES, type RunResult } from "../run/runResult";
   import { checksOf, shortTitleOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { standings, sumOf } from "../run/standings.svelte";
@@ -23,6 +24,7 @@
   import Header from "../ui/Header.svelte";
   import Verdict from "../ui/Verdict.svelte";
   import NextStep from "../workbench/NextStep.svelte";
+  import ResultText from "../workbench/ResultText.svelte";
   import type { Check, Problem } from "../wire";
 
   /** `node` is the reference of the node to grade, or undefined for the built-in store. */
@@ -61,20 +63,34 @@
   const pointsPerAssignment = (part: "total" | "max") =>
     assignments.map((assignment) => sum(assignment, part)).join(" + ");
 
-  /** The headline's result for C++. The rows show live runs, but the official runs decide the points. */
-  const resultOfCpp = $derived.by(() => {
-    const standing = standings.of(node!);
-    const state = standing?.confirmation?.state ?? (standings.failure ? "unconfirmed" : "pending");
-    if (state === "pending")
-      return `earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points (provisional)`;
-    if (state === "unconfirmed")
-      return `earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points (not confirmed)`;
-    if (state === "failed" && !standing!.confirmation!.done) return "has failed: it does not build in the course";
-    const [points, max] = [sumOf(standing!, "points"), sumOf(standing!, "max")];
-    return state === "passed"
-      ? `has passed: ${points} points`
-      : `earns ${points} of ${max} points with the course's driver`;
+  /** The official runs of C++ are part of its result, because the rows show only live runs. */
+  const standing = $derived(isCpp ? standings.of(node!) : null);
+  const confirmation = $derived(standing?.confirmation?.state ?? (standings.failure ? "unconfirmed" : "pending"));
+  const verdicts = $derived(Object.values(grades).map((grade) => grade.verdict));
+  /** The worst outcome of all runs, or null until they are graded. */
+  const outcome = $derived.by((): Outcome | null => {
+    if (!isDone) return null;
+    const outcomes: (string | undefined)[] = verdicts.map((verdict) => verdict?.outcome);
+    if (isCpp) outcomes.push(confirmation);
+    if (outcomes.includes("failed")) return "failed";
+    return outcomes.every((outcome) => outcome === "passed") ? "passed" : "undecided";
   });
+  const missesHarm = $derived(outcome === "passed" && verdicts.some((verdict) => verdict?.cause === "missed-harm"));
+
+  function describePoints(): string {
+    const earned = `${subject} earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points`;
+    if (!isCpp) return earned;
+    if (confirmation === "pending") return `${earned} (provisional)`;
+    if (confirmation === "unconfirmed") return `${earned} (not confirmed)`;
+    if (confirmation === "failed" && !standing!.confirmation!.done) return `${subject} does not build in the course`;
+    return `${subject} earns ${sumOf(standing!, "points")} of ${sumOf(standing!, "max")} points with the course's driver`;
+  }
+
+  /** Return the result of a run if the rows of its checks do not show the cause, and otherwise null. */
+  function findHiddenResult(grade: RunGrade): RunResult | null {
+    const cause = grade.verdict?.cause;
+    return cause === "course" || cause === "points" ? null : findResult(grade, [], []);
+  }
 
   const routeOf = (run: string, check: Check) =>
     check.passed === false
@@ -117,14 +133,13 @@
 <Header keys={[]} />
 <main class="stack">
   <div class="stack" aria-live="polite">
-    <h1 class="headline">
+    <h1 class="headline" data-outcome={outcome}>
       {#if node && (problem || refusal)}{file} is not graded
-      {:else if !isDone}Grading {file ?? "the course's scenarios"}…
-      {:else if isCpp}{file} {resultOfCpp}
-      {:else if pointsPerAssignment("total") === pointsPerAssignment("max")}{subject} has passed: {pointsPerAssignment(
-          "total",
-        )} points
-      {:else}{subject} earns {pointsPerAssignment("total")} of {pointsPerAssignment("max")} points{/if}
+      {:else if !outcome}Grading {file ?? "the course's scenarios"}…
+      {:else}
+        <span class={OUTCOMES[outcome].tone}>{OUTCOMES[outcome].word}.</span>
+        {describePoints()}{#if missesHarm}, but the tests miss a problem{/if}
+      {/if}
     </h1>
     <p class="quiet">
       {node
@@ -169,11 +184,24 @@
           {@const grade = grades[name]}
           <h3 class="small">{name} <span class="quiet">{words}</span></h3>
           {#if grade}
+            {@const result = findHiddenResult(grade)}
+            {#if result}
+              <a
+                class="notice {result.tone} result"
+                data-scenario={name}
+                data-cause={grade.verdict!.cause}
+                {...link(runRoute(grade.run))}
+              >
+                <ResultText {result} />
+              </a>
+            {/if}
             <ul>
               {#each checksOf(grade) as check (check.id)}
                 <li>
                   <a data-check={check.id} title={check.reason} {...link(routeOf(grade.run, check))}>
-                    <Verdict state={verdict(check)} /><span>{shortTitleOf(check)}</span><span class="small">
+                    <Verdict state={check.applies ? verdict(check) : "inapplicable"} /><span>
+                      {shortTitleOf(check)}
+                    </span><span class="small">
                       <strong>{check.points}</strong><span class="quiet">/{check.max}</span>
                     </span>
                     {#if check.passed === false}<span class="quiet small wrap reason">{check.reason}</span>{/if}
@@ -227,6 +255,11 @@
     padding: 0.25rem;
     border-top: 1px solid var(--line);
     color: var(--text);
+    text-decoration: none;
+  }
+  .result {
+    display: block;
+    margin-bottom: 0.25rem;
     text-decoration: none;
   }
   .reason {

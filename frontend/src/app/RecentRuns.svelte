@@ -1,19 +1,21 @@
 <script lang="ts">
-  /** Lists the most recent runs with their points, and lets the user select two of them to compare. */
+  /** Lists the most recent runs with their result and points, and lets the user select two of them to compare. */
+  import { SvelteMap } from "svelte/reactivity";
   import { link } from "../routing/router.svelte";
   import { IS_SITE, runRoute } from "../routing/routes";
   import { fetchTopic } from "../run/api";
   import { plural } from "../run/phrasing";
+  import { OUTCOMES } from "../run/runResult";
   import { scoreOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
-  import type { RunInfo } from "../wire";
+  import type { RunGrade, RunInfo } from "../wire";
 
   /** `runs` is null while the list is loading. */
   let { runs }: { runs: readonly RunInfo[] | null } = $props();
 
   const MAX_SHOWN = 30;
   const shown = $derived(runs?.slice(0, MAX_SHOWN) ?? []);
-  const scores: Record<string, ReturnType<typeof scoreOf>> = $state({});
+  const grades = new SvelteMap<string, RunGrade | null>();
 
   /** The ids of up to two runs that are selected for comparison. */
   let selected: readonly string[] = $state.raw([]);
@@ -27,7 +29,7 @@
     void (async () => {
       for (const { id } of finished)
         if (!leaving.signal.aborted)
-          scores[id] = scoreOf(await fetchTopic(id, "grade", "", leaving.signal).catch(() => null));
+          grades.set(id, await fetchTopic(id, "grade", "", leaving.signal).catch(() => null));
     })();
     return () => leaving.abort();
   });
@@ -68,7 +70,9 @@
   {:else}
     <ul>
       {#each shown as run (run.id)}
-        {@const score = scores[run.id]}
+        {@const grade = grades.get(run.id) ?? null}
+        {@const outcome = grade?.verdict?.outcome}
+        {@const score = scoreOf(grade)}
         <li>
           <input
             type="checkbox"
@@ -80,8 +84,11 @@
             <span class="one-line">
               <strong>{run.label || run.name}</strong> <span class="quiet">{describeVariant(run)}</span>
             </span>
-            {#if score}
-              <strong class={score.lost ? "bad" : ""}>{score.won} of {score.max} points</strong>
+            {#if outcome}
+              <span data-outcome={outcome}>
+                <strong class={OUTCOMES[outcome].tone}>{OUTCOMES[outcome].word}</strong>
+                {#if score}<span class="quiet">{score.won} of {score.max} points</span>{/if}
+              </span>
             {:else}
               <span class="quiet">{run.state === "finished" ? "finished" : `${run.state} at tick ${run.tick}`}</span>
             {/if}
@@ -115,7 +122,7 @@
   }
   li a {
     display: grid;
-    grid-template-columns: minmax(0, 2.5fr) 1fr 1fr auto;
+    grid-template-columns: minmax(0, 2.2fr) 1.3fr 1fr auto;
     gap: 1rem;
     padding: 0.5rem 0.25rem;
     color: var(--text);
