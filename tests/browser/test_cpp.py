@@ -84,4 +84,4 @@ def test_points_are_provisional_until_the_official_runs_decide(
         )
         advice.get_by_role("link", name="0 of 90 points", exact=True).click()
         heading = page.get_by_role("heading", level=1)
-        expect(heading).to_have_text("store/ earns 0 of 90 points with the course's driver")
+        expect(heading).to_have_text("Failed. store/ earns 0 of 90 points with the course's driver")

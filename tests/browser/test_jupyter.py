@@ -85,7 +85,7 @@ def test_cells_and_page_drive_the_run_that_the_shell_computes(new_notebook, lab,
     actions = ["AT 140 FAIL 8", f"AT 400 FAIL {number}"]
     assert notebook.evaluate(ACTIONS) == actions
 
-    expect(notebook.run(3)).to_contain_text("Survived")
+    expect(notebook.run(3)).to_contain_text("Passed")
     expect_tick(notebook.dashboard(0), 699)
     expect(page.locator("[data-tolerance=survived]")).to_be_visible()
     (conf := lab.folder / "same.conf").write_text(READ + "\n".join(actions))
@@ -222,7 +222,7 @@ def test_the_shipped_tour_is_small_and_shows_its_run_without_being_trusted(lab, 
     assert not re.search(r"127\.0\.0\.1|<iframe|<script", text)
     shutil.copy(TOUR, lab.folder / "unread.ipynb")
     output = lab.open(tab, "unread.ipynb").output(1)
-    expect(output.get_by_text("Survived your crash of peer 8")).to_be_visible()
+    expect(output.get_by_text("survived your crash of peer 8")).to_be_visible()
     expect(output.locator("img")).to_have_js_property("naturalWidth", 360)
 
 

@@ -36,7 +36,7 @@ DELIVER_THEM = """async () => {
     await new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)));
 }"""
 
-COURSE_PASSED = "The built-in store has passed: 90 + 90 points"
+COURSE_PASSED = "Passed. The built-in store earns 90 + 90 of 90 + 90 points"
 
 
 def status(page):
@@ -76,7 +76,7 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
     assert findings(page) == []
 
     page.get_by_role("link", name="Ringscope").click()
-    expect(page.get_by_role("link", name=re.compile("^read 40 of 40 points")).first).to_be_visible()
+    expect(page.get_by_role("link", name=re.compile("^read Passed 40")).first).to_be_visible()
     expect(
         page.get_by_role("link", name=re.compile("^read you crashed peer 9")).first
     ).to_be_visible()
@@ -93,7 +93,8 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
     page.get_by_role("button", name="Skip to the end").click()
     expect(page.locator("[data-finished]")).to_be_visible()
     expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
-    expect(status(page)).to_contain_text("1 of 3 checks passed, 2 checks do not apply")
+    expect(status(page)).to_have_attribute("data-outcome", "passed")
+    status(page).get_by_role("button", name="Details").click()
     expect(status(page).get_by_role("article")).to_have_attribute("data-answer", "survived")
     expect(page.locator("[data-tone=bad], [data-verdict=failed], [data-span=bad]")).to_have_count(0)
 
@@ -124,7 +125,7 @@ def test_an_own_key_and_a_crash_cost_no_points_and_the_key_of_the_test_has_a_war
 
     page.get_by_role("button", name="Skip to the end").click()
     expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
-    expect(status(page)).to_contain_text(re.compile("Survived.* 101 of 101 keys intact"))
+    expect(status(page)).to_contain_text(re.compile("survived.* 101 of 101 keys intact"))
 
 
 @pytest.mark.slow
@@ -170,11 +171,12 @@ def test_lost_keys_lead_until_they_are_back_and_each_fault_has_its_undo(page, ru
     expect(status(page).locator("[data-test]")).to_contain_text("first test starts at tick 150")
     status(page).get_by_role("button", name="Restart peer 2").click()
     page.get_by_role("button", name="Skip to the end").click()
-    expect(status(page).get_by_role("article")).to_contain_text("brought 13 keys back")
+    expect(status(page)).to_have_attribute("data-outcome", "passed")
     expect(status(page)).not_to_contain_text("no running peer")
     assert page.get_by_text(re.compile(r"\b40 ?(of|/) ?40\b")).filter(visible=True).count() == 1
 
-    status(page).get_by_role("button", name="Your crash of peers 2, 5 and 10").click()
+    status(page).get_by_role("button", name="Details").click()
+    expect(status(page).get_by_role("article").first).to_contain_text("brought 13 keys back")
     assert findings(page) == []
     status(page).locator("[data-answer=beyond_limits]").get_by_role("button", name="Undo").click()
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "119")

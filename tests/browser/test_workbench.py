@@ -72,12 +72,9 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
     peer.click()
     action(page, "Crash").click()
     expect(peer).not_to_have_attribute("data-status", "alive")
-    expect_text(page, "The graded part ended at tick 699.")
+    expect_text(page, "Your action has taken effect.")
     expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
     assert peer.locator(".target").evaluate(DIAMETER) >= 340
-    page.get_by_role("button", name="Share", exact=True).click()
-    expect(page.get_by_role("dialog").get_by_role("note")).to_contain_text("grade at tick 699")
-    page.keyboard.press("Escape")
 
     page.get_by_role("button", name="More faults", exact=True).click()
     page.locator("[data-fault=restart-memory-kept]").click()

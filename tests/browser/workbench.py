@@ -25,6 +25,18 @@ def status(page: Page) -> Locator:
     return page.get_by_role("region", name="Status")
 
 
+def read_result_word(page: Page, run_id: str) -> str:
+    """Open a finished run, and return the word that its status bar begins with.
+
+    For a result, that is "Passed", "Failed" or "Not decided". `page` must already show any path of
+    the run's server, as the fixture `page` does.
+    """
+    visit(page, f"/runs/{run_id}")
+    expect(status(page)).to_have_attribute("data-outcome", re.compile("."))
+    first_line = status(page).locator("[data-result], .text").first.inner_text()
+    return re.findall(r"Not decided|\w+", first_line)[0]
+
+
 def part(page: Page, name: str) -> Locator:
     """Return a part beside the ring: members, events, grade, or guarantees in its place."""
     return page.locator(f"[data-part={name}]")
