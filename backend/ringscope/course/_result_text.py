@@ -256,8 +256,11 @@ def list_notes(reports: Sequence[Report], result: Result) -> Iterator[str]:
     is_audited = bool(tolerance and tolerance.keys and result.cause in ("survived", "excused"))
     if not is_audited:
         named = ("faults", "invariant") if unexercised else ("faults",)
-        if ids := [check.id for check in untested if check.guarantee not in named]:
-            yield f"Not checked: {join_words(ids, 6)}."
+        others = [check for check in untested if check.guarantee not in named]
+        # An id also names the scenario, which matters only if there are several.
+        is_several = len(report.facts) != 1
+        if names := [check.id if is_several else check.guarantee or check.id for check in others]:
+            yield f"Not checked: {join_words(names, 6)}."
     is_only_code = all(check.kind == "code" for check in list_applying_checks(report))
     if is_only_code and not (unexercised or is_audited):
         yield ONLY_CODE_CHECKED

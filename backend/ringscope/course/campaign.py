@@ -18,6 +18,7 @@ from ringscope.course.official import (
     grade_run,
 )
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.run_verdict import RunJudge, counts_properties, run_report
 from ringscope.course.verdict import unexercised_invariants
@@ -237,7 +238,7 @@ def _play_and_report(
     with deferred_gc():
         if counts_properties(run):
             return _check_run(run)
-        if audits and scenario.code and scenario.crud_test:
+        if audits and scenario.code and course_test(scenario) in STORE_TESTS:
             with yielding(yield_now):
                 return _check_run(run)
         log = DebugLog(store=scenario.crud_test is not None)

@@ -50,10 +50,12 @@ def _summarize_grading(
     `is_provisional` says that the points are from live runs of C++.
     """
     paragraphs = [result.detail, result.advice, *result.parts]
+    headline = result.headline
     if is_provisional:
+        headline += " (not confirmed)"
         paragraphs.append(PROVISIONAL)
     rows = [_scenario_row(name, reports) for name, reports in runs]
-    return Summary(result.headline, paragraphs, ("Scenario", "Points", "Result", "Reason"), rows)
+    return Summary(headline, paragraphs, ("Scenario", "Points", "Result", "Reason"), rows)
 
 
 def with_advice(summary: Summary, losing: Sequence[RunInputs]) -> Summary:

@@ -49,12 +49,14 @@ def conclude(period: Period, answers: Sequence[EpisodeAnswer]) -> Ending:
         incidents = [incident for answer in answers for incident in answer.incidents]
     else:
         incidents = list_incidents(period.run.record.faults_before(period.tick))
-    name = f"{'your' if answers else 'the'} {name_faults(incidents)}" if incidents else ""
     harms = tuple(_as_harm(period, finding) for finding in _list_findings(period, answers))
     if not incidents:
-        return Ending(name, harms, tuple(_list_doubts_without_faults(period, answers)))
+        return Ending("", harms, tuple(_list_doubts_without_faults(period, answers)))
+    name = f"{'your' if answers else 'the'} {name_faults(incidents)}"
     survival = Survival(period, incidents)
-    doubts = tuple(dict.fromkeys(_list_doubts(period, answers, survival)))
+    found = dict.fromkeys(_list_doubts(period, answers, survival))
+    # A fault that is still active may be the reason for the other doubts, so it has to end first.
+    doubts = tuple(sorted(found, key=lambda doubt: doubt.kind != "active-fault"))
     return Ending(name, harms, doubts, "" if doubts else survival.describe())
 
 

@@ -172,7 +172,7 @@ class Survival:
         if audit.computes_values:
             yield "values not checked (the node computes them)"
             return
-        if not audit.is_clean:
+        if audit.keys.unchecked:
             yield "data not checked (the node has no read)"
             return
         when = f" at tick {audit.tick - 1}" if audit.tick < self._period.tick else ""

@@ -105,7 +105,10 @@ def list_missing_evidence(
         lacking += of_recovery
     for summary in lacking:
         yield Doubt(f"{summary.name} was not checked. {summary.text}", summary.name)
-    if all(summary.standing != "holds" or summary.name == "code" for summary in properties):
+    holding = {summary.name for summary in properties if summary.standing == "holds"}
+    if not scenario.capabilities.checks_itself():
+        holding.discard("code")
+    if not holding:
         yield Doubt("the run has checked no guarantee.")
 
 

@@ -12,7 +12,7 @@ we look for a seed that repeats the failure.
 
 import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from posixpath import basename
@@ -134,14 +134,23 @@ def with_official_points(
         decisive = official.worst_sections(seeds)
         pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
         sections = [_choose_section(live, decisive.get(test or "")) for test, live in pairs]
-        properties = report.properties
-        if not official.failures:  # A crash in the simulator does not count then.
-            runs = {
-                run_id(scenario, report.seed) for scenario in scenarios if scenario.code is code
-            }
-            properties = [c for c in properties if not (c.kind == "code" and c.owner in runs)]
-        decided.append(replace(with_sections(scenarios, report, sections), properties=properties))
+        report = with_sections(scenarios, report, sections)
+        if not official.failures:
+            own = (scenario for scenario in scenarios if scenario.code is code)
+            report = _without_crashes(report, {run_id(scenario, report.seed) for scenario in own})
+        decided.append(report)
     return decided
+
+
+def _without_crashes(report: Report, runs: Collection[str]) -> Report:
+    """Drop the crashes of `runs` in the simulator. They do not count if all official runs pass."""
+    errors = [check for check in report.properties if check.kind == "code" and check.owner in runs]
+    crashed = {check.owner for check in errors if not check.passed}
+    return replace(
+        report,
+        properties=[check for check in report.properties if check not in errors],
+        facts=[replace(run, tolerance=None) if run.run in crashed else run for run in report.facts],
+    )
 
 
 def _list_seeds(official: OfficialRuns) -> list[int]:

@@ -190,7 +190,7 @@ def _to_grade(
     if isinstance(given, Conf):
         conf = choose_scenario(server, None, given.text, given.name, node, membership)
         return [(conf.name, conf.text)]
-    if node is not None:
+    if node:
         own = choose_scenario(server, given, None, None, None, None)
         scenario = server.library.check(own.text, own.name)
         if scenarios_to_grade([scenario]) != [scenario]:  # `given` stands for the course's tests.

@@ -67,7 +67,8 @@ def find_loss_of_state(run: Evidence, broken: Violation) -> int | None:
 
 def find_missed_write(run: Evidence, broken: Violation) -> int | None:
     """Return the tick of a write of the key of `broken` that a fault kept from a copy, or None."""
-    has_faults = any(incident.action for incident in run.disturbances.incidents.all)
+    incidents = run.disturbances.incidents.all
+    has_faults = any(incident.action or incident.kind != "joined" for incident in incidents)
     if not (has_faults and _is_on_ring(run.scenario, broken)):
         return None
     asked, answered = run.critical_ticks(broken)
