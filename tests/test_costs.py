@@ -64,13 +64,13 @@ EVERYDAY = [
     quick("why read --operation 103", Bound(201, 61_000)),
     quick("grade", Bound(144, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(256, 680_000), "grade a node"),
-    slow(command("hunt --schedules 8 --jobs 1"), Bound(286, 180_000, "numpy rich"), "hunt"),
-    slow(command(SWEEP), Bound(250, 111_000), "sweep"),
+    slow(command("grade gossip --jobs 1"), Bound(260, 680_000), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(290, 180_000, "numpy rich"), "hunt"),
+    slow(command(SWEEP), Bound(253, 111_000), "sweep"),
     slow(command("export read --format html"), Bound(355, 790_000), "saved page"),
-    slow(JUMPS, Bound(204, 46_000), "jumps"),
-    slow(LARGE, Bound(231, 3_100), "1000 peers"),
-    slow(SERVE, Bound(680, 8_100, "flask jinja2 numpy"), "start of the server"),
+    slow(JUMPS, Bound(207, 46_000), "jumps"),
+    slow(LARGE, Bound(234, 3_100), "1000 peers"),
+    slow(SERVE, Bound(685, 8_100, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

@@ -44,7 +44,7 @@ class Heartbeat(rs.Program):
     folder, command = "heartbeat", "member.py"
     hosts = [f"vm{n:02}.example.org" for n in range(1, 6)]
 """
-#: By verdict, a timeline for peers with a store, and for those with only member lists.
+#: Timelines by their result with `--properties`: for stores, and for peers with only member lists.
 OF_STORES = {
     "passed": "AT 70 CREATE tea green VIA 1\nAT 80 READ tea VIA 2\nAT 90 FAIL 4",
     "undecided": "AT 198 CREATE tea green VIA 1\nAT 198 FAIL 4",
@@ -66,6 +66,7 @@ class Peers(NamedTuple):
     timelines: dict[str, str] = OF_STORES
     settings: str = ""
     search: str = "--faults partition --promise accuracy"
+    serves_minority: bool = True
 
 
 HOSTS = {
@@ -77,7 +78,7 @@ HOSTS = {
         "my code/lists.py", timelines=OF_LISTS, search="--faults pause --promise accuracy"
     ),
     "C++ MP1": Peers("gossip/", timelines=OF_LISTS),
-    "C++ MP2": Peers("store/"),
+    "C++ MP2": Peers("store/", serves_minority=False),
     "C++ on gossip": Peers("store/", "gossip"),
     "program": Peers("my code/heartbeat.py", timelines=OF_LISTS, settings="ALLOW: loss\n"),
 }
@@ -324,28 +325,28 @@ def membership(doors: Doors):
 
 
 def verdict(doors: Doors) -> None:
-    for expected in doors.peers.timelines:
-        conf, at = f"{expected}.conf", ["--seed", SEED]
+    for name in doors.peers.timelines:
+        conf, at = f"{name}.conf", ["--seed", SEED]
+        # A lasting split fails a run only if a client gets a wrong answer, or with --properties.
+        is_harmless = doors.peers.timelines == OF_LISTS or not doors.peers.serves_minority
+        expected = "undecided" if name == "failed" and is_harmless else name
         graded = doors.shell("grade", *at, "--json", conf=conf)
         judged = doors.shell("run", *at, "--properties", "--json", conf=conf)
         many = doors.shell("run", "--properties", "--json", "--seeds", SEED, conf=conf)
         codes = [result.exit_code for result in (graded, judged, many)]
-        assert (expected, codes) == (expected, [int(expected != "passed")] * 3)
-        grading = doors.rest("grade", scenario=expected, seed=SEED, wait=PATIENCE)
+        assert (name, codes) == (name, [int(name != "passed")] * 3)
+        grading = doors.rest("grade", scenario=name, seed=SEED, wait=PATIENCE)
         junit = ElementTree.fromstring(doors.text(f"grade/{grading['job']}/junit.xml"))
         outcomes = json.loads(graded.stdout)["verdict"], grading["verdict"], junit.get("verdict")
         assert outcomes == (expected,) * 3
         whole = doors.library(conf).verdict
+        for report in json.loads(judged.stdout)[0], json.loads(many.stdout):
+            assert report["verdict"]["outcome"] == whole.of_properties == name
         page = saved(doors.shell("export", "--format", "html", *at, conf=conf).stdout)
-        for report in (
-            json.loads(judged.stdout)[0],
-            json.loads(many.stdout),
-            doors.rest(f"runs/{doors.played(expected)['id']}/grade"),
-            page["grades"][-1],
-        ):
+        for report in doors.rest(f"runs/{doors.played(name)['id']}/grade"), page["grades"][-1]:
             assert report["verdict"] == json.loads(msgspec.json.encode(whole))
         assert (whole.outcome, whole.summary) == (expected, grading["summary"])
-        assert json.loads(graded.stdout)["tolerance"] == {expected: report["verdict"]["tolerance"]}
+        assert json.loads(graded.stdout)["tolerance"] == {name: report["verdict"]["tolerance"]}
         assert expected == "passed" or whole.fault_tolerance != "survived"
 
 

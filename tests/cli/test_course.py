@@ -35,7 +35,8 @@ def test_grade_prints_the_report_of_all_course_scenarios_as_json(invoke: Invoke)
     for section in report["mp1"], report["mp2"]:
         assert list(section) == ["total", "max", "checks"]
         for check in section["checks"]:
-            assert list(check) == ["id", "points", "max", "passed", "reason", "changed_premise"]
+            fields = ["id", "points", "max", "passed", "applies", "reason", "changed_premise"]
+            assert list(check) == fields
             assert check["passed"] is True
 
 

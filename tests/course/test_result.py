@@ -57,6 +57,14 @@ def test_the_result_of_a_correct_store(tmp_path, variant, timeline, outcome, cau
     assert not any(harm.is_bug for harm in verdict.tolerance.ending.harms)
 
 
+def test_a_repair_that_overtakes_a_delete_is_no_bug_in_a_store_without_versions(tmp_path):
+    # The peers remove peer 1 and send their copies around tick 122.
+    node = store_variant(tmp_path, "correct")
+    verdict = verdict_on(TEA, "AT 100 FAIL 1\nAT 121 DELETE tea", node=node)
+    assert (verdict.outcome, verdict.cause) == ("failed", "data")
+    assert verdict.tolerance.keys.returned == 1
+
+
 def test_a_key_without_a_quorum_at_the_end_fails_the_run():
     text = "MAX_NNB: 3\nTICKS: 300\nAT 40 CREATE tea green\nAT 100 FAIL 2\nAT 100 FAIL 3"
     assert result_of(text) == ("failed", "unreadable")

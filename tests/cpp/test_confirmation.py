@@ -195,7 +195,7 @@ def test_easier_scenario_in_the_folder_is_not_used(invoke: Invoke, mp1: Path) ->
     (mp1 / "testcases/msgdropsinglefailure.conf").write_text(conf)
     code, lines = grade(invoke, "msgdropsinglefailure")
     assert (code, "testcases/msgdropsinglefailure.conf:3 differs" in "\n".join(lines)) == (1, True)
-    assert "\n".join(lines).count("fails the assertion") == 1
+    assert "\n".join(lines[:-1]).count("fails the assertion") == 1
 
 
 def test_application_that_does_not_build_fails(invoke: Invoke, mp1: Path) -> None:

@@ -178,14 +178,15 @@ def test_longer_run_of_a_changed_application_earns_no_points(invoke: Invoke, min
     ("insertions", "word", "verdict", "state"),
     [
         ([ADDS_SET, USES_SET], "Failed", "failed", "failed"),
-        ([REWRITES_DRIVER], "Not confirmed", "undecided", "unconfirmed"),
+        ([REWRITES_DRIVER], "Not decided", "undecided", "unconfirmed"),
     ],
 )
 def test_all_surfaces_agree_on_an_obstacle(invoke, mine, insertions, word, verdict, state) -> None:
     insert(mine, *insertions)
     result = invoke("grade", "singlefailure", "--node", "mine")
     assert (result.exit_code, result.stdout.splitlines()[-1].startswith(word)) == (1, True)
-    assert (result.output.count("takes only"), "passed" in result.output.lower()) == (1, False)
+    # The advice names the obstacle, and the result repeats it as its cause.
+    assert (result.output.count("takes only"), "passed" in result.output.lower()) == (2, False)
     assert invoke("run", "mine").output.count("takes only") == (verdict == "failed")
     assert "(not confirmed)" in repr(rs.grade(mine))
     with application(Config(mine.with_name("instance"), files=(mine,))) as client:

@@ -6,10 +6,14 @@ from click.testing import CliRunner
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.cli.run import judge_seed
+from ringscope.course.official import EMPTY
+from ringscope.course.run_verdict import RunJudge, RunVerdict
+from ringscope.history.node_errors import NodeErrors
 from ringscope.hunting import ExhaustiveSchedules, RandomSchedules
 from ringscope.hunting.guarantees import first_violation
 from ringscope.hunting.shrink import shrink
 from ringscope.nodes.loading.code import from_source
+from ringscope.simulation.inputs import RunInputs
 
 pytestmark = pytest.mark.slow
 
@@ -115,7 +119,10 @@ def test_search_does_not_pass_if_every_schedule_is_undecided_as_a_run(name):
         scenario = rs.load(GROUP) if name == "built-in" else rs.load(GROUP, node=name)
     for plan in RandomSchedules(scenario, operations=8), ExhaustiveSchedules(scenario, "FAIL", 95):
         for number in range(4):
-            outcome = judge_seed(*plan.schedule(number)[:2]).verdict.of_properties
+            # A search has no audit. So it cannot know what a late fault would still have done.
+            run = RunInputs.of(*plan.schedule(number)[:2])
+            properties = RunJudge(run).play()
+            outcome = RunVerdict.of(run, (EMPTY, EMPTY), properties, NodeErrors()).of_properties
             search = rs.hunt(plan, first=number, schedules=1)
             has_passed = not [*search] and not search.coverage.lacking
             assert has_passed == (outcome == "passed") or outcome == "failed", (plan, number)

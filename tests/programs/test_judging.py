@@ -167,7 +167,8 @@ def test_client_operations_of_a_program_are_run_and_checked_for_consistency(writ
     run = rs.run(file := write(STORE, CLIENTS, peers=2), lines)
     ends = [(op.outcome, op.value) for op in run.history.operations]
     assert ends == [("success", None), ("success", "1"), ("failure", None), ("success", "1")]
-    assert run.verdict.summary.startswith("Passed, but “invariant” was never exercised.")
+    assert run.verdict.has_passed
+    assert "“invariant” was never exercised." in run.verdict.summary
     assert "tcp-ack" not in repr(run.why(2))
     lost = rs.run(file, f"{lines}\nAT 50 FAIL 1\nAT 51 RESTART 1")
     assert verdicts(lost.scenario)["consistency"] == "violated"

@@ -120,7 +120,7 @@ def test_cpp_that_keeps_its_keys_elsewhere_has_not_survived_their_loss(tmp_path)
     # The crashes of the test are no reason to lose a key.
     source.write_text(source.read_text().replace("findNodes(pair.first)", "vector<Node>()"))
     report = report_on("read", node=node)
-    assert (report.result, report.keys.unanswered > 0) == ("unchecked", True)
+    assert (report.result, report.keys.unanswered > 0) == ("broken", True)
 
 
 @needs_cpp
