@@ -4213,6 +4213,7 @@ export interface ListEntry {
  *     requires_all: Whether the user has asked for every guarantee, as with `run --properties`.
  *     tolerance: The answer on faults, or null if the run was not examined for it.
  *     warning: A sentence on a setting that keeps the test from testing its fault, or "".
+ *     listed: The guarantees that the node lists in `properties`.
  *     is_one_of_several: Whether other scenarios were graded together with this one.
  */
 export interface RunFacts {
@@ -4223,6 +4224,7 @@ export interface RunFacts {
   requires_all: boolean;
   tolerance: ToleranceReport | null;
   warning: string;
+  listed: readonly string[];
   is_one_of_several: boolean;
 }
 

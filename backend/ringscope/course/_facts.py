@@ -17,6 +17,7 @@ class RunFacts(msgspec.Struct, frozen=True):
         requires_all: Whether the user has asked for every guarantee, as with `run --properties`.
         tolerance: The answer on faults, or null if the run was not examined for it.
         warning: A sentence on a setting that keeps the test from testing its fault, or "".
+        listed: The guarantees that the node lists in `properties`.
         is_one_of_several: Whether other scenarios were graded together with this one.
     """
 
@@ -27,6 +28,7 @@ class RunFacts(msgspec.Struct, frozen=True):
     requires_all: bool = False
     tolerance: ToleranceReport | None = None
     warning: str = ""
+    listed: tuple[str, ...] = ()
     is_one_of_several: bool = False
 
     @property

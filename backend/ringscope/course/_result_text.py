@@ -309,7 +309,7 @@ def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:
         action = "Fix it. " if subject.kind == "user" else ""
         return f"This is a bug in {code}, because {reason}. {action}{_ASK_WHY}"
     if not harm.limit:
-        return f"This run cannot tell whether {code} has a bug. To find out, {_USE_MILDER_FAULTS}."
+        return f"This run cannot tell whether {code} has a bug. {_ASK_WHY}"
     limits = f"The faults are beyond the limits, because {harm.limit}."
     action = _USE_MILDER_FAULTS
     if not facts.ending.faults:
@@ -318,7 +318,10 @@ def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:
     if is_correct_store(subject):
         return f"{limits} This is expected, so no code has to change. To get a pass, {action}."
     if harm.kind == "lists" and subject.kind == "user":
-        limits += " The assignment does not require you to handle this."
+        return (
+            f"{limits} The assignment does not require you to handle this. To test your code for "
+            f"what it does require, {action}."
+        )
     return f"{limits} So this run cannot tell whether {code} has a bug. To find out, {action}."
 
 
@@ -326,7 +329,9 @@ def _advise_on_guarantee(check: Check, facts: RunFacts) -> str:
     if check.passed is None:
         advice = f"{_NO_CHANGE} Raise TICKS, or extend the scenario so that it tests this."
         if facts.requires_all:
-            advice += " It counts because --properties asks for every guarantee."
+            return f"{advice} It counts because --properties asks for every guarantee."
+        if check.guarantee in facts.listed:
+            return f"{advice} It counts because the node lists {check.guarantee} in `properties`."
         return advice
     is_exempt = facts.tolerance is not None and check.guarantee in facts.tolerance.exempt
     if not is_exempt:

@@ -236,6 +236,7 @@ def _collect_facts(
         requires_all=requires_all,
         tolerance=tolerance,
         warning=_NO_LOSS if _loses_no_message(run.scenario) else "",
+        listed=tuple(run.scenario.capabilities.listed_properties),
     )
 
 
@@ -286,9 +287,7 @@ def _with_guarantees(
         unchecked=[check.id for check in checks if not check.applies],
         unchanged=[claim for summary in properties for claim in summary.unchanged],
     )
-    required = run.scenario.capabilities.listed_properties
-    if facts.requires_all:
-        required = [summary.name for summary in summaries]
+    required = [summary.name for summary in summaries] if facts.requires_all else facts.listed
     return apply_ending(report, facts, required)
 
 

@@ -108,7 +108,8 @@ class DamageBlame:
         if exemption := self._examine_answer(read).excuse_name:
             return _exempt(limit_of(exemption))._replace(guarantee=guarantee)
         if guarantee not in self._promised:
-            return Finding(DAMAGED_KEYS, "unchecked", "The node does not promise consistency.")
+            remark = "The faults do not explain this, but the node does not promise consistency."
+            return Finding(DAMAGED_KEYS, "unchecked", remark)
         return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
 
     def _examine_answer(self, answer: OperationEnded) -> Violation:

@@ -123,7 +123,7 @@ class Convergence(QuietProperty):
             )
             return unchecked(text)
         if not self._values:
-            return unchecked("No peer has had a key in its store yet.")
+            return unchecked("No peer has had a key in `self.store` yet.")
         if not (keys := len(self._equal)):
             where = " at its replicas" if self.context.scenario.capabilities.uses_ring else ""
             return unchecked(f"No key has two copies{where}, so there is nothing to compare.")
