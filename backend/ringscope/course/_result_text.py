@@ -319,8 +319,8 @@ def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:
         return f"{limits} This is expected, so no code has to change. To get a pass, {action}."
     if harm.kind == "lists" and subject.kind == "user":
         return (
-            f"{limits} The assignment does not require you to handle this. To test your code for "
-            f"what it does require, {action}."
+            f"{limits} The assignment does not require this, so you need not handle it. To test "
+            f"the rest of your code, {action}."
         )
     return f"{limits} So this run cannot tell whether {code} has a bug. To find out, {action}."
 
@@ -331,7 +331,10 @@ def _advise_on_guarantee(check: Check, facts: RunFacts) -> str:
         if facts.requires_all:
             return f"{advice} It counts because --properties asks for every guarantee."
         if check.guarantee in facts.listed:
-            return f"{advice} It counts because the node lists {check.guarantee} in `properties`."
+            return (
+                f"Your class lists {check.guarantee} in `properties`, so a pass needs evidence for "
+                "it. Change the scenario or the code to give that evidence, or remove it there."
+            )
         return advice
     is_exempt = facts.tolerance is not None and check.guarantee in facts.tolerance.exempt
     if not is_exempt:
