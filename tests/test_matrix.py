@@ -195,7 +195,7 @@ def seeds(doors: Doors) -> None:
     for command in ["grade"], ["run", "--properties"]:
         result = doors.shell(*command, "--seeds", f"{SEED}-{SEED + 1}", conf="failed.conf")
         again = printed_commands(result.stdout)[0]  # A hint on nearby code may follow.
-        seed = int(re.search(r"(?i)worst seed:? (\d+)", result.stdout)[1])
+        seed = int(re.search(r"(?:worst|for example) seed (\d+)", result.stdout)[1])
         assert run_id_of(again) == [doors.library("failed.conf", seed).id]
 
 

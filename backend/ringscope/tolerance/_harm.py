@@ -246,6 +246,8 @@ class Period:
         harm = finding.text
         if finding.kind in (*RECOVERING_PROPERTIES, "progress"):
             harm = f"{finding.guarantee} is violated."
+        if finding.kind in ("completeness", "agreement"):
+            harm = f"{HARM[finding.kind]}."
         text = (
             f"{harm} That may be no bug. {situation}, and the assignment does not require you to "
             "handle this."

@@ -108,7 +108,11 @@ class Survival:
         record = self._record
         tick = self._period.tick
         faults = record.faults_before(tick)
-        if tick < record.scenario.ticks or not (self._audit and self._audit.is_clean):
+        audit = self._audit
+        if tick < record.scenario.ticks or audit is None:
+            return False
+        has_equal_values = audit.computes_values and not (audit.damaged or audit.differing)
+        if not (audit.is_clean or has_equal_values):
             return False
         is_recent = tick < find_calm_start(faults) + record.scenario.operation_timeout
         is_repairing = record.has_wrong_ring(tick) or self._copies.incomplete > 0
