@@ -239,8 +239,7 @@ def _play_and_report(
         if counts_properties(run):
             return _check_run(run)
         if audits and scenario.code and course_test(scenario) in STORE_TESTS:
-            with yielding(yield_now):
-                return _check_run(run)
+            return _audit_test(run, yield_now)
         log = DebugLog(store=scenario.crud_test is not None)
         observers = EventDispatcher([log, errors])
         with closing(run.cluster()) as cluster:
@@ -248,6 +247,27 @@ def _play_and_report(
                 observers.dispatch(cluster.advance(cluster.ticks))
                 yield_now()
         return run_report(run, grade_run(scenario, log.lines), [], errors)
+
+
+class _LogEndedError(Exception):
+    """A student's C++ has crashed, or the run has hit a limit."""
+
+
+def _audit_test(run: RunInputs, yield_now: Callable[[], object]) -> Report:
+    """Return the report on a plain test of a store, with an audit unless its log ends early."""
+    judge = RunJudge(run)
+
+    def stop_after_crash() -> None:
+        if judge.log.has_ended:
+            raise _LogEndedError
+        yield_now()
+
+    try:
+        with yielding(stop_after_crash):
+            properties = judge.play()
+    except _LogEndedError:  # The test has failed, so the remaining ticks would only cost time.
+        return run_report(run, judge.points(judge.results()), [], judge.errors)
+    return judge.report(properties, judge.results())
 
 
 def _check_run(run: RunInputs) -> Report:
