@@ -3876,6 +3876,8 @@ export interface Cause {
  *     done: The number of runs that have finished.
  *     total: The number of runs that are planned.
  *     notes: Further hints, for example that the student has changed a scenario file.
+ *     live_runs_decide: Whether the live runs give the verdict. They do if the state is
+ *         "unconfirmed" only because there were no official runs.
  */
 export interface Confirmation {
   state: "failed" | "passed" | "pending" | "unconfirmed";
@@ -3883,6 +3885,7 @@ export interface Confirmation {
   done: number;
   total: number;
   notes: readonly string[];
+  live_runs_decide: boolean;
 }
 
 /**

@@ -7,13 +7,20 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 from playwright.sync_api import Page, expect
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import expect_text
 from tests.cpp.conftest import edited, line_of
-from tests.cpp.test_confirmation import FREES_MEMBER, store_with_framework
+from tests.cpp.test_confirmation import (
+    FREES_MEMBER,
+    OVERDUE,
+    mp1_with_framework,
+    store_with_framework,
+)
 
 from ringscope.benchmarks.browser import ask
+from ringscope.cli import main
 
 pytestmark = [
     pytest.mark.skipif(not any(map(shutil.which, ("g++", "clang++"))), reason="needs a compiler"),
@@ -85,3 +92,36 @@ def test_points_are_provisional_until_the_official_runs_decide(
         advice.get_by_role("link", name="0 of 90 points", exact=True).click()
         heading = page.get_by_role("heading", level=1)
         expect(heading).to_have_text("Failed. store/ earns 0 of 90 points with the course's driver")
+
+
+def lose_points_only_in_live_runs(folder: Path) -> None:
+    # Only the course's network tells a sender that its message is lost.
+    edited(folder, "MP1Node.cpp", "  net->ENsend", "  has_seen_loss |= !net->ENsend")
+    flags = "bool has_seen_loss, was_lossy;\n"
+    edited(folder, "MP1Node.cpp", "const int TREMOVE", f"{flags}const int TREMOVE")
+    edited(folder, "MP1Node.cpp", "  auto &list", "  was_lossy |= par->dropmsg;\n  auto &list")
+    edited(folder, "MP1Node.cpp", OVERDUE, f"if (has_seen_loss || !was_lossy) {OVERDUE}")
+
+
+def prevent_official_runs(folder: Path) -> None:
+    (folder / "Makefile").unlink()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("change", "points"),
+    [
+        (lose_points_only_in_live_runs, "90 of 90 points with the course's driver"),
+        (prevent_official_runs, "90 of 90 points (not confirmed)"),
+    ],
+)
+def test_course_page_passes_what_the_shell_passes(open_page, tmp_path, change, points):
+    folder = mp1_with_framework(tmp_path / "mine")
+    change(folder)
+    assert CliRunner().invoke(main, ["grade", str(folder)]).exit_code == 0
+    with serving(tmp_path / "instance", str(folder)) as address:
+        page = open_page()
+        page.goto(f"{address}/course?node=mine")
+        heading = page.get_by_role("heading", level=1)
+        expect(heading).to_contain_text(points)
+        assert heading.get_attribute("data-outcome") == "passed"

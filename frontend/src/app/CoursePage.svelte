@@ -67,12 +67,14 @@
   const standing = $derived(isCpp ? standings.of(node!) : null);
   const confirmation = $derived(standing?.confirmation?.state ?? (standings.failure ? "unconfirmed" : "pending"));
   const verdicts = $derived(Object.values(grades).map((grade) => grade.verdict));
-  /** The worst outcome of all runs, or null until they are graded. */
+  /** The outcome of the official runs if they decide, and else the worst of all runs. It is null until they are graded. */
   const outcome = $derived.by((): Outcome | null => {
     if (!isDone) return null;
-    const outcomes: (string | undefined)[] = verdicts.map((verdict) => verdict?.outcome);
-    if (isCpp) outcomes.push(confirmation);
+    if (isCpp && confirmation === "pending") return "undecided";
+    if (confirmation === "passed" || confirmation === "failed") return confirmation;
+    const outcomes = verdicts.map((verdict) => verdict?.outcome);
     if (outcomes.includes("failed")) return "failed";
+    if (isCpp && !standing?.confirmation?.live_runs_decide) return "undecided";
     return outcomes.every((outcome) => outcome === "passed") ? "passed" : "undecided";
   });
   const missesHarm = $derived(outcome === "passed" && verdicts.some((verdict) => verdict?.cause === "missed-harm"));

@@ -57,6 +57,7 @@ def test_solution_passes_only_with_perfect_official_runs_and_no_obstacle(
     verdict = decide_verdict(Evidence(review, official_of(read=points), why_not_run, ["hint"]))
     assert (verdict.state, verdict.notes) == (state, ["hint"])
     assert (verdict.done, verdict.total) == (len(points), len(points))
+    assert verdict.live_runs_decide == (state == "unconfirmed" and not review.changes)
 
 
 @pytest.mark.parametrize(("seeds", "counted", "suggests_more"), [

@@ -19,6 +19,8 @@ class Confirmation(msgspec.Struct, frozen=True):
         done: The number of runs that have finished.
         total: The number of runs that are planned.
         notes: Further hints, for example that the student has changed a scenario file.
+        live_runs_decide: Whether the live runs give the verdict. They do if the state is
+            "unconfirmed" only because there were no official runs.
     """
 
     state: ConfirmationState
@@ -26,3 +28,4 @@ class Confirmation(msgspec.Struct, frozen=True):
     done: int = 0
     total: int = 0
     notes: Sequence[str] = ()
+    live_runs_decide: bool = False

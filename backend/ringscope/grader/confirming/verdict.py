@@ -39,7 +39,9 @@ def decide_verdict(evidence: Evidence) -> Confirmation:
     """Return the final verdict. Its summary does not repeat the advice."""
     state, summary = _decide(evidence)
     count = len(evidence.official)
-    return Confirmation(state, summary, count, count, evidence.notes)
+    is_in_doubt = evidence._was_saved or evidence.review.main_obstacle is not None
+    live_runs_decide = state == "unconfirmed" and not is_in_doubt
+    return Confirmation(state, summary, count, count, evidence.notes, live_runs_decide)
 
 
 def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
