@@ -16,8 +16,7 @@ from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.course._facts import RunFacts
-from ringscope.course.report import Check, Report
+from ringscope.course.report import Check, Report, RunFacts
 from ringscope.course.verdict import (
     GradingVerdict,
     deciding_check,

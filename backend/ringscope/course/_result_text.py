@@ -14,10 +14,9 @@ from typing import Literal
 
 import msgspec
 
-from ringscope.course._facts import RunFacts
 from ringscope.course._result import Result, list_failing_harm
 from ringscope.course._subject import Subject, describe_subjects, is_correct_store
-from ringscope.course.report import Check, Report
+from ringscope.course.report import Check, Report, RunFacts
 from ringscope.course.verdict import (
     GradingVerdict,
     list_applying_checks,

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course._facts import RunFacts
 from ringscope.course._result import Result, ResultCause, apply_ending
 from ringscope.course._result_text import ResultLine, list_answers, summary_of
 from ringscope.course._subject import Subject, is_changed_test, subject_of
@@ -24,7 +23,7 @@ from ringscope.course.official import (
     void_if_not_repeatable,
 )
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.course.report import Check, Report, Section
+from ringscope.course.report import Check, Report, RunFacts, Section
 from ringscope.course.rubric import OfficialResult
 from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
 from ringscope.course.verdict import GradingVerdict, deciding_check, verdict_of
