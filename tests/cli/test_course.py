@@ -1,6 +1,7 @@
 """``ringscope grade``, over one seed or many, and ``ringscope lesson``."""
 
 import json
+import sys
 from collections.abc import Generator
 from pathlib import Path
 from types import SimpleNamespace
@@ -259,3 +260,12 @@ def test_a_node_in_place_of_another_node_gets_the_courses_tests(
     assert result.exit_code == 1
     assert list(report["runs"]) == ["create", "delete", "read", "update"]
     assert [subject["name"] for subject in report["subjects"]] == [tested.name]
+
+
+def test_a_seed_that_is_given_twice_counts_once_for_the_limit(
+    invoke: Invoke, small: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sys.modules["ringscope.cli.grade"], "MAX_SEEDS", 2)
+    grade = "grade", str(small), "--seeds", "1-2"
+    assert invoke(*grade, "--seeds", "1-2").exit_code == 0
+    assert invoke(*grade, "--seeds", "3").exit_code == 2

@@ -316,9 +316,12 @@ def _join_seeds(ranges: Sequence[str]) -> Sequence[int]:
     parsed = [number_range(text) for text in ranges]
     if len(parsed) == 1:
         return parsed[0]
-    if (count := sum(map(len, parsed))) > MAX_SEEDS:
-        raise BadInput(f"--seeds gives {count} numbers, but at most {MAX_SEEDS} are allowed")
-    return sorted({seed for seeds in parsed for seed in seeds})
+    joined: set[int] = set()
+    for seeds in parsed:
+        joined.update(seeds)
+        if len(joined) > MAX_SEEDS:
+            raise BadInput(f"--seeds gives too many numbers; at most {MAX_SEEDS} are allowed")
+    return sorted(joined)
 
 
 def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None) -> int:

@@ -296,7 +296,8 @@ def by_check(reports: Sequence[Report]) -> dict[str, list[tuple[int, Check]]]:
     for report in reports:
         seen: Counter[str] = Counter()
         for check in all_checks(report):
-            if not (check.applies or check.max) or check.id in report.unchecked:
+            is_ignored_guarantee = not check.applies and not check.max
+            if is_ignored_guarantee or check.id in report.unchecked:
                 continue
             seen[check.id] += 1
             name = check.id if seen[check.id] == 1 else f"{check.id} ({seen[check.id]})"

@@ -318,8 +318,8 @@ def judge_seeds(
 ) -> GradingVerdict:
     """Run each scenario with each seed, check the properties, and print the results.
 
-    Returns the worst outcome of all runs. With `in_json`, one line of JSON per
-    run is printed instead of a summary.
+    Returns the worst outcome of all runs. With `in_json`, one line of JSON per run is printed
+    instead of a summary.
     """
     scenarios = load(names)
     processes = processes_for(scenarios, seeds, jobs)
