@@ -1568,6 +1568,8 @@ export interface Section {
  *     subject: The code that ran. It is null in a grade that an older release stored, if the run
  *         cannot be repeated.
  *     cause: Why the run has this outcome. It is null in a grade that an older release stored.
+ *     inapplicable: The names of the guarantees that do not apply, because the faults have removed
+ *         what they assume. It is null in a grade that an older release stored.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1579,6 +1581,7 @@ export interface RunVerdict {
   answers: readonly ResultLine[];
   subject: Subject | null;
   cause: "bug" | "build" | "code" | "course" | "data" | "excused" | "guarantee" | "lists" | "missed-harm" | "no-evidence" | "no-fault" | "points" | "survived" | "too-early" | "unconfirmed" | "unreadable" | "wrong-answer" | null;
+  inapplicable: readonly string[] | null;
 }
 
 /**

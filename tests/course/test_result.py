@@ -57,6 +57,16 @@ def test_the_result_of_a_correct_store(tmp_path, variant, timeline, outcome, cau
     assert not any(harm.is_bug for harm in verdict.tolerance.ending.harms)
 
 
+def test_the_verdict_names_the_guarantees_that_do_not_apply():
+    assert verdict_on(TEA, "AT 100 FAIL 4").inapplicable == ()
+    assert verdict_on(TEA, "AT 100 PAUSE 4 UNTIL 160").inapplicable == ("accuracy",)
+    # The split explains the wrong answer, but that answer fails the run, so its guarantee applies.
+    verdict = verdict_on(TEA, SPLIT_READ)
+    assert "consistency" in verdict.tolerance.exempt
+    assert "consistency" not in verdict.inapplicable
+    assert "accuracy" in verdict.inapplicable
+
+
 def test_a_repair_that_overtakes_a_delete_is_no_bug_in_a_store_without_versions(tmp_path):
     # The peers remove peer 1 and send their copies around tick 122.
     node = store_variant(tmp_path, "correct")

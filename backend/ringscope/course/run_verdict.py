@@ -67,6 +67,8 @@ class RunVerdict(msgspec.Struct, frozen=True):
         subject: The code that ran. It is null in a grade that an older release stored, if the run
             cannot be repeated.
         cause: Why the run has this outcome. It is null in a grade that an older release stored.
+        inapplicable: The names of the guarantees that do not apply, because the faults have removed
+            what they assume. It is null in a grade that an older release stored.
     """
 
     outcome: GradingVerdict
@@ -78,6 +80,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
     answers: tuple[ResultLine, ...] = ()
     subject: Subject | None = None
     cause: ResultCause | None = None
+    inapplicable: tuple[str, ...] | None = None
 
     @classmethod
     def of(
@@ -122,6 +125,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
             (first, *details),
             report.subjects[0],
             result.cause,
+            _list_inapplicable(report, properties, tolerance),
         )
 
     @property
@@ -146,6 +150,21 @@ class RunVerdict(msgspec.Struct, frozen=True):
             return Summary(self.summary)
         line = self.answers[0]
         return Summary(line.headline, [line.detail, line.advice, *line.parts])
+
+
+def _list_inapplicable(
+    report: Report, properties: "Sequence[PropertySummary]", tolerance: ToleranceReport | None
+) -> tuple[str, ...]:
+    names = set(tolerance.exempt if tolerance else ())
+    untested = {summary.name for summary in properties if summary.is_unchecked}
+    for check in report.properties:
+        if check.kind != "guarantee" or check.passed or check.guarantee in untested:
+            continue
+        if check.applies:
+            names.discard(check.guarantee)
+        else:
+            names.add(check.guarantee)
+    return tuple(sorted(names))
 
 
 def counts_properties(run: RunInputs) -> bool:
