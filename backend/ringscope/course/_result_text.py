@@ -218,7 +218,7 @@ def _describe_survival(result: Result, facts: RunFacts) -> str:
     ending = facts.ending
     code = capitalize(_name_code(facts.subject))
     where = f" in {facts.scenario}" if facts.is_one_of_several else ""
-    text = f"{code} survived {ending.faults}{where}: {ending.evidence}"
+    text = f"{code} survived {ending.faults}{where}. {capitalize(ending.evidence)}"
     if result.harm and result.harm.limit:
         return f"{text} {result.harm.text} That is allowed, because {result.harm.limit}."
     return text
