@@ -33,12 +33,13 @@
   const versions = $derived(files.map(({ version }) => version).join());
   const newerFile = $derived(files.find(({ node }) => node && node !== run.info?.node?.reference));
   /**
-   * The node whose current grade is shown, if any.
+   * The run's node, if its points in the course's scenarios are shown.
    *
-   * An exercise on the static site has none, because the exercise's own check would have to wait for the grading.
+   * The server only grades the current version of a file, whose points must not appear above the run of another
+   * version. An exercise on the static site has none, because its own check would have to wait for the grading.
    */
   const gradedNode = $derived(
-    IS_SITE && nodeOnPage.exercise ? null : files.find(({ node, error }) => node && !error)?.node,
+    newerFile || (IS_SITE && nodeOnPage.exercise) ? null : files.find(({ node, error }) => node && !error)?.node,
   );
   let seenVersions = untrack(() => (renewed?.run === run.id ? renewed.versions : ""));
   let isBusy = $state(false);
@@ -83,7 +84,7 @@
 </script>
 
 <NodeWarnings {run} />
-{#if gradedNode && !(notebookCell && newerFile)}<NextStep node={gradedNode} />{/if}
+{#if gradedNode}<NextStep node={gradedNode} />{/if}
 {#if refusal}
   <p class="banner" role="alert"><strong>This scenario cannot be run again.</strong> {refusal}</p>
 {:else if newerFile && !isBusy}

@@ -79,7 +79,7 @@
           {...link({ name: "course", node })}
           title={grade.scenarios.map(({ name, points, max }) => `${name} ${points}/${max}`).join(", ")}
         >
-          {sumOf(grade, "points")} of {sumOf(grade, "max")} points{CAVEATS[next?.kind ?? ""] ??
+          All course tests: {sumOf(grade, "points")} of {sumOf(grade, "max")} points{CAVEATS[next?.kind ?? ""] ??
             (isPending ? " (provisional)" : "")}
         </a>
       {/if}
