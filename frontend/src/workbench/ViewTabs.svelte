@@ -154,11 +154,11 @@
     .views {
       height: 31rem;
     }
+    /* The picture ends above the timeline if it can, so that both sides of a split are in sight. */
     .views:has(:global([data-picture="ring"])) {
-      height: min(36rem, 100vw + 6rem);
-    }
-    .views:has(:global([data-picture="ring"])):has(:global([data-side])) {
-      height: 44rem;
+      --above: calc(var(--status-height) + 8.25rem);
+      --legend: 2rem;
+      height: clamp(min(25rem, 100vw + 2rem), 100svh - var(--above) - var(--below) + var(--legend), 36rem);
     }
     .views:has(:global([data-picture="ring"])):has(:global([data-cells])) {
       height: calc(min(24rem, 100vw - 8rem) + 24rem);
