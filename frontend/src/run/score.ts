@@ -4,15 +4,15 @@ import type { Check, RunGrade } from "../wire";
 /** A check is "inapplicable" if it has failed because the user's action changed what it assumes. */
 export type CheckState = "pending" | "passed" | "failed" | "inapplicable";
 
-/** The sum of a grade's rows, in points. `won + lost + open` equals `max`. */
+/** The points of the checks that apply. `won + lost + open` equals `max`. */
 export interface Score {
   readonly won: number;
   readonly lost: number;
-  /** The part of `lost` that belongs to inapplicable checks. */
-  readonly inapplicable: number;
   /** The points of the pending checks. */
   readonly open: number;
   readonly max: number;
+  /** The number of checks that do not apply. They neither earn nor cost points. */
+  readonly inapplicable: number;
 }
 
 export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
@@ -38,15 +38,15 @@ export function pointsOf(check: Check): number {
 export function scoreOf(grade: RunGrade | null): Score | null {
   const checks = checksOf(grade);
   if (!checks.length) return null;
-  const sum = (points: (check: Check) => number) => checks.reduce((total, check) => total + points(check), 0);
+  const applying = checks.filter((check) => stateOf(check) !== "inapplicable");
+  const sum = (points: (check: Check) => number) => applying.reduce((total, check) => total + points(check), 0);
   const missing = (state: CheckState) => sum((check) => (stateOf(check) === state ? check.max - pointsOf(check) : 0));
-  const inapplicable = missing("inapplicable");
   return {
     won: sum(pointsOf),
-    lost: missing("failed") + inapplicable,
-    inapplicable,
+    lost: missing("failed"),
     open: missing("pending"),
     max: sum(({ max }) => max),
+    inapplicable: checks.length - applying.length,
   };
 }
 

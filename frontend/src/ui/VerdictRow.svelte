@@ -10,7 +10,6 @@
     name,
     side,
     text = "",
-    lines = state === "failed" ? 3 : 1,
     heading = false,
     compact = false,
     isNext = false,
@@ -25,8 +24,6 @@
     /** Renders the status at the right end of the row. */
     side: Snippet;
     text?: string;
-    /** The number of lines of `text` to show while the row is collapsed. */
-    lines?: number;
     /** Whether the row is marked up as a heading, so that screen readers can jump to it. */
     heading?: boolean;
     /** Whether to use less height, to fit a small panel of the dashboard. */
@@ -46,9 +43,7 @@
       <Verdict {state} {word} />
       <span class="name">{name}</span>
       {@render side()}
-      {#if text}<span class="text quiet small" style:-webkit-line-clamp={rest["aria-expanded"] ? "none" : lines}>
-          {text}
-        </span>{/if}
+      {#if text}<span class="text quiet small">{text}</span>{/if}
     </button>
   </svelte:element>
   {@render children?.()}
@@ -94,16 +89,11 @@
   .inapplicable .name {
     color: var(--quiet);
   }
-  .compact.inapplicable .text {
-    font-style: italic;
-  }
   .failed .name {
     font-weight: 600;
   }
   .text {
-    display: -webkit-box;
     grid-column: 2 / -1;
-    overflow: hidden;
-    -webkit-box-orient: vertical;
+    overflow-wrap: anywhere;
   }
 </style>

@@ -1,8 +1,8 @@
 <script lang="ts">
-  /** Shows the run's points, checks and guarantees as of the cursor. A click on a check goes to its test. */
+  /** Shows the run's points, checks, keys and guarantees as of the cursor. A click on a check goes to its test. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
-  import { plural } from "../../run/phrasing";
-  import { propertiesResult, whyCheck } from "../../run/results";
+  import { whyCheck } from "../../run/results";
+  import { OUTCOMES } from "../../run/runResult";
   import { checksOf, pointsOf, scoreOf, shortTitleOf, stateOf } from "../../run/score";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
@@ -12,6 +12,7 @@
   import type { Check } from "../../wire";
   import { destinationOf, detailsOf, noteOf, STATE_WORDS } from "./checkRows";
   import Properties from "./Properties.svelte";
+  import ResultRows from "./ResultRows.svelte";
 
   let {
     run,
@@ -32,18 +33,14 @@
     return grade?.final ? "Final" : "So far";
   });
   const isUndecided = $derived(checksOf(grade).every((check) => stateOf(check) === "pending"));
-  const guarantees = $derived.by(() => {
-    const result = propertiesResult(run.verdicts, run.exempt);
-    const damaged = run.damage.keys.size;
-    if (!result || !damaged || result.tone === "bad") return result;
-    // Guarantees can hold although keys are damaged, and "all hold" would then be a false all-clear.
-    return { tone: "bad", text: `${plural(damaged, "key")} damaged` };
-  });
   const next = $derived(checksOf(grade).find((check) => stateOf(check) === "pending"));
-  /** The points that failed checks have lost. Only these are red. */
-  const failedPoints = $derived(score ? score.lost - score.inapplicable : 0);
-  /** Full points are not green if the run has not passed, for example because keys are lost. */
-  const canPass = $derived(!run.result || run.result.outcome === "passed");
+  /** The run's result if it has not passed although no point is lost, for example because keys are lost. */
+  const otherResult = $derived.by(() => {
+    const outcome = run.result?.outcome;
+    return outcome && outcome !== "passed" && !score?.lost ? OUTCOMES[outcome] : null;
+  });
+  const isAllGood = $derived(!score?.lost && !otherResult && !run.damage.keys.size);
+  const listsGuarantees = $derived(!(compact && score && run.has.clients));
 
   /** Return whether a collapsed row has a *Why?* button. The compact panel has space for only one. */
   function offersWhy(check: Check): boolean {
@@ -78,28 +75,41 @@
   {:else}
     <div class="head">
       <p class="total" data-total>
-        {#if isUndecided}
+        {#if otherResult}
+          <b class="word {otherResult.tone}">{otherResult.word}</b>
+          {#if score.max}{score.won} of {score.max} points{/if}
+        {:else if !score.max}
+          No check applies
+        {:else if isUndecided}
           <b class="quiet">{score.max}</b> points possible
         {:else if score.open}
-          <b>{score.won}</b> points so far{#if failedPoints}, <span class="bad">{failedPoints} lost</span>{/if}
+          <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
         {:else}
-          <b class:bad={failedPoints} class:good={!score.lost && canPass}>{score.won}</b> of {score.max} points
+          <b class:bad={score.lost} class:good={isAllGood}>{score.won}</b> of {score.max} points
         {/if}
       </p>
-      <span class="columns small quiet" aria-hidden="true">
-        <span>{run.isReplay ? "tick" : "starts"}</span><span class="points">points</span>
-      </span>
+      {#if !otherResult}
+        <span class="columns small quiet" aria-hidden="true">
+          <span>{run.isReplay ? "tick" : "starts"}</span><span class="points">points</span>
+        </span>
+      {/if}
     </div>
-    <div class="share" aria-hidden="true">
-      {#each Object.entries( { won: score.won, lost: failedPoints, inapplicable: score.inapplicable, open: score.open } ) as [name, points] (name)}
+    <div class="share" class:muted={otherResult || run.damage.keys.size} aria-hidden="true">
+      {#each Object.entries({ won: score.won, lost: score.lost, open: score.open }) as [name, points] (name)}
         {#if points}<i class={name} style:flex-grow={points}></i>{/if}
       {/each}
     </div>
-    {#if !compact}<p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>{/if}
-    {#each sections as { kind, checks, total, max } (kind)}
-      {#if sections.length > 1}<h3 class="small">
-          {ASSIGNMENTS[kind]} <span class="quiet">{total} / {max}</span>
-        </h3>{/if}
+    {#if !compact}
+      <p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>
+      {#if score.inapplicable && grade.final}
+        <p class="quiet small" data-course-total>
+          The course's script also counts checks that do not apply, so it would give this run
+          {grade.mp1.total + grade.mp2.total} of {grade.mp1.max + grade.mp2.max} points.
+        </p>
+      {/if}
+    {/if}
+    {#each sections as { kind, checks } (kind)}
+      {#if sections.length > 1}<h3 class="small">{ASSIGNMENTS[kind]}</h3>{/if}
       <ul>
         {#each checks as check (check.id)}
           {@const state = stateOf(check)}
@@ -113,7 +123,6 @@
             word={STATE_WORDS[state]}
             name={shortTitleOf(check)}
             text={compact && !isExpanded ? noteOf(check, grade.tick, isNext) : details}
-            lines={state === "failed" || state === "inapplicable" ? 3 : 1}
             title={isExpanded ? null : `${details} Click to go to this test.`}
             {compact}
             aria-expanded={state === "pending" && !isExpanded ? undefined : isExpanded}
@@ -122,15 +131,19 @@
             onclick={() => select(check, isExpanded)}
           >
             {#snippet side()}
-              <span class="small side">
-                <span class:quiet={!isNext}>
-                  <span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}
+              {#if state === "inapplicable"}
+                <span class="small quiet side" aria-hidden="true">{STATE_WORDS[state]}</span>
+              {:else}
+                <span class="small side">
+                  <span class:quiet={!isNext}>
+                    <span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}
+                  </span>
+                  <span class="points">
+                    {#if state === "pending"}{check.max}<span class="visually-hidden"> points</span>
+                    {:else}<strong>{pointsOf(check)}</strong><span class="quiet">/{check.max}</span>{/if}
+                  </span>
                 </span>
-                <span class="points">
-                  {#if state === "pending"}{check.max}<span class="visually-hidden"> points</span>
-                  {:else}<strong>{pointsOf(check)}</strong><span class="quiet">/{check.max}</span>{/if}
-                </span>
-              </span>
+              {/if}
             {/snippet}
             {#if isExpanded || offersWhy(check)}
               <div class="ask">
@@ -144,12 +157,11 @@
     {/each}
   {/if}
   {#if grade && hasGuarantees && !run.isReplay}
-    {#if run.hasTest && guarantees}
-      <svelte:element this={compact ? "p" : "h2"} class:small={compact} data-guarantees>
-        Guarantees: <span class={guarantees.tone === "bad" ? "bad" : "quiet"}>{guarantees.text}</span>
-      </svelte:element>
+    <ResultRows {run} {grade} {compact} sumsUpGuarantees={!listsGuarantees} />
+    {#if listsGuarantees}
+      {#if run.hasTest}<h3 class="small">Guarantees</h3>{/if}
+      <Properties {run} {compact} />
     {/if}
-    {#if !(compact && score && run.has.clients)}<Properties {run} {compact} />{/if}
   {/if}
 </div>
 
@@ -195,7 +207,11 @@
     margin-right: 0.125rem;
     font-size: 1.625rem;
   }
-  .total b:not(.good, .bad, .quiet) {
+  .total .word {
+    font-size: 1.25rem;
+    line-height: calc(1.1 * 1.625rem);
+  }
+  .total b:not(.good, .bad, .doubtful, .quiet) {
     color: var(--text);
   }
   .side {
@@ -233,7 +249,7 @@
   .lost {
     background: var(--failed);
   }
-  .inapplicable {
+  .muted .won {
     background: var(--line-strong);
   }
   .open {

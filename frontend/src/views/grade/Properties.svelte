@@ -17,9 +17,7 @@
     exempt: ["inapplicable", "quiet"],
   } as const;
 
-  /** Return whether the faults, and not the peers, are to blame for a guarantee's violation. */
-  const isExempt = ({ name, standing, before }: PropertyRow): boolean =>
-    (standing === "violated" || before) && run.exempt.has(name);
+  const isExempt = ({ name }: PropertyRow): boolean => run.exempt.has(name);
 
   /** The guarantees about stored copies. They can hold although keys are damaged, as they skip keys without a copy. */
   const OF_COPIES = ["replicas", "convergence", "durability"];
@@ -33,7 +31,7 @@
   }
 
   function wordOf(row: PropertyRow): string {
-    if (isExempt(row)) return "violated, as expected after these faults";
+    if (isExempt(row)) return "does not apply";
     if (overlooksDamage(row)) return `except for ${plural(run.damage.keys.size, "damaged key")}`;
     return row.before ? "was violated" : statusOf(row);
   }
@@ -45,7 +43,7 @@
 
   /** Return the state of a guarantee, with the tick at which it is due or was violated. */
   function sideText(row: PropertyRow): string {
-    if (isExempt(row)) return `expected effect at ${row.changedAt - 1}`;
+    if (isExempt(row)) return wordOf(row);
     if (row.standing === "violated" || row.before) return `${row.before ? "was " : ""}violated at ${row.changedAt - 1}`;
     if (row.deadline !== null) return `due by ${row.deadline}`;
     return wordOf(row);
@@ -89,10 +87,9 @@
         name={nameOf(row)}
         text={textOf(row)}
         isNext={row === next}
-        lines={compact ? 4 : 9}
         title="{row.title}: {row.rule} {compact ? `${row.text} ` : ''}{describeDestination(row)}."
         {compact}
-        row={{ "data-property": row.name }}
+        row={{ "data-property": row.name, "data-state": ruling }}
         onclick={() => show(row)}
       >
         {#snippet side()}<span class="small {tone}" aria-hidden={row.deadline === null}>{sideText(row)}</span>{/snippet}

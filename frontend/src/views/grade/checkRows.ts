@@ -14,7 +14,6 @@ const hasStarted = ({ starts_at }: Check, ticksRun: number): boolean => (starts_
 
 /** Return the second line of a row in the compact panel, or "" if the row needs none. */
 export function noteOf(check: Check, ticksRun: number, isNext: boolean): string {
-  if (stateOf(check) === "inapplicable") return check.changed_premise;
   if (!isNext) return "";
   return hasStarted(check, ticksRun) ? "Running" : "Next";
 }

@@ -23,14 +23,8 @@
   }
 </script>
 
-{#if score}
-  <p
-    class="small"
-    class:bad={score.lost > score.inapplicable}
-    class:unneeded={isGradeInSight}
-    data-score
-    {@attach watchGrade}
-  >
+{#if score?.max}
+  <p class="small" class:bad={score.lost} class:unneeded={isGradeInSight} data-score {@attach watchGrade}>
     <b>{score.won}/{score.max}</b>
     {score.open ? "so far" : "points"}
   </p>
