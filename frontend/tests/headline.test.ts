@@ -182,7 +182,7 @@ describe("the colour and the order of headlines", () => {
     const [first] = headlines({ ...input, expected: new Set([1]) });
     expect(first).toMatchObject({
       tone: "plain",
-      text: expect.stringContaining("This is expected in the course's test."),
+      text: expect.stringContaining("The test requires that."),
     });
   });
 

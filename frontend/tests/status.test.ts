@@ -5,9 +5,9 @@ import { headlines } from "../src/run/headline";
 import { lostPoints, propertiesAt } from "../src/run/history";
 import { findResult } from "../src/run/runResult";
 import { type StatusInput, statusLines } from "../src/run/status";
-import { arrangeAnswers, describeSurvival, exemptIn, findHarmedKey } from "../src/run/survival";
+import { exemptIn, findHarmedKey } from "../src/run/survival";
 import { feedEvents } from "../src/views/events/feed";
-import type { Check, FaultAnswer, FinalHarm, PropertyChange, RunGrade, RunVerdict, ToleranceReport } from "../src/wire";
+import type { Check, FaultAnswer, PropertyChange, RunGrade, RunVerdict, ToleranceReport } from "../src/wire";
 import { problemSpans } from "../src/workbench/timeline/markSpans";
 import { mark, NO_SUBJECTS, operation, peer, snapshot } from "./fixtures";
 
@@ -90,12 +90,13 @@ describe("after a user's fault", () => {
       linesOf(gradeOf([check()], afterFault("beyond_limits")), [], {
         operations: [operation(1, { started: ended - 10, ended, outcome: "timeout" })],
       })[0];
-    expect(leadAfter(45)).toMatchObject({ tone: "doubtful", test: narration });
+    expect(leadAfter(45)).toMatchObject({ tone: "doubtful", why: "operation=1" });
     expect(leadAfter(30)).toEqual(narration);
   });
 
-  it("a bug leads, and the test follows it", () => {
-    expect(linesOf(gradeOf([check()], afterFault("broken")))[0]).toMatchObject({ tone: "bad", test: narration });
+  it("a bug of an earlier fault leads, and the test follows it", () => {
+    const lines = linesOf(gradeOf([check()], afterFault("broken", { headline: "Earlier" })));
+    expect(lines.slice(0, 2)).toMatchObject([{ tone: "bad", tolerance: "broken" }, narration!]);
   });
 
   it.each([
@@ -104,7 +105,7 @@ describe("after a user's fault", () => {
     ["broken", "bad"],
   ] as const)("damaged keys lead beside the answer %s, in the tone %s", (result, tone) => {
     expect(linesOf(gradeOf([check()], afterFault(result)), [], { damage })[0]).toEqual({
-      ...{ text: "2 of 9 keys are on no running peer.", key: "a", tone, test: narration },
+      ...{ text: "2 of 9 keys are on no running peer.", key: "a", tone },
     });
   });
 
@@ -116,9 +117,10 @@ describe("after a user's fault", () => {
 
   it("a test that does not apply or has failed is still named", () => {
     expect(linesOf(gradeOf([GREY], afterFault("survived")))[0]).toMatchObject({ text: narration!.text, tone: "plain" });
-    expect(linesOf(gradeOf([RED], afterFault("survived")))[0]).toMatchObject({
-      ...{ tone: "bad", why: "check=read.1", test: { text: narration!.text } },
-    });
+    expect(linesOf(gradeOf([RED], afterFault("survived"))).slice(0, 2)).toMatchObject([
+      { tone: "bad", why: "check=read.1" },
+      { text: narration!.text, isTest: true },
+    ]);
   });
 
   it("a crash of the user in the tick of the test is not called part of the test", () => {
@@ -131,11 +133,6 @@ describe("after a user's fault", () => {
     const grade = gradeOf([check({ passed: true, points: 9, result_at: 47 })], afterFault("beyond_limits"));
     expect(tonesOf(grade)).toContain("good");
     expect(JSON.stringify(linesOf(grade, [], { damage }))).not.toMatch(/passed/i);
-  });
-
-  it("the answer shows the progress of the recovery", () => {
-    const recovering = { ...answer("unchecked"), is_recovering: true };
-    expect(describeSurvival(recovering, [], linesOf(gradeOf([]))).detail).toContain("1 of 2");
   });
 
   it("a grey check and an exempt property make nothing red, and do not pause the run", () => {
@@ -186,6 +183,8 @@ describe("at the end of a run", () => {
 
   it("the name of the tested code is set apart from the other parts", () => {
     expect(resultOf({})).toMatchObject({ tested: TESTED, parts: ["Part.", "Note."] });
+    const answers = [{ ...WORDS, label: "" as const, detail: "Your file a.py survived.", parts: [TESTED] }];
+    expect(resultOf({ answers })).toMatchObject({ tested: "", parts: [TESTED] });
   });
 
   it.each([
@@ -210,19 +209,9 @@ describe("at the end of a run", () => {
     expect(resultOf({ cause: "survived", tolerance: report("survived") })).not.toHaveProperty("tick");
   });
 
-  it("a guarantee that fails the run is not exempt", () => {
-    const harms = [{ kind: "wrong-answer", guarantee: "consistency" } as FinalHarm];
-    const ending = { faults: "", harms, doubts: [], evidence: "" };
-    const tolerance = report("beyond_limits", { exempt: ["accuracy", "consistency"], ending });
-    expect(exemptIn(ended({ cause: "wrong-answer", check: RED, tolerance }))).toEqual(["accuracy"]);
-    const asked = check({ guarantee: "accuracy" });
-    expect(exemptIn(ended({ cause: "guarantee", check: asked, tolerance }))).toEqual(["consistency"]);
-    expect(exemptIn(ended({ outcome: "undecided", check: asked, tolerance }))).toEqual(tolerance.exempt);
+  it("the server says which guarantees do not apply, unless an earlier release has graded the run", () => {
+    const tolerance = report("beyond_limits", { exempt: ["accuracy", "consistency"] });
+    expect(exemptIn(ended({ inapplicable: ["accuracy"], tolerance }))).toEqual(["accuracy"]);
+    expect(exemptIn(ended({ inapplicable: null, tolerance }))).toEqual(tolerance.exempt);
   });
-});
-
-it("the newest answer gets the card, and the worst earlier one is named", () => {
-  const results = ["survived", "broken", "beyond_limits", "survived", "unchecked"] as const;
-  const { cards, named, others } = arrangeAnswers(results.map(answer), 1);
-  expect([cards, named, others].map((place) => place.map(({ began }) => began))).toEqual([[4], [1], [2, 3, 0]]);
 });

@@ -45,7 +45,7 @@ export interface HeadlineInput {
   readonly lacking?: readonly string[] | undefined;
   /** Whether the run is a test of the course, and all faults so far belong to that test. */
   readonly isScripted?: boolean;
-  /** Whether the status bar narrates a test of the course. The answer for a user's fault then reports its recovery. */
+  /** Whether the banner narrates a test of the course. The answer for a user's fault then reports its recovery. */
   readonly isNarrated?: boolean;
   /** The names of the violated properties for which the peers are not to blame. They are never "bad". */
   readonly exempt?: ReadonlySet<string>;
@@ -55,8 +55,8 @@ export interface Headline {
   readonly text: string;
   /** A second line in smaller type, such as the evidence for `text`. */
   readonly detail?: string;
-  /** The line on the course's test, if this headline has taken its place. */
-  readonly test?: Headline;
+  /** Whether the headline says how far the course's test is. */
+  readonly isTest?: boolean;
   /** A shorter text, for narrow spaces or pages that show the full text elsewhere. It may be empty. */
   readonly brief?: string;
   /** "bad" is drawn in red, and is only for a failed check or guarantee. A fault or a timeout alone is "doubtful". */
@@ -78,6 +78,9 @@ export interface Headline {
 }
 
 export const isTrouble = ({ tone }: Headline): boolean => tone === "bad" || tone === "doubtful";
+
+/** Return whether the headline reports an exception in the user's code. */
+export const isError = ({ covers = [] }: Headline): boolean => covers.includes("code");
 
 /** A failed operation or a false removal counts as recent for this many ticks. */
 const RECENT_TICKS = 10;
@@ -111,7 +114,7 @@ export function headlines(input: HeadlineInput): Headline[] {
   const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);
   const expected = describeUnanswered(input.operations.filter(isExpected)).map((headline): Headline => ({
     ...headline,
-    text: `${headline.text} This is expected in the course's test.`,
+    text: `${headline.text} The test requires that.`,
     tone: "plain",
   }));
   const moreTime = rows.get("progress")?.moreTime;

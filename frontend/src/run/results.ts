@@ -1,7 +1,6 @@
-/** Summarises a run's grade in headlines: its points, and the status of its properties. */
+/** Summarises the course's checks of a run in headlines. */
 import type { Check, OperationView, RunGrade, RunInfo } from "../wire";
 import type { Headline } from "./headline";
-import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
 import { type CheckState, checksOf, scoreOf, stateOf } from "./score";
 
@@ -18,24 +17,6 @@ export function expectedFailures(operations: readonly OperationView[], grade: Ru
   const wanted = new Set(checksOf(grade).flatMap(({ expected_failures }) => expected_failures));
   const failed = operations.filter((operation) => wanted.has(operation.transaction) && hasFailed(operation));
   return new Set(failed.map(({ transaction }) => transaction));
-}
-
-const isViolated = ({ standing, before }: PropertyRow): boolean => standing === "violated" || before;
-
-const isUndecided = ({ standing, isUntested }: PropertyRow): boolean => standing === "open" && !isUntested;
-
-/** Summarise all properties in a few words, such as "2 violated" or "all hold". Returns null if there are none. */
-export function propertiesResult(rows: readonly PropertyRow[], exempt?: ReadonlySet<string>): Headline | null {
-  const [violated, open] = [rows.filter(isViolated), rows.filter(isUndecided)];
-  const blamed = violated.filter(({ name }) => !exempt?.has(name));
-  if (blamed.length) return { text: `${blamed.length} violated`, tone: "bad" };
-  if (violated.length) return { text: `${violated.length} not promised here`, tone: "plain" };
-  const outside = open.find(({ name }) => name === "assumptions");
-  if (outside) return { text: "outside the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
-  if (open.length) return { text: `${open.length} not decided yet`, tone: "doubtful" };
-  const untested = rows.filter(({ isUntested }) => isUntested).length;
-  if (untested) return { text: `${untested} not checked, ${rows.length - untested} hold`, tone: "plain" };
-  return rows.length ? { text: "all hold", tone: "good" } : null;
 }
 
 export const whyCheck = ({ id }: Check): string => `check=${id}`;
@@ -72,9 +53,10 @@ export function nameOfCode(info: RunInfo | null): string {
 export function passedChecks(grade: RunGrade | null, subject = ""): Headline | null {
   const score = scoreOf(grade);
   // A provisional result can still change.
-  if (!score || score.won < score.max || checksOf(grade).some(({ passed }) => passed === null)) return null;
+  if (!score || score.won < score.max || score.inapplicable || checksOf(grade).some(({ passed }) => passed === null))
+    return null;
   const passed = subject ? `${subject} has passed all checks` : "All checks have passed";
-  return { text: `${passed}.`, tone: "good" };
+  return { text: `${passed}${grade!.final ? "" : " so far"}.`, tone: "good" };
 }
 
 /** Return the headline for a finished run without a result. A replayed log never gets one, as it has only points. */

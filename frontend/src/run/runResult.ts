@@ -26,6 +26,8 @@ export interface RunResult extends Headline {
   readonly advice: string;
   /** The sentence that names the tested code. It is empty if `detail` names the code. */
   readonly tested: string;
+  /** Whether `detail` reports an error in the user's code or its build. */
+  readonly isError: boolean;
   /** The remaining lines of the result. */
   readonly parts: readonly string[];
 }
@@ -54,7 +56,8 @@ export function findResult(
   const { outcome, subject } = verdict;
   const { headline, brief, detail, advice, parts } = wordsOf(verdict, grade.note);
   // The built-in store passes every test, so a result without the name of its code could be taken for the user's.
-  const tested = parts.findLast((part) => subject && part.includes(subject.text)) ?? "";
+  const namesCode = (text: string) => subject !== null && text.toLowerCase().includes(subject.text.toLowerCase());
+  const tested = namesCode(detail) ? "" : (parts.findLast(namesCode) ?? "");
   return {
     ...findLinks(verdict, rows, lines),
     outcome,
@@ -64,6 +67,7 @@ export function findResult(
     detail,
     advice,
     tested,
+    isError: verdict.cause === "code" || verdict.cause === "build",
     parts: parts.filter((part) => part !== tested),
   };
 }

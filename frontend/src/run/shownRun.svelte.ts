@@ -204,7 +204,7 @@ export abstract class ShownRun extends Cursor {
     const hasDoubtfulPoints = this.hasObstacle && this.isGraded && result?.outcome === "passed";
     return hasDoubtfulPoints ? { ...result, advice: UNCONFIRMED_POINTS } : result;
   });
-  /** The lines of the status bar, with the leading line first. */
+  /** The status lines for the banner, with the leading line first. */
   readonly status: readonly Headline[] = $derived.by(() => {
     const { shown, operations, headlines, damage, grade, result, hasEnded, hasObstacle } = this;
     if (!shown) return [];
@@ -213,11 +213,6 @@ export abstract class ShownRun extends Cursor {
     const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
     const rows = this.verdicts;
     return statusLines({ shown, operations, rows, headlines, damage, grade, result, hasEnded, subject, hasObstacle });
-  });
-  /** Whether the verdict at the cursor says that the run has passed. */
-  readonly hasPassed = $derived.by(() => {
-    if (this.status[0]?.tone !== "good") return false;
-    return this.hasEnded || Boolean(passedChecks(this.grade));
   });
   /** The operation to draw on the ring. It is in progress at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
@@ -252,11 +247,11 @@ export abstract class ShownRun extends Cursor {
   });
   /** A suggestion for making this run fail. It is null if the run has not passed, or if there is nothing to suggest. */
   readonly challenge = $derived.by(() => {
-    const hasGoodVerdict = this.isOver && this.grade?.verdict && this.grade.verdict.outcome !== "failed";
-    const isSuccessful = this.hasPassed || (hasGoodVerdict && !this.status.some(({ tone }) => tone === "bad"));
-    const hasSurvived = !this.tolerance || (this.tolerance.result === "survived" && !scoreOf(this.grade)?.lost);
-    if (!isSuccessful || !hasSurvived || !this.isSimulated) return null;
-    return challengeOf(this.info!, this.operations, this.grade!);
+    if (!this.isSimulated || this.status.some(({ tone }) => tone === "bad")) return null;
+    const hasSurvived = !this.tolerance || this.tolerance.result === "survived";
+    const hasPassedSoFar = hasSurvived && this.status[0]?.tone === "good" && passedChecks(this.grade) !== null;
+    const hasPassed = this.hasEnded ? this.result?.outcome === "passed" : hasPassedSoFar;
+    return hasPassed ? challengeOf(this.info!, this.shown!, this.followedKey) : null;
   });
 
   /** The selection before a peer was selected. It is restored after an action, so the user sees the key again. */

@@ -6,13 +6,14 @@
 import type { FaultAnswer, OperationView, RunGrade, ToleranceReport } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
+import { capitalize } from "./phrasing";
 import { whyOperation, whyViolated } from "./questions";
 
 type Answer = ToleranceReport | FaultAnswer;
 type Evidence = Pick<Answer, "guarantee" | "transaction" | "tick" | "key">;
 export type EvidenceLinks = Pick<Headline, "why" | "tick" | "key" | "peer">;
 
-export const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
+const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
   survived: "good",
   beyond_limits: "doubtful",
   broken: "bad",
@@ -23,13 +24,9 @@ export const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
 export const reportIn = (grade: RunGrade | null): ToleranceReport | null =>
   grade?.tolerance ?? grade?.verdict?.tolerance ?? null;
 
-/** Return the names of the violated properties for which the peers are not to blame, and which do not fail the run. */
+/** Return the names of the guarantees that do not apply under the run's faults. */
 export function exemptIn(grade: RunGrade | null): readonly string[] {
-  const exempt = reportIn(grade)?.exempt ?? [];
-  if (grade?.verdict?.outcome !== "failed") return exempt;
-  const { cause, check, tolerance } = grade.verdict;
-  const harm = tolerance?.ending?.harms.find(({ kind }) => kind === cause);
-  return exempt.filter((name) => name !== check?.guarantee && name !== harm?.guarantee);
+  return grade?.verdict?.inapplicable ?? reportIn(grade)?.exempt ?? [];
 }
 
 /** Return the key whose harm `report` describes, so that the ring can show it. It is null after a later operation. */
@@ -57,37 +54,15 @@ export function linksToEvidence(
   return { tick: tick ?? undefined, key, peer, ...(why && { why }) };
 }
 
-/** Return the headline for `answer`. During the recovery, it also shows the progress that `lines` report. */
+/** Return the headline for `answer`. For `lines`, see `linksToEvidence`. */
 export function describeSurvival(answer: Answer, rows: readonly PropertyRow[], lines: readonly Headline[]): Headline {
-  const { result, headline, evidence, guarantee, is_recovering } = answer;
-  const progress = is_recovering && lines.find(({ isProgress }) => isProgress);
+  const { result, headline, evidence, guarantee } = answer;
   return {
-    text: `${headline}:`,
-    detail: progress ? `${evidence} ${progress.text}` : evidence,
+    text: `${headline}.`,
+    detail: capitalize(evidence),
     tone: TONES[result],
     tolerance: result,
     covers: [guarantee],
     ...linksToEvidence(answer, rows, lines),
   };
-}
-
-const WORST_FIRST: readonly Answer["result"][] = ["broken", "beyond_limits", "unchecked", "survived"];
-/** The status bar has room for this many short lines on earlier faults. */
-const MAX_EARLIER_LINES = 2;
-
-/**
- * Share out `answers` among the places in the status bar.
- *
- * The newest `cardCount` answers get `cards`. Of the earlier ones, the worst are `named`, and the `others` are counted.
- */
-export function arrangeAnswers(
-  answers: readonly FaultAnswer[],
-  cardCount: number,
-): Record<"cards" | "named" | "others", FaultAnswer[]> {
-  const cards = answers.slice(-cardCount);
-  const earlier = answers.slice(0, -cardCount);
-  if (earlier.length <= MAX_EARLIER_LINES) return { cards, named: earlier, others: [] };
-  const rankOf = ({ result }: FaultAnswer) => WORST_FIRST.indexOf(result);
-  const ranked = earlier.toReversed().sort((a, b) => rankOf(a) - rankOf(b));
-  return { cards, named: ranked.slice(0, MAX_EARLIER_LINES - 1), others: ranked.slice(MAX_EARLIER_LINES - 1) };
 }

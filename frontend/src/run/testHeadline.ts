@@ -27,17 +27,18 @@ export function describeCurrentTest(
       text: `The first test starts at tick ${Math.min(...starts)}.`,
       detail: "Until then, the peers join and get ready.",
       tone: "plain",
+      isTest: true,
     };
   const numbers = joinWords(current.map((test) => tests.indexOf(test) + 1));
   const titles = current.map((test) => `${shortTitleOf(test)}.`).join(" ");
   const text = `${current.length > 1 ? "Tests" : "Test"} ${numbers} of ${tests.length}: ${titles}`;
   const crashed = listCrashedByTest(start, shown.peers, grade!);
   const state = describeUnlessPassed(current);
-  if (state) return { text, detail: describeCrash(crashed) + state, tone: "plain" };
+  if (state) return { text, detail: describeCrash(crashed) + state, tone: "plain", isTest: true };
   const tested = operations.filter(
     ({ kind, started, ended }) => started === start && ended !== null && current[0]!.id.startsWith(`${kind}.`),
   );
-  return { text, tone: "good", ...describeSuccess(current, tested, crashed) };
+  return { text, tone: "good", isTest: true, ...describeSuccess(current, tested, crashed) };
 }
 
 /** Return the peers that the test has crashed at its `start`. A user's fault in that tick makes them unknown. */
@@ -78,6 +79,6 @@ function describeSuccess(
       `the ${operation.kind} of ${operation.key} ${OUTCOME_WORDS[endingOf(operation)].past} at tick ${operation.ended}`,
   );
   if (crashed.length) endings.unshift(`the test crashed ${namePeers(crashed.map(({ peer }) => peer))}`);
-  const aside = tested.some(hasFailed) ? " This is expected in the course's test." : "";
+  const aside = tested.some(hasFailed) ? " The test requires that." : "";
   return { detail: `Passed: ${endings.join(", and ")}.${aside}`, why: whyOperation(tested[0]!.transaction) };
 }

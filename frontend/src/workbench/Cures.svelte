@@ -2,7 +2,7 @@
   /**
    * Buttons for the suggested fixes (`cures`) of a store that is blocked and waits for the user.
    *
-   * A fix that can lose data first shows its risk, and needs a second click as confirmation.
+   * A fix that can lose data first shows its risk, and needs a confirmation.
    */
   import type { Run } from "../run/run.svelte";
   import type { Cure } from "../wire";
@@ -13,48 +13,59 @@
   let lineToConfirm: string | null = $state(null);
   const risky = $derived(cures.find(({ line }) => line === lineToConfirm));
 
-  function choose({ line, lines, risk }: Cure) {
-    lineToConfirm = risk && lineToConfirm !== line ? line : null;
-    if (lineToConfirm !== null) return;
+  function choose(cure: Cure) {
+    if (cure.risk) lineToConfirm = cure === risky ? null : cure.line;
+    else apply(cure);
+  }
+
+  function apply({ lines }: Cure) {
+    lineToConfirm = null;
     // A story may suggest the same actions one at a time. Remove those suggestions, since they are no longer needed.
     run.focus.suggestions = run.focus.suggestions.filter((suggestion) => !cures[0]!.lines.includes(suggestion.line));
     void run.act(lines);
   }
 </script>
 
-<div class="row cures" data-cures>
-  {#if risky}<span role="alert">{risky.risk}</span>{/if}
-  {#each risky ? [risky] : cures as cure (cure.line)}
+<div class="cures" data-cures>
+  {#each cures as cure (cure.line)}
     <button
       class="small"
       class:primary={!cure.risk}
       title={cure.lines.map((line) => `AT ${run.cursor} ${line}`).join("\n")}
+      aria-expanded={cure.risk ? cure === risky : undefined}
       onclick={(event) => !isRepeatedClick(event) && choose(cure)}
     >
-      {risky ? "Continue anyway" : cure.title}
+      {cure.title}
     </button>
   {/each}
-  {#if risky}<button class="small" onclick={() => (lineToConfirm = null)}>Cancel</button>{/if}
+  {#if risky}
+    <div class="raised row confirmation">
+      <p role="alert">{risky.risk}</p>
+      <button class="small" onclick={(event) => !isRepeatedClick(event) && apply(risky)}>Continue anyway</button>
+      <button class="small" onclick={() => (lineToConfirm = null)}>Cancel</button>
+    </div>
+  {/if}
 </div>
 
 <style>
   .cures {
-    --gap: 0.25rem 0.5rem;
+    display: flex;
+    gap: 0.25rem;
   }
-  /* Stacked buttons leave more width for the headline. */
-  @media (min-width: 761px) and (max-width: 1200px) {
-    .cures:not(:has([role="alert"])) {
-      display: grid;
-      gap: 0.125rem;
-    }
-    button {
-      min-height: 1.5rem;
-      padding-block: 0;
-    }
-    button:only-child {
-      max-width: 11rem;
-      line-height: 1.2;
-      white-space: normal;
-    }
+  .cures > button {
+    min-height: 1.625rem;
+    padding-block: 0;
+    line-height: 1.1;
+    white-space: normal;
+  }
+  /* The question opens below the banner, which keeps its height. */
+  .confirmation {
+    position: absolute;
+    inset: 100% 0.5rem auto auto;
+    max-width: min(28rem, 100% - 1rem);
+    padding: 0.75rem;
+  }
+  p {
+    flex-basis: 100%;
   }
 </style>
