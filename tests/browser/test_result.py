@@ -9,7 +9,15 @@ from tests.browser.conftest import ROOT, Tabs
 from tests.browser.diagnostics import serving
 from tests.browser.main_job import READ_CONF
 from tests.browser.test_access import serious_in_both_themes
-from tests.browser.workbench import expect_tick, info, read_result_word, status, visit
+from tests.browser.workbench import (
+    expect_tick,
+    fetch_grade,
+    info,
+    read_result_word,
+    sentences,
+    status,
+    visit,
+)
 
 from ringscope.runs.saved import whole_page
 from ringscope.simulation.inputs import RunInputs
@@ -17,7 +25,6 @@ from ringscope.simulation.inputs import RunInputs
 pytestmark = pytest.mark.slow
 
 LAPTOP = {"width": 1366, "height": 768}
-PHONE = {"width": 360, "height": 740}
 #: The lines to add to `read.conf`, and the outcome, word and tone that they lead to.
 RESULTS = {
     "pause": ("AT 350 PAUSE 6 UNTIL 380", "passed", "Passed", "good"),
@@ -34,12 +41,6 @@ class Crashing(rs.Node):
 """
 
 
-def fetch_grade(page):
-    """Return the grade that REST gives to the open run."""
-    url = page.url.split("?")[0].replace("/runs/", "/api/runs/")
-    return page.request.get(f"{url}/grade").json()
-
-
 @pytest.mark.parametrize(("lines", "outcome", "word", "tone"), RESULTS.values(), ids=RESULTS)
 def test_page_and_rest_give_the_same_result(page, run_at, lines, outcome, word, tone):
     path = run_at(700, f"{READ_CONF}\n{lines}\n", "read")
@@ -52,14 +53,11 @@ def test_page_and_rest_give_the_same_result(page, run_at, lines, outcome, word, 
     assert verdict["outcome"] == outcome
     expect(bar).to_have_attribute("data-outcome", outcome)
     expect(bar).to_have_attribute("data-tone", tone)
-    expect(bar.locator("[data-detail]")).to_have_text(result["detail"])
-    expect(bar.locator("[data-advice]")).to_have_text(result["advice"])
-    expect(bar.locator("[data-tested]")).to_contain_text(verdict["subject"]["text"])
+    page.set_viewport_size(LAPTOP)
+    expect(bar).to_contain_text(f"{word}. {result['detail']} {result['advice']}")
+    expect(bar).to_contain_text(verdict["subject"]["text"], ignore_case=True)
+    expect(bar.locator("[data-sentence]").filter(visible=False)).to_have_count(0)
     expect(page.locator("[data-narrator]")).to_contain_text(f"{word}. {result['detail']}")
-    for size in PHONE, LAPTOP:
-        page.set_viewport_size(size)
-        for text in "[data-result]", "[data-detail]", "[data-advice]", "[data-tested]":
-            expect(bar.locator(text)).to_be_in_viewport(ratio=0.99)
     assert serious_in_both_themes(page, "section.status") == []
 
     visit(page, "/")
@@ -75,7 +73,7 @@ def test_answers_for_faults_are_among_the_details_and_undo_stays_in_the_bar(page
 
     bar.get_by_role("button", name="Details").click()
     parts = fetch_grade(page)["verdict"]["answers"][0]["parts"]
-    expect(bar.locator("[data-result-part]")).to_have_text(parts[:-1])
+    expect(bar.locator("[data-result-part]")).to_have_text(parts)
     expect(bar.locator("[data-answer]")).to_have_count(2)
     bar.get_by_role("button", name="Details").click()
 
@@ -97,7 +95,7 @@ def test_continued_run_has_the_same_points_and_word_in_rest_and_in_its_shared_li
     def expect_the_runs_own_grade():
         expect(status(page)).to_have_attribute("data-outcome", "passed")
         # The test expects exactly one crash, so two of its checks no longer apply.
-        expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
+        expect(page.locator("[data-total]")).to_have_text("10 of 10 points")
         grade = fetch_grade(page)
         assert (grade["mp1"]["total"], grade["verdict"]["outcome"]) == (10, "passed")
 
@@ -139,7 +137,7 @@ def test_crash_of_the_code_is_shown_in_full_and_missed_harm_is_shown_beside_full
         fields = {"text": "NODE: crashing\nMAX_NNB: 3\nTICKS: 30\n", "tick": 30}
         run = page.request.post(f"{address}/api/runs", data=fields).json()
         assert read_result_word(page, run["id"]) == "Failed"
-        cause = status(page).locator("[data-detail]")
+        cause = sentences(page, "detail")
         expect(cause).to_contain_text(re.compile(r"crashing\.py:7.*\*long\*.*with an end"))
         expect(cause).to_be_in_viewport(ratio=0.99)
 

@@ -21,19 +21,24 @@ def visit(page: Page, path: str) -> None:
 
 
 def status(page: Page) -> Locator:
-    """Return the headlines."""
+    """Return the banner."""
     return page.get_by_role("region", name="Status")
 
 
+def sentences(page: Page, role: str) -> Locator:
+    """Return the banner's sentences that have a role: lead, detail, advice, tested or test."""
+    return status(page).locator(f"[data-sentence={role}]")
+
+
 def read_result_word(page: Page, run_id: str) -> str:
-    """Open a finished run, and return the word that its status bar begins with.
+    """Open a finished run, and return the word that its banner begins with.
 
     For a result, that is "Passed", "Failed" or "Not decided". `page` must already show any path of
     the run's server, as the fixture `page` does.
     """
     visit(page, f"/runs/{run_id}")
     expect(status(page)).to_have_attribute("data-outcome", re.compile("."))
-    first_line = status(page).locator("[data-result], .text").first.inner_text()
+    first_line = sentences(page, "lead").first.inner_text()
     return re.findall(r"Not decided|\w+", first_line)[0]
 
 
@@ -121,6 +126,12 @@ def expect_state(page: Page, word: str) -> None:
 def info(page: Page) -> Any:
     """Return what the server knows of the open run."""
     return page.request.get(page.url.split("?")[0].replace("/runs/", "/api/runs/")).json()
+
+
+def fetch_grade(page: Page) -> Any:
+    """Return the grade that REST gives to the open run."""
+    url = page.url.split("?")[0].replace("/runs/", "/api/runs/")
+    return page.request.get(f"{url}/grade").json()
 
 
 def injected(page: Page) -> list[str]:

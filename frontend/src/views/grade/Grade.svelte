@@ -64,7 +64,7 @@
   }
 </script>
 
-<div class="grade stack" class:compact>
+<div class="grade stack" class:compact data-grade-tick={grade?.tick}>
   {#if !grade}
     <div class="skeleton" aria-hidden="true"></div>
     <p class="visually-hidden">Loading the grade…</p>
