@@ -2,16 +2,19 @@
 
 import json
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from queue import Queue
 from typing import Any
 
+import engineio
 import msgspec
 import pytest
 import requests
 import socketio
+from engineio.packet import MESSAGE, Packet
 from engineio.socket import Socket
 from flask_socketio import SocketIOTestClient
 from tests.server.conftest import PATIENCE, SMALL, Server, application, serving
@@ -34,11 +37,26 @@ from ringscope.server.wire.runs import SERVER_EVENTS, Frame
 from ringscope.simulation.inputs import RunInputs
 
 
+class OrderedConnection(engineio.Client):
+    """Handles messages in the order of their arrival, as a browser does.
+
+    The library's client starts a thread for each message, so a message can overtake an earlier one.
+    """
+
+    def _trigger_event(self, event: str, *arguments: Any, **options: Any) -> Any:
+        return super()._trigger_event(event, *arguments, **options | {"run_async": False})
+
+
+class OrderedClient(socketio.Client):
+    def _engineio_client_class(self) -> type[engineio.Client]:
+        return OrderedConnection
+
+
 class Viewer:
     """A page: sends commands, and collects the messages of the server."""
 
     def __init__(self, url: str, token: str | None = None) -> None:
-        self.client = socketio.Client(reconnection=False, request_timeout=PATIENCE)
+        self.client = OrderedClient(reconnection=False, request_timeout=PATIENCE)
         self.received: dict[str, Queue[Any]] = {name: Queue() for name in SERVER_EVENTS}
         for name, queue in self.received.items():
             self.client.on(name, queue.put)
@@ -99,6 +117,21 @@ def test_a_viewer_follows_a_run_to_its_end(server: Server, viewer: Viewer) -> No
     while not grades[-1]["final"]:
         grades.append(viewer.receive("grade"))
     assert grades[-1]["mp2"]["total"] == 3
+
+
+def test_a_viewer_keeps_the_order_of_messages_if_later_threads_run_first(
+    viewer: Viewer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    connection = viewer.client.eio
+    threads: list[Callable[[], object]] = []
+    monkeypatch.setattr(
+        connection, "start_background_task", lambda *call: threads.append(partial(*call))
+    )
+    for state in "running", "finished":
+        connection._receive_packet(Packet(MESSAGE, "2" + json.dumps(["run", state])))
+    for run_thread in reversed(threads):
+        run_thread()
+    assert [viewer.receive("run"), viewer.receive("run")] == ["running", "finished"]
 
 
 def test_two_viewers_see_the_same_state(server: Server, viewer: Viewer) -> None:
