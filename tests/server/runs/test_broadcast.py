@@ -277,6 +277,28 @@ def test_a_new_viewer_gets_the_unchanged_grade_at_once(setup: Setup) -> None:
         assert len(setup.sender.grades(client)) == 1
 
 
+def test_a_viewer_that_arrives_while_the_grade_is_computed_gets_it(
+    setup: Setup, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    setup.session.step(50)  # The group is complete, so another tick does not change the grade.
+    setup.broadcast.watch("ann", "run")
+    setup.broadcast.send_frame("run")
+    setup.session.step()
+    setup.broadcast.run_changed(setup.session)
+    grade_so_far = setup.session.grade_so_far
+
+    def grade_in_worker() -> RunGrade:
+        # Other requests run while the server waits for the worker process of a large run.
+        setup.broadcast.watch("bob", "run")
+        return grade_so_far()
+
+    with monkeypatch.context() as patch:
+        patch.setattr(setup.session, "grade_so_far", grade_in_worker)
+        setup.broadcast.send_frame("run")
+    setup.broadcast.send_frame("run")
+    assert len(setup.sender.grades("bob")) == 1
+
+
 def test_a_running_run_sends_a_changed_grade_at_most_once_a_second(
     setup: Setup, time: VirtualTime
 ) -> None:

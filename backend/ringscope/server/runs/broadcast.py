@@ -221,6 +221,8 @@ class Broadcaster:
         last = viewers.grade
         if last is None or last.tick != run.tick or last.audit_progress is not None:
             grade = run.grade() if isinstance(run, ReplayedLog) else run.grade_so_far()
+            # A new viewer may have cleared the grade while we waited for a worker process.
+            last = viewers.grade
             viewers.grade = grade
             if last is None or replace(last, tick=grade.tick, note=grade.note) != grade:
                 self._send_all(run.id, "grade", lambda: grade)
