@@ -494,7 +494,7 @@ def test_an_answer_says_yet_only_if_waiting_can_change_it(tick, audit, words):
         ([status(50, "code")], OnRing, "a bug under any faults"),
         ([status(50, "invariant")], OnRing, "the faults do not explain it"),
         ([*TWO_DOWN, timeout(50)], OnRing, "A bug is not excluded"),
-        ([*TWO_DOWN, timeout(50)], None, "This is expected"),
+        ([*TWO_DOWN, timeout(50)], None, "This is not a bug"),
         ([timeout(50)], None, "allowed so soon after a fault"),
         ([timeout(50)], OnRing, "This may be a bug"),
     ],

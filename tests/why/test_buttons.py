@@ -78,10 +78,10 @@ def test_read_that_should_fail_in_a_partition_is_explained_by_the_new_replica():
     told = explain_check(inputs, "read.3.1", 320)
     assert told.headline == (
         "You split the network, so peer 6 took over the key, and the read still had a quorum, "
-        "although the test expects it to fail."
+        "although the test requires it to fail."
     )
     assert "tick  183  Peer 6 stored 'value96' for key banut." in repr(told)
-    assert told.steps[-1].text.startswith("The read succeeded, but the test expects it to fail.")
+    assert told.steps[-1].text.startswith("The read succeeded, but the test requires it to fail.")
 
 
 @pytest.mark.slow

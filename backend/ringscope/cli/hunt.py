@@ -87,8 +87,8 @@ def _quiet_scenario() -> "list[Scenario]":
     "--promise",
     metavar="A,B,...",
     help=(
-        "Report all violations of these properties. Normally, the search ignores violations that "
-        "are exempt."
+        "Report all violations of these properties. Normally, the search ignores a property that "
+        "does not apply under the faults of a run."
     ),
 )
 @click.option(

@@ -315,7 +315,7 @@ def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:
         limits = f"The settings are beyond the limits, because {harm.limit}."
         action = "use the default settings"
     if is_correct_store(subject):
-        return f"{limits} This is expected, so no code has to change. To get a pass, {action}."
+        return f"{limits} So no code has to change. To get a pass, {action}."
     if harm.kind == "lists" and subject.kind == "user":
         return (
             f"{limits} The assignment does not require this, so you need not handle it. To test "
@@ -339,9 +339,11 @@ def _advise_on_guarantee(check: Check, facts: RunFacts) -> str:
     if not is_exempt:
         return _ASK_WHY
     if facts.requires_all:
+        conditions = "under these faults" if facts.ending.faults else "with these settings"
         return (
-            "The faults can explain this, so the code may be right. It counts because --properties "
-            "asks for every guarantee. For the result without that, use `ringscope grade`."
+            f"{capitalize(check.guarantee)} does not apply {conditions}, so the code may be right. "
+            "It counts only because --properties asks for every guarantee. For the result without "
+            "that, use `ringscope grade`."
         )
     if not facts.ending.faults:
         return "The settings can explain this. To get a pass, use the default settings."

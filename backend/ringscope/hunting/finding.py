@@ -85,7 +85,10 @@ def make_finding(
     advice += describe_needs(scenario, needs)
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
     verdict = broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}"
-    excuse = f"No guarantee applies in this situation: {broken.excuse}" if broken.excuse else ""
+    excuse = ""
+    if broken.excuse:
+        name = broken.property.capitalize()
+        excuse = f"{name} does not apply under these faults. {broken.excuse}"
     notes = Remarks() if caveat else profile.explain(seed, broken)
     lines = scenario.text.splitlines()
     settings = "".join(f"{line}\n" for line in lines if not line.startswith("AT "))

@@ -406,10 +406,10 @@ class Run:
         return with_summary(table_of(PropertySummary, properties), summarize)
 
     def _summarize_properties(self, properties: Sequence[PropertySummary]) -> Summary:
-        from ringscope.notebook.summaries import summarize_property_results
+        from ringscope.notebook.summaries import list_inapplicable, summarize_property_results
 
-        tolerance = self.verdict.tolerance
-        return summarize_property_results(properties, tolerance.exempt if tolerance else ())
+        inapplicable = list_inapplicable(self.scenario, self.verdict)
+        return summarize_property_results(properties, inapplicable)
 
     @property
     def grade(self) -> Any:

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Sequence
 
+from ringscope.course._result import list_failing_harm
 from ringscope.course._result_text import WORDS, ResultLine, describe_check, describe_result
 from ringscope.course._subject import describe_tested
 from ringscope.course.official import grading_note
@@ -15,6 +16,7 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.summary import Summary
 
+_DOES_NOT_APPLY = "does not apply"
 #: The word for each value of `Check.passed`. Capitals make a failure easy to find without colour.
 _RESULTS = {True: "passed", False: "FAILED", None: "not decided"}
 #: A result's cause and advice stay directly below its headline.
@@ -84,10 +86,26 @@ def _scenario_row(name: str, reports: Sequence[Report]) -> tuple[str, ...]:
     return name, _points_of(all_checks(worst)) or "none", word, "\n".join(reasons)
 
 
+def list_inapplicable(scenario: Scenario, verdict: RunVerdict) -> list[str]:
+    """Return the names of the violated guarantees that do not apply in a run of `scenario`.
+
+    A guarantee that fails the run is not among them, even if the faults explain its violation.
+    """
+    tolerance = verdict.tolerance
+    if tolerance is None:
+        return []
+    counted = set(scenario.capabilities.listed_properties)
+    if verdict.outcome == "failed" and verdict.check:
+        counted.add(verdict.check.guarantee)
+    if verdict.outcome == "failed" and tolerance.ending:
+        counted.update(harm.guarantee for harm in list_failing_harm(tolerance.ending))
+    return [name for name in tolerance.exempt if name not in counted]
+
+
 def summarize_property_results(
     properties: Sequence[PropertySummary], exempt: Sequence[str]
 ) -> Summary:
-    """Summarize `properties`. The peers are not to blame for violating those named in `exempt`."""
+    """Summarize `properties`. `exempt` names the properties that do not apply in this run."""
     rows = []
     others = Counter[str]()
     for summary in properties:
@@ -96,15 +114,17 @@ def summarize_property_results(
         if summary.violated_at is not None:
             reason += f" It was first violated at tick {summary.violated_at}."
         if status == "violated" and summary.name in exempt:
-            status = "violated but exempt"
-            reason += " This does not count as a bug; see run.verdict."
+            status = _DOES_NOT_APPLY
+            reason += " This counts neither for nor against the code; see run.verdict."
         if status != "holds":
             others[status] += 1
         rows.append((summary.name, "VIOLATED" if status == "violated" else status, reason))
     held = len(rows) - others.total()
     noun = verb(len(rows), "property", "properties")
     counts = [f"{held} of {len(rows)} {noun} {verb(held, 'holds', 'hold')}"]
-    counts += [f"{number} {status}" for status, number in others.items()]
+    for status, number in others.items():
+        words = verb(number, status, "do not apply") if status == _DOES_NOT_APPLY else status
+        counts.append(f"{number} {words}")
     return Summary(", ".join(counts), (), ("Property", "Status", "Reason"), rows)
 
 
@@ -114,7 +134,7 @@ def _points_of(checks: Sequence[Check]) -> str:
 
 
 def _result_of(check: Check) -> str:
-    return "does not apply" if check.changed_premise else _RESULTS[check.passed]
+    return _DOES_NOT_APPLY if check.changed_premise else _RESULTS[check.passed]
 
 
 def _reason_of(check: Check) -> str:

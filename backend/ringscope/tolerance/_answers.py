@@ -81,7 +81,7 @@ def _explain(finding: Finding, *, is_users_code: bool) -> str:
         )
     if finding.limit == RECENT_FAULT:
         return f"{finding.text} This is allowed so soon after a fault. Why? shows the reason."
-    return f"{finding.text} This is expected, because {finding.limit.clause}."
+    return f"{finding.text} This is not a bug, because {finding.limit.clause}."
 
 
 def report_survival(

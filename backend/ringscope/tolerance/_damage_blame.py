@@ -108,7 +108,9 @@ class DamageBlame:
         if exemption := self._examine_answer(read).excuse_name:
             return _exempt(limit_of(exemption))._replace(guarantee=guarantee)
         if guarantee not in self._promised:
-            remark = "The faults do not explain this, but the node does not promise consistency."
+            remark = (
+                "The faults do not explain this, but consistency is not a property of the node."
+            )
             return Finding(DAMAGED_KEYS, "unchecked", remark)
         return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
 

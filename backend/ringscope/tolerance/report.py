@@ -116,7 +116,7 @@ class ToleranceReport(_Answer, frozen=True):
         tick: The tick of the violation or the harm, if there is one.
         key: The key concerned, if any.
         transaction: The operation concerned, if any.
-        exempt: The names of the violated properties for which the peers are not to blame.
+        exempt: The names of the violated properties that do not apply under these faults.
         is_recovering: Whether the result is "unchecked" because recovery is not over.
         keys: The counts of the latest audit. It is null before the first audit, and without keys.
         blame: Whether the user's faults have caused the harm: "added", "other", "uncertain" or "".

@@ -13,8 +13,8 @@ class Violation(msgspec.Struct, frozen=True):
         property: The name of the property.
         tick: The tick of the violation.
         text: A description of the problem.
-        excuse: A sentence that says why the violation is exempt, or "" if it breaks a guarantee.
-        excuse_name: The name of that exemption.
+        excuse: A sentence that says why the violated guarantee does not apply, or "" if it does.
+        excuse_name: The name of the limit that the faults have exceeded, such as "split".
         kind: The category of the problem, such as "wrong-answer".
         key: The key concerned, if any.
         peers: The peers concerned, if any.

@@ -39,7 +39,7 @@ def hunt_failures(
     Args:
         text: The base scenario, to which random faults and operations are added.
         faults: The classes of faults to use. If empty, the default classes are used.
-        promise: Properties that must hold even under faults that would normally exempt them.
+        promise: Properties that must hold even under faults where they normally do not apply.
         seconds: The time limit of the search.
     """
     schedules = RandomSchedules(parse_scenario(text, hunt.scenario), seed, faults)
@@ -89,7 +89,7 @@ class HuntJobs(Jobs[Hunt]):
 
         Args:
             faults: The classes of faults to use. If empty, the default classes are used.
-            promise: Properties that must hold even under faults that would normally exempt them.
+            promise: Properties that must hold even under faults where they normally do not apply.
             seconds: The time limit. It is reduced to the server's maximum.
             rules: The version of the simulation rules, or None for the scenario's version.
             allow: The node's assumptions that may be violated, or None to use `ALLOW`.

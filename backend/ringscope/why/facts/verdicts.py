@@ -70,7 +70,7 @@ class CheckJudged(Fact, frozen=True):
         lost = f" That cost {pluralize(self.lost, 'point')}." if self.lost else ""
         plain = f"The check passes only if this {self.needed} succeeds."
         if self.has_to_fail:
-            plain = f"The {self.needed} succeeded, but the test expects it to fail."
+            plain = f"The {self.needed} succeeded, but the test requires it to fail."
         return (plain if self.needed else self.reason) + lost
 
 
@@ -126,7 +126,7 @@ class CheckOutgrown(Fact, frozen=True):
         if self.how == "quorum":
             new = f"{peer_list(self.peers)} took over the key, and " if self.peers else ""
             return (
-                f"{new}the {self.operation} still had a quorum, although the test expects it to "
+                f"{new}the {self.operation} still had a quorum, although the test requires it to "
                 "fail"
             )
         if self.how == "count":
