@@ -1595,7 +1595,7 @@ export interface RunVerdict {
  *     tick: The tick of the violation or the harm, if there is one.
  *     key: The key concerned, if any.
  *     transaction: The operation concerned, if any.
- *     exempt: The names of the violated properties for which the peers are not to blame.
+ *     exempt: The names of the violated properties that do not apply under these faults.
  *     is_recovering: Whether the result is "unchecked" because recovery is not over.
  *     keys: The counts of the latest audit. It is null before the first audit, and without keys.
  *     blame: Whether the user's faults have caused the harm: "added", "other", "uncertain" or "".
@@ -4395,8 +4395,8 @@ export interface GradingMemory {
  *     property: The name of the property.
  *     tick: The tick of the violation.
  *     text: A description of the problem.
- *     excuse: A sentence that says why the violation is exempt, or "" if it breaks a guarantee.
- *     excuse_name: The name of that exemption.
+ *     excuse: A sentence that says why the violated guarantee does not apply, or "" if it does.
+ *     excuse_name: The name of the limit that the faults have exceeded, such as "split".
  *     kind: The category of the problem, such as "wrong-answer".
  *     key: The key concerned, if any.
  *     peers: The peers concerned, if any.
