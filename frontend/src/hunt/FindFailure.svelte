@@ -44,7 +44,7 @@
   let open = $state(false);
   /** Whether the peers run a user's node. The server then chooses the properties to check and the faults to inject. */
   const isNode = $derived(namesNode(text));
-  /** Whether to search only for violated guarantees, and skip wrong answers that are known limits of the store. */
+  /** Whether to search only for bugs, and skip wrong answers where consistency does not apply. */
   let strict = $state(untrack(() => onfound !== undefined));
 
   const search = $derived(failureSearch.latest);
@@ -106,8 +106,8 @@
           onchange={() => failureSearch.start(name, text, strict || isNode)}
         />
         <span>
-          Look only for bugs. Skip failures that are known limits of this store, for example failures after a long
-          network split, or after all replicas of a key crash.
+          Look only for bugs. Skip failures where a guarantee does not apply, for example after a long network split, or
+          after all replicas of a key crash.
         </span>
       </label>
     {/if}
@@ -163,7 +163,9 @@
           <button class="box" onclick={() => openFinding(finding)}>
             <strong class="bad">{failureTitle(finding.broken.property)}</strong>
             <span class="wrap">{finding.broken.text}</span>
-            {#if finding.broken.excuse}<span class="quiet">{explainExemption(finding.broken.excuse)}</span>{/if}
+            {#if finding.broken.excuse}<span class="quiet">
+                {explainExemption(finding.broken.property, finding.broken.excuse)}
+              </span>{/if}
             {#if finding.actions.length && finding.is_repeatable}<span class="quiet small">
                 These steps cause the failure. Each line shows the tick of the step:
               </span>{/if}

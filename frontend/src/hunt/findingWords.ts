@@ -1,5 +1,7 @@
 /** Texts that describe a finding of the failure search in plain words. */
 
+import { capitalize } from "../run/phrasing";
+
 const FAILURES: Readonly<Record<string, string>> = {
   consistency: "A client got a wrong answer",
   durability: "A saved value was lost",
@@ -24,9 +26,9 @@ export const failureTitle = (property: string): string =>
   property in FAILURES ? `${FAILURES[property]} (${property})` : `A guarantee was violated (${property})`;
 
 /**
- * Return a note that a failure is a known limit of the store, not a bug.
+ * Return a note that the violated `property` does not apply, so that the finding is not a bug.
  *
- * @param exemption A sentence that describes the circumstances in which the guarantee does not apply.
+ * @param reason A sentence that describes the faults under which the property does not apply.
  */
-export const explainExemption = (exemption: string): string =>
-  `This is a known limit, not a bug. ${exemption} The store gives no guarantee in that case.`;
+export const explainExemption = (property: string, reason: string): string =>
+  `${capitalize(property)} does not apply under these faults, so this is not a bug. ${reason}`;

@@ -421,7 +421,7 @@ function paintOperations(
       if (lanes.pitch < 26 * scale) continue;
       const words = count > 1 ? `${count} ${operation.kind}s` : requestOf(operation);
       const outcome =
-        judgement === "wrong" ? "wrong answer" : `${operation.outcome}${judgement ? ", as expected" : ""}`;
+        judgement === "wrong" ? "wrong answer" : `${operation.outcome}${judgement ? ", as the test requires" : ""}`;
       const text = bad ? `${words} · ${outcome}` : words;
       const [x, width] = [Math.max(x1, context.axis.left) + 4 * scale, pen.measureText(text).width + 6 * scale];
       const weight = operation.transaction === explained ? 2 : Number(bad);

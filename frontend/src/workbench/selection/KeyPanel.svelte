@@ -97,7 +97,7 @@
             class="quiet"
           >
             {outcomeText(operation)}{operation.outcome && run.expected.has(operation.transaction)
-              ? ", as expected"
+              ? ", as the test requires"
               : ""}
           </span>{/if}
       </li>
