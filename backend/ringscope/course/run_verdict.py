@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course._result import Result, ResultCause, apply_ending
+from ringscope.course._result import Result, ResultCause, apply_ending, list_failing_harm
 from ringscope.course._result_text import ResultLine, list_answers, summary_of
 from ringscope.course._subject import Subject, is_changed_test, subject_of
 from ringscope.course.counted_mp1 import CountedLog
@@ -125,7 +125,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
             (first, *details),
             report.subjects[0],
             result.cause,
-            _list_inapplicable(report, properties, tolerance),
+            _list_inapplicable(result, properties, tolerance),
         )
 
     @property
@@ -153,17 +153,20 @@ class RunVerdict(msgspec.Struct, frozen=True):
 
 
 def _list_inapplicable(
-    report: Report, properties: "Sequence[PropertySummary]", tolerance: ToleranceReport | None
+    result: Result, properties: "Sequence[PropertySummary]", tolerance: ToleranceReport | None
 ) -> tuple[str, ...]:
     names = set(tolerance.exempt if tolerance else ())
     untested = {summary.name for summary in properties if summary.is_unchecked}
-    for check in report.properties:
+    for check in result.report.properties:
         if check.kind != "guarantee" or check.passed or check.guarantee in untested:
             continue
         if check.applies:
             names.discard(check.guarantee)
         else:
             names.add(check.guarantee)
+    # The result names only the worst harm, but any other of these would fail the run, too.
+    if result.outcome == "failed" and tolerance and tolerance.ending:
+        names -= {harm.guarantee for harm in list_failing_harm(tolerance.ending)}
     return tuple(sorted(names))
 
 

@@ -406,10 +406,9 @@ class Run:
         return with_summary(table_of(PropertySummary, properties), summarize)
 
     def _summarize_properties(self, properties: Sequence[PropertySummary]) -> Summary:
-        from ringscope.notebook.summaries import list_inapplicable, summarize_property_results
+        from ringscope.notebook.summaries import summarize_property_results
 
-        inapplicable = list_inapplicable(self.scenario, self.verdict)
-        return summarize_property_results(properties, inapplicable)
+        return summarize_property_results(properties, self.verdict.inapplicable or ())
 
     @property
     def grade(self) -> Any:

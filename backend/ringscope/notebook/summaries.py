@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Sequence
 
-from ringscope.course._result import list_failing_harm
 from ringscope.course._result_text import WORDS, ResultLine, describe_check, describe_result
 from ringscope.course._subject import describe_tested
 from ringscope.course.official import grading_note
@@ -84,22 +83,6 @@ def _scenario_row(name: str, reports: Sequence[Report]) -> tuple[str, ...]:
             reasons.append(describe_check(worst, check))
     word = _RESULTS[False] if outcome == "failed" else WORDS[outcome].lower()
     return name, _points_of(all_checks(worst)) or "none", word, "\n".join(reasons)
-
-
-def list_inapplicable(scenario: Scenario, verdict: RunVerdict) -> list[str]:
-    """Return the names of the violated guarantees that do not apply in a run of `scenario`.
-
-    A guarantee that fails the run is not among them, even if the faults explain its violation.
-    """
-    tolerance = verdict.tolerance
-    if tolerance is None:
-        return []
-    counted = set(scenario.capabilities.listed_properties)
-    if verdict.outcome == "failed" and verdict.check:
-        counted.add(verdict.check.guarantee)
-    if verdict.outcome == "failed" and tolerance.ending:
-        counted.update(harm.guarantee for harm in list_failing_harm(tolerance.ending))
-    return [name for name in tolerance.exempt if name not in counted]
 
 
 def summarize_property_results(

@@ -70,7 +70,7 @@ export function operationCaption(
   const isExpected = judged.expected.has(transaction);
   const isSilent = outcome === "timeout" && !quorum && replicaVotes.every((vote) => vote === "waiting");
   const reason = isSilent ? `within ${plural(ended! - operation.started, "tick")}` : failureReason(operation);
-  const details = [reason, ...(isExpected ? ["as the test expects"] : []), ...when];
+  const details = [reason, ...(isExpected ? ["as the test requires"] : []), ...when];
   // An operation without an answer has given the client nothing wrong, so it is only "doubtful". The exception is
   // "gave-up": a student's code logged a failure that the test did not expect.
   const tone = endingOf(operation) === "gave-up" && !isExpected ? "bad" : "doubtful";
