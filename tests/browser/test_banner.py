@@ -109,7 +109,7 @@ def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):
 
 @pytest.mark.parametrize(
     ("scenario", "tick"),
-    [("create", 700), ("delete", 700), ("read", 400), ("update", 700), ("multifailure", 700)],
+    [("create", 700), ("delete", 700), ("read", 400), ("update", 700), ("singlefailure", 700)],
 )
 def test_now_make_it_fail_ends_in_failed(page, post, scenario, tick):
     run = post("/runs", {"scenario": scenario, "tick": tick, "paused": True})
@@ -120,3 +120,11 @@ def test_now_make_it_fail_ends_in_failed(page, post, scenario, tick):
     page.get_by_role("button", name="Skip to the end").click()
     expect(status(page)).to_have_attribute("data-outcome", "failed")
     assert fetch_grade(page)["verdict"]["outcome"] == "failed"
+
+
+def test_a_run_that_no_fault_is_certain_to_fail_offers_no_challenge(page, post):
+    run = post("/runs", {"scenario": "multifailure", "tick": 700, "paused": True})
+    visit(page, f"/runs/{run['id']}")
+    expect(status(page)).to_have_attribute("data-outcome", "passed")
+    expect(status(page).get_by_role("button", name="Now make it fail")).to_have_count(0)
+    expect(page.locator("[data-result-row=Keys]")).to_have_count(0)

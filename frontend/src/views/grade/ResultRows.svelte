@@ -19,8 +19,9 @@
   } = $props();
 
   const TONES = { passed: "good", failed: "bad", doubtful: "doubtful", pending: "quiet", inapplicable: "quiet" };
+  /** The row is there from the start of a store's test, so that the panels below it do not move. */
   const hasKeys = $derived(
-    run.has.clients && (run.hasTest || run.shown!.key_count > 0 || run.damage.total > 0 || !!grade.tolerance?.keys),
+    run.info!.tested_key !== null || run.shown!.key_count > 0 || run.damage.total > 0 || !!grade.tolerance?.keys,
   );
   const rows = $derived.by(() => {
     const keys = hasKeys ? [keysRow(grade, run.damage)] : [];
