@@ -60,7 +60,7 @@ def crashes_two_replicas_and_asks_why(page: Page) -> None:
     status = page.get_by_role("region", name="Status")
     expect(status).to_have_attribute("data-tolerance", "beyond_limits")
     expect(status).to_have_attribute("data-tone", "doubtful")
-    expect(status).to_contain_text(re.compile(r"your crash of peers 8 and 10: .*no answer"))
+    expect(status).to_contain_text(re.compile(r"your crash of peers 8 and 10\. .*no answer"))
     status.get_by_role("button", name="Why?").click()
     why = page.get_by_role("dialog", name=re.compile("^Why .*banut"))
     expect(why.locator("li.root")).to_contain_text(["(AT 140 FAIL 8)", "FAIL 10)"])

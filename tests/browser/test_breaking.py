@@ -58,7 +58,7 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     victim.click()
     action(page, "Crash").click()
     expect(selected(page)).to_have_count(0)
-    expect(status(page)).to_contain_text("Survived your crash of peer 3: removed by all")
+    expect(status(page)).to_contain_text("Survived your crash of peer 3. Removed by all")
     expect_state(page, "paused")
     expect(victim).to_have_attribute("data-status", "removed")
     status(page).get_by_role("button", name="Details").click()
@@ -68,7 +68,7 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     visit(page, f"{urlsplit(page.url).path}?tick=139")
     expect(victim).to_have_attribute("data-status", "crashed")
     expect(status(page)).to_contain_text("Peer 3 is down; no peer has noticed.")
-    expect(page.locator("[data-tolerance=unchecked]")).to_contain_text("your crash of peer 3")
+    expect(page.locator("[data-tolerance=unchecked]")).to_contain_text("You crashed peer 3.")
     step(page, 1)
     expect(victim).to_have_attribute("aria-label", re.compile("suspected by 9/9"))
 

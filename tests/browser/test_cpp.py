@@ -89,7 +89,7 @@ def test_points_are_provisional_until_the_official_runs_decide(
         expect(advice).to_contain_text(
             f"MP1Node.cpp:{line_of(folder, 'delete member', 'MP1Node.cpp')}"
         )
-        advice.get_by_role("link", name="0 of 90 points", exact=True).click()
+        advice.get_by_role("link", name="All course tests: 0 of 90 points", exact=True).click()
         heading = page.get_by_role("heading", level=1)
         expect(heading).to_have_text("Failed. store/ earns 0 of 90 points with the course's driver")
 

@@ -1,4 +1,4 @@
-"""In a small window, the headline, the ring, all checks and Play are in sight together."""
+"""In a small window, the banner, the ring, all checks and Play are in sight together."""
 
 import json
 from itertools import pairwise
@@ -26,13 +26,17 @@ def resize(page, width, height):
     page.evaluate(SETTLE)
 
 
+def guarantees(page):
+    return part(page, "grade").get_by_text("Guarantees", exact=True)
+
+
 def open_run(page, post, scenario, fault=None, query=""):
     path = "/runs/" + post("/runs", {"scenario": scenario, "paused": True, "tick": 90})["id"]
     if fault:
         post(f"{path}/actions", {"line": fault})
     post(f"{path}/step", {"ticks": 610})
     visit(page, path + query)
-    expect(page.locator("[data-guarantees]")).to_be_attached()
+    expect(guarantees(page)).to_be_attached()
 
 
 def measure_ring(page):
@@ -46,7 +50,7 @@ def expect_main_parts_in_sight(page, min_diameter):
         page.locator("[data-picture=ring]"),
         page.locator("[data-total]"),
         page.locator("[data-check]").last,
-        page.locator("[data-guarantees]"),
+        guarantees(page),
         page.locator("button.play"),
     ):
         expect(element).to_be_in_viewport(ratio=0.99)
@@ -69,7 +73,7 @@ def test_rings_of_a_split_get_the_width_of_the_left_column(page, post):
     open_run(page, post, "update", "PARTITION HALVES")
     for window in WINDOWS:
         resize(page, *window)
-        expect(page.locator("[data-guarantees]")).to_be_in_viewport(ratio=0.99)
+        expect(guarantees(page)).to_be_in_viewport(ratio=0.99)
         assert page.locator("[data-picture=ring]").bounding_box()["width"] >= 560
 
 

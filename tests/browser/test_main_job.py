@@ -7,7 +7,8 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import ROOT
 from tests.browser.diagnostics import serving
-from tests.browser.workbench import expect_text, info, visit
+from tests.browser.legible import expect_legible
+from tests.browser.workbench import expect_text, info, sentences, visit
 
 from ringscope.benchmarks.browser import ask
 
@@ -70,7 +71,7 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
 
     page.locator('[data-peer="9"]').click()
     page.get_by_role("button", name="Crash", exact=True).click()
-    expect(status(page)).to_contain_text("Survived your crash of peer 9: removed by all")
+    expect(status(page)).to_contain_text("Survived your crash of peer 9. Removed by all")
     expect_text(page, "paused", exact=True)
     expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
     assert findings(page) == []
@@ -92,10 +93,10 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
 
     page.get_by_role("button", name="Skip to the end").click()
     expect(page.locator("[data-finished]")).to_be_visible()
-    expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
+    expect(page.locator("[data-total]")).to_have_text("10 of 10 points")
     expect(status(page)).to_have_attribute("data-outcome", "passed")
     status(page).get_by_role("button", name="Details").click()
-    expect(status(page).get_by_role("article")).to_have_attribute("data-answer", "survived")
+    expect(status(page).locator("[data-answer]")).to_have_attribute("data-answer", "survived")
     expect(page.locator("[data-tone=bad], [data-verdict=failed], [data-span=bad]")).to_have_count(0)
 
     for tick, result in (261, None), (262, "unchecked"), (400, "survived"):
@@ -157,18 +158,16 @@ def test_long_evidence_fits_a_small_window_without_resizing_the_bar(page, run_at
     page.keyboard.press("End")
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
     assert status(page).bounding_box() == before
-    for text in status(page).locator(".words, article .text").all():
-        assert text.evaluate("text => text.scrollHeight - text.clientHeight") <= 2
+    expect_legible(status(page))
 
 
 @pytest.mark.slow
-def test_lost_keys_lead_until_they_are_back_and_each_fault_has_its_undo(page, run_at):
+def test_lost_keys_lead_until_they_are_back_and_undo_takes_back_the_restart(page, run_at):
     crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2\n"
     visit(page, run_at(149, f"{main_job.READ_CONF}\n{crashes}"))
-    expect(status(page).locator(".words .text")).to_have_text(
-        "13 of 100 keys are on no running peer."
-    )
-    expect(status(page).locator("[data-test]")).to_contain_text("first test starts at tick 150")
+    expect(sentences(page, "lead")).to_contain_text("your crash of peers 2, 5 and 10")
+    expect(sentences(page, "detail").first).to_contain_text("13 of 100 keys are lost")
+    expect(sentences(page, "test")).to_contain_text("first test starts at tick 150")
     status(page).get_by_role("button", name="Restart peer 2").click()
     page.get_by_role("button", name="Skip to the end").click()
     expect(status(page)).to_have_attribute("data-outcome", "passed")
@@ -176,11 +175,11 @@ def test_lost_keys_lead_until_they_are_back_and_each_fault_has_its_undo(page, ru
     assert page.get_by_text(re.compile(r"\b40 ?(of|/) ?40\b")).filter(visible=True).count() == 1
 
     status(page).get_by_role("button", name="Details").click()
-    expect(status(page).get_by_role("article").first).to_contain_text("brought 13 keys back")
+    expect(status(page).locator("[data-answer]").first).to_contain_text("brought 13 keys back")
     assert findings(page) == []
-    status(page).locator("[data-answer=beyond_limits]").get_by_role("button", name="Undo").click()
-    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "119")
-    assert "AT " not in info(page)["conf"]
+    status(page).get_by_role("button", name="Undo").click()
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "148")
+    assert re.findall(r"(?m)^AT \d+ \w+", info(page)["conf"]) == ["AT 120 FAIL"] * 3
 
 
 def test_crashing_two_replicas_exceeds_a_limit_and_why_names_the_crashes(open_page, post):
@@ -221,7 +220,7 @@ def test_rewound_run_accepts_a_crash_an_undo_and_an_operation(open_page, run_at)
     page = open_page(run_at(200, "MAX_NNB: 3\nTICKS: 400\n", "three") + "?tick=50", **STILL)
     expect(page.locator("[data-property=consistency]")).to_be_in_viewport(ratio=0.99)
     page.get_by_role("button", name="Crash a peer").click()
-    expect(status(page)).to_contain_text("Survived your crash of peer 3: removed by all")
+    expect(status(page)).to_contain_text("Survived your crash of peer 3. Removed by all")
     status(page).get_by_role("button", name="Undo").click()
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "alive")
 
@@ -261,9 +260,7 @@ def test_one_click_grades_all_course_scenarios_and_a_row_opens_its_run(open_page
     expect(page.locator("[data-check]")).to_have_count(23)
     assert findings(page) == []
     page.locator('[data-check="update.3.1"]').click()
-    expect(status(page)).to_contain_text(
-        "timed out at tick 235. This is expected in the course's test."
-    )
+    expect(status(page)).to_contain_text("timed out at tick 235. The test requires that.")
     page.go_back()
     expect(page.get_by_role("heading", level=1)).to_have_text(COURSE_PASSED)
 

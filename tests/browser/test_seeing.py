@@ -1,6 +1,7 @@
 """The ring follows a key, a split looks like one, and *Why?* shows the deciding moment."""
 
 import re
+from urllib.parse import urlencode
 
 import pytest
 from playwright.sync_api import Page, expect
@@ -186,13 +187,14 @@ def test_run_is_paused_while_an_explanation_is_open(page, post):
     post(f"/runs/{run}/pause", {})
 
 
-def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post):
+def test_a_suggested_crash_in_the_past_pauses_at_the_timeout_that_it_causes(page, post):
     # The run is long, so that it does not end before a slow page has paused it.
     text = "MAX_NNB: 10\nCRUD_TEST: READ\nTICKS: 10000\n"
     run = post("/runs", {"text": text, "tick": 320, "speed": 80, "paused": True})["id"]
     visit(page, f"/runs/{run}")
-    expect(status(page)).to_contain_text("The built-in store has passed all checks.")
-    page.get_by_role("button", name="Now make it fail").click()
+    expect(status(page)).to_contain_text("The built-in store has passed all checks so far.")
+    suggestion = {"try": "FAIL REPLICAS 2 banut", "say": "Crash 2 of the 3 replicas of banut"}
+    visit(page, f"/runs/{run}?tick=144&{urlencode(suggestion)}")
     expect_tick(page, 144)
     expect(copies(page, "newest")).to_have_count(3)
     page.get_by_label("Speed").select_option("normal")
@@ -201,13 +203,13 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
     expect_tick(page, 160)
     expect(page.locator("[data-caption=doubtful]")).to_contain_text("1 answered, 2 needed")
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    expect(status(page).locator("[data-test]")).to_contain_text("Does not apply")
+    expect(page.locator("[data-verdict=inapplicable]")).to_contain_text("Read a key")
     expect_little_in_sight(page, extra_words=18)  # The evidence has this many words.
 
     page.keyboard.press("ArrowRight")
     expect(page.get_by_role("group", name="Ring at tick 161")).to_be_visible()
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    expect(status(page).locator("[data-test]")).to_contain_text("Does not apply")
+    expect(page.locator("[data-verdict=inapplicable]")).to_contain_text("Read a key")
 
     page.keyboard.press("ArrowLeft")
     page.keyboard.press("ArrowLeft")
@@ -229,7 +231,7 @@ def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, 
     post(f"{run}/step", {"ticks": 80})
     visit(page, run)
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    expect(status(page).get_by_role("article")).to_have_attribute("data-answer", "survived")
+    expect(status(page).locator("[data-heading]")).to_have_text("Survived your crash of peer 5.")
     status(page).get_by_role("button", name="Details").click()
     expect(status(page)).to_contain_text("peers 1 and 6")
 

@@ -59,8 +59,10 @@ def test_a_second_crash_is_announced_and_makes_two_checks_grey(page, run_at):
     crash, premise = page.get_by_role("button", name="Crash a peer"), "expects exactly one crash"
     expect(crash).to_have_attribute("title", re.compile(f"{premise}.* will turn grey"))
     crash.click()
-    expect(page.locator("[data-verdict=inapplicable]")).to_contain_text([premise, premise])
-    expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
+    rows = page.locator("[data-verdict=inapplicable] [data-check]")
+    expect(rows).to_contain_text(["does not apply", "does not apply"])
+    expect(rows.first).to_have_attribute("title", re.compile(premise))
+    expect(page.locator("[data-total]")).to_have_text("10 of 10 points")
     expect(part(page, "grade").locator(".bad, .failed")).to_have_count(0)
     expect(crash).not_to_have_attribute("title", re.compile("grey"))
 
