@@ -3,12 +3,13 @@
 import re
 from contextlib import closing
 from hashlib import sha256
+from urllib.parse import urljoin
 
 import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import Tabs
 from tests.browser.diagnostics import serving
-from tests.browser.workbench import expect_text, visit
+from tests.browser.workbench import expect_text, expect_tick, visit
 
 #: Lists all peers for ever, so it earns the points for joining only.
 NODE = """
@@ -110,3 +111,14 @@ def test_the_result_names_the_version_and_says_when_the_file_no_longer_loads(bro
         expect(page.get_by_role("alert")).to_contain_text("mine.py:1")
         expect(page.get_by_role("alert")).to_contain_text("earlier version")
         assert tabs.take_errors() == []
+
+
+def test_fastest_takes_effect_while_the_start_of_a_served_run_is_replayed(served):
+    """`ringscope serve` opens its run with `?play`, which replays the ticks computed so far."""
+    api = urljoin(served.url, "/api")
+    fields = {"scenario": "singlefailure", "node": "mine", "tick": 50, "speed": 0.01}
+    run = served.request.post(f"{api}/runs", data=fields).json()
+    visit(served, f"/runs/{run['id']}?play")
+    expect_tick(served, 0)
+    served.get_by_label("Speed").select_option("fastest")
+    expect_tick(served, 699)

@@ -95,7 +95,7 @@ export class Run extends LoadedRun {
   /** The speed that the user last chose, in ticks per second. */
   private pace = $state(NORMAL_SPEED);
   /** Number of speed changes that the server has not answered yet. */
-  private pendingSpeeds = 0;
+  private pendingSpeeds = $state(0);
   /** The pending request that makes the server compute more ticks, if any. */
   private computing: Promise<void> | null = null;
   /** The snapshot up to which `follow` has requested ticks from the server. */
@@ -170,14 +170,23 @@ export class Run extends LoadedRun {
 
   /** The speed in ticks per second, where 0 means as fast as possible. All viewers of a simulated run share it. */
   get speed(): number {
-    return this.isSimulated ? (this.info?.speed ?? 0) : this.pace;
+    return this.isSimulated && !this.pendingSpeeds ? (this.info?.speed ?? 0) : this.pace;
   }
 
   set speed(value: number) {
     this.pace = value;
-    if (!this.isSimulated) return;
+    // The page paces a replay itself, so the server's speed does not affect it.
+    if (this.playing && value) this.play(value);
+    else if (this.playing) this.goToEnd();
+    if (this.isSimulated) void this.sendSpeed(value);
+  }
+
+  private async sendSpeed(speed: number): Promise<void> {
     this.pendingSpeeds++;
-    void this.control("speed", value).finally(() => this.pendingSpeeds--);
+    await this.control("speed", speed);
+    // Otherwise `speed` would have its old value again until the next animation frame.
+    this.model = this.next;
+    this.pendingSpeeds--;
   }
 
   /** The speeds on offer. "fastest" is only available if the server computes the ticks. */
@@ -185,9 +194,7 @@ export class Run extends LoadedRun {
 
   /** Switch to the next higher (1) or lower (-1) speed. */
   changeSpeed(step: 1 | -1): void {
-    // Start from the last requested speed, because key presses may repeat faster than the server responds.
-    const now = this.pendingSpeeds || !this.isSimulated ? this.pace : this.next.info?.speed;
-    const next = this.speeds[this.speeds.findIndex(([speed]) => speed === now) + step];
+    const next = this.speeds[this.speeds.findIndex(([speed]) => speed === this.speed) + step];
     if (next) this.speed = next[0];
   }
 
