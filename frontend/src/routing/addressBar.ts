@@ -17,7 +17,7 @@ export function flushUrl(): void {
   const address = pending === null ? location.href : new URL(pending, location.href).href;
   pending = null;
   if (address === location.href) return;
-  history.replaceState(null, "", address);
+  history.replaceState(history.state, "", address);
   clearTimeout(timer);
   timer = window.setTimeout(() => {
     timer = 0;

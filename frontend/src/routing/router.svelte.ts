@@ -2,28 +2,63 @@
 import { cancelUrl, scheduleUrl, flushUrl } from "./addressBar";
 import { type GradeRoute, type Route, parseUrl, formatUrl, serverUrl } from "./routes";
 
+/** The state of a history entry that belongs to an overlay. The entry before it is the same page without the overlay. */
+const OVERLAY = "overlay";
+
 class Router {
   /** The current route, or null if the URL matches none. */
   route: Route | null = $state.raw(null);
+  /** The changes of the history that wait until the browser has gone back for `closeOverlay`. Otherwise it is null. */
+  private waiting: (() => void)[] | null = null;
 
   constructor() {
     this.read();
-    addEventListener("popstate", () => this.read());
+    addEventListener("popstate", () => this.onPopState());
   }
 
   /** Navigate to `route`, adding an entry to the browser's history. */
   go(route: Route): void {
-    flushUrl();
     this.route = route;
-    history.pushState(null, "", formatUrl(route));
-    scrollTo(0, 0);
+    this.changeHistory(() => {
+      flushUrl();
+      history.pushState(null, "", formatUrl(route));
+      scrollTo(0, 0);
+    });
   }
 
   /** Navigate to `route`, replacing the current history entry so that the back button skips it. */
   replace(route: Route): void {
     this.route = route;
-    scheduleUrl(formatUrl(route));
-    flushUrl();
+    this.changeHistory(() => {
+      cancelUrl();
+      history.replaceState(null, "", formatUrl(route));
+    });
+  }
+
+  /** Whether the current history entry was added by `openOverlay`. */
+  get isInOverlay(): boolean {
+    return history.state === OVERLAY;
+  }
+
+  /** Add a history entry for a panel that covers the page, so that the back button closes the panel. */
+  openOverlay(): void {
+    // A frame shares its history with the outer page and its other frames. Going back could change any of them.
+    if (parent !== window) return;
+    this.changeHistory(() => {
+      if (this.isInOverlay) return;
+      flushUrl();
+      history.pushState(OVERLAY, "");
+    });
+  }
+
+  /** Leave the history entry of `openOverlay`, if it is the current one. The page and `route` stay as they are. */
+  closeOverlay(): void {
+    this.changeHistory(() => {
+      if (!this.isInOverlay) return;
+      flushUrl();
+      this.waiting = [];
+      history.back();
+    });
   }
 
   /** Change options of the grading page, such as its sort order, without adding a history entry. */
@@ -35,7 +70,20 @@ class Router {
 
   /** Update the address bar to `route` without navigating. This does nothing if the user has already left that page. */
   syncUrl(route: Route): void {
-    if (this.route && pathOf(this.route) === pathOf(route)) scheduleUrl(formatUrl(route));
+    if (this.route && pathOf(this.route) === pathOf(route)) this.changeHistory(() => scheduleUrl(formatUrl(route)));
+  }
+
+  /** Call `change` as soon as possible. The browser goes back asynchronously, so an earlier call would be lost. */
+  private changeHistory(change: () => void): void {
+    if (this.waiting) this.waiting.push(change);
+    else change();
+  }
+
+  private onPopState(): void {
+    const changes = this.waiting;
+    this.waiting = null;
+    if (!changes) return this.read();
+    for (const change of changes) this.changeHistory(change);
   }
 
   private read(): void {

@@ -70,25 +70,49 @@
   $effect(() => draft?.follow(run.info!.conf));
 
   let appliedRoute = untrack(() => route);
+  /** The view as it was last written to the browser's history, or read from it. */
+  let recordedRoute = untrack(() => route);
+
+  /** Write the view to the browser's history. The story and *Why?* get an entry, so that the back button leaves them. */
+  function record(view: RunRoute) {
+    const before = recordedRoute;
+    recordedRoute = view;
+    if ((view.story === null) !== (before.story === null)) return router.go((appliedRoute = view));
+    if (view.why !== null && before.why === null) {
+      // The address has no tick during a replay, but the back button must return to the tick on screen.
+      router.syncUrl({ ...before, tick: run.model.pastTick });
+      router.openOverlay();
+    }
+    if (view.why === null && before.why !== null) router.closeOverlay();
+    router.syncUrl(view);
+  }
+
+  /** Show another view of the same run, for example after the back button. */
+  function applyRoute(wanted: RunRoute) {
+    const reopensWhy = wanted.why !== null && run.focus.why === null && router.isInOverlay;
+    appliedRoute = wanted;
+    recordedRoute = wanted;
+    // Closing and asking as the user does also resumes the run, and remembers the tick to return to.
+    if (wanted.why === null && run.focus.why !== null) run.closeWhy();
+    if (reopensWhy) run.askWhy(wanted.why);
+    applyFocus(wanted);
+    if (reopensWhy) return;
+    if (wanted.tick === null) run.goToEnd();
+    else run.goTo(wanted.tick);
+  }
+
+  /** Close *Why?* if the back button has left it. The address of an exercise does not say so, as it has no view. */
+  function closeWhyOfExercise() {
+    if (card && run.focus.why !== null && !router.isInOverlay) run.closeWhy();
+  }
+
   $effect(() => {
-    const currentRoute = run.routeAt(run.playing ? null : run.model.pastTick);
-    // Switching between story and workbench adds a history entry, so that the browser's back button switches back.
-    untrack(() =>
-      (currentRoute.story === null) === (appliedRoute.story === null)
-        ? router.syncUrl(currentRoute)
-        : router.go((appliedRoute = currentRoute)),
-    );
+    const view = run.routeAt(run.playing ? null : run.model.pastTick);
+    untrack(() => record(view));
   });
-  // The back button may lead to another tick of the same run.
   $effect(() => {
     const wanted = route;
-    untrack(() => {
-      if (wanted === appliedRoute) return;
-      appliedRoute = wanted;
-      applyFocus(wanted);
-      if (wanted.tick === null) run.goToEnd();
-      else run.goTo(wanted.tick);
-    });
+    untrack(() => wanted !== appliedRoute && applyRoute(wanted));
   });
   $effect(() => {
     document.title = run.info ? `${run.info.name} · Ringscope` : "Ringscope";
@@ -96,6 +120,7 @@
 </script>
 
 <svelte:window
+  onpopstate={closeWhyOfExercise}
   onpointerdown={rememberClickedButton}
   onkeydown={(event) => run.focus.story === null && ready && handleRunKey(run, event)}
 />
