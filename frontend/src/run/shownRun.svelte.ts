@@ -169,6 +169,7 @@ export abstract class ShownRun extends Cursor {
   /** The reason why the user cannot inject an action at the cursor, or null if they can. */
   readonly disabledReason: string | null = $derived.by(() => {
     if (this.source.offline) return "This is a saved run, so it is read-only.";
+    if (this.model.link === "lost" && !this.isReplay) return "There is no connection to the server.";
     return this.inPast && !this.isReplay ? null : readOnlyReason(this.info);
   });
   /** Injected actions that a paused run has not executed yet. */
