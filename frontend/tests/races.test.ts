@@ -157,6 +157,23 @@ describe("a request without an answer", () => {
   });
 });
 
+describe("a command without a connection", () => {
+  it("is refused at once, and is not sent", async () => {
+    const run = await openPausedRun();
+    socket.handlers.disconnect!();
+    run.togglePlay();
+    await settle();
+    expect([shownErrors().length, socket.unanswered]).toEqual([1, []]);
+  });
+
+  it("is refused when the attempt to connect fails", async () => {
+    (await openPausedRun()).skipToEnd();
+    socket.handlers.connect_error!();
+    await settle();
+    expect(shownErrors()).toHaveLength(1);
+  });
+});
+
 describe("deleting a run", () => {
   it("aborts the queries about it, which the server would refuse", async () => {
     const grade = fetchTopic("gone", "grade").catch((error: Error) => error.message);

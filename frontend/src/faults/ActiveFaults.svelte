@@ -17,7 +17,7 @@
 {#snippet end(line: string, name: string, text: string)}
   <button
     disabled={run.disabledReason !== null}
-    title="AT {run.cursor} {line}"
+    title={run.disabledReason ?? `AT ${run.cursor} ${line}`}
     aria-label={name}
     onclick={() => run.act(line)}
   >

@@ -50,6 +50,7 @@
   <select
     aria-label="More faults for peer {view.peer}"
     disabled={!menuFaults.length || run.disabledReason !== null}
+    title={run.disabledReason}
     onchange={choose}
   >
     <option value="">More</option>

@@ -238,7 +238,7 @@ export class Run extends LoadedRun {
 
   /** Pause while the user chooses an action, so that the action takes effect in the tick on screen. */
   hold(): void {
-    void this.handle({ type: "hold" });
+    if (this.next.link !== "lost") void this.handle({ type: "hold" });
   }
 
   /** Resume playback if `hold` has paused it, unless the *Why?* panel is open. */

@@ -28,6 +28,13 @@ const RETRY_DELAY_MS = 1_000;
 const GATEWAY_TIMEOUT = 504;
 const TOO_MANY_REQUESTS = 429;
 
+const NO_ANSWER = problem(GATEWAY_TIMEOUT, "No answer", "The server did not answer in time. Try again.");
+const NO_CONNECTION = problem(
+  GATEWAY_TIMEOUT,
+  "No connection",
+  "There is no connection to the server. Try again when it is back.",
+);
+
 type Send<T> = (done: (error: Error | null, value: T | Problem) => void) => void;
 
 const hasStatus = (answer: unknown, ...statuses: number[]): boolean =>
@@ -38,6 +45,10 @@ export class SocketSource implements RunSource {
   readonly offline = false;
   private readonly socket: CommandSocket;
   private subscribing = false;
+  /** Whether the connection has ended or failed. It is false during the first attempt to connect. */
+  private isLost = false;
+  /** For each command without a response, the function that ends it with a problem. */
+  private readonly unanswered = new Set<(problem: Problem) => void>();
   /** The token that this connection sent. */
   private sentToken: string | null = null;
 
@@ -48,9 +59,12 @@ export class SocketSource implements RunSource {
     const auth = (sendAuth: (credentials: object) => void) =>
       sendAuth({ token: (this.sentToken = token()), guest: guestKey() });
     this.socket = transport.connect({ auth });
-    this.socket.on("connect", () => void this.watch());
-    this.socket.on("disconnect", () => update({ type: "linked", link: "lost" }));
-    this.socket.on("connect_error", () => update({ type: "linked", link: "lost" }));
+    this.socket.on("connect", () => {
+      this.isLost = false;
+      void this.watch();
+    });
+    this.socket.on("disconnect", () => this.onLost());
+    this.socket.on("connect_error", () => this.onLost());
     this.socket.on("frame", (frame) => update({ type: "frame", frame }));
     this.socket.on("run", (info) => update({ type: "info", info }));
     this.socket.on("grade", (grade) => update({ type: "grade", grade }));
@@ -83,8 +97,7 @@ export class SocketSource implements RunSource {
   }
 
   control(command: Control["command"], value: number | null = null): Promise<RunInfo | Problem> {
-    // While disconnected, a command waits in a buffer. The short timeout keeps it from taking effect much later.
-    const timeout = command === "step" && this.socket.connected ? STEP_TIMEOUT_MS : TIMEOUT_MS;
+    const timeout = command === "step" ? STEP_TIMEOUT_MS : TIMEOUT_MS;
     return this.send((done) => this.socket.timeout(timeout).emit("control", { run: this.run, command, value }, done));
   }
 
@@ -118,6 +131,14 @@ export class SocketSource implements RunSource {
     this.socket.close();
   }
 
+  private onLost(): void {
+    this.isLost = true;
+    // Socket.IO would send the buffered commands after reconnecting, when the user no longer expects them.
+    this.socket.sendBuffer = [];
+    for (const fail of this.unanswered) fail(NO_CONNECTION);
+    this.update({ type: "linked", link: "lost" });
+  }
+
   /** Send a command, and repeat it while the socket is connected and the response has a status in `busy`. */
   private async sendUntilFree<T>(busy: readonly number[], send: Send<T>): Promise<T | Problem> {
     let answer = await this.send(send);
@@ -130,15 +151,25 @@ export class SocketSource implements RunSource {
 
   /** Send a command. If the server requires the access token, prompt for it if necessary and send the command again. */
   private async send<T>(send: Send<T>): Promise<T | Problem> {
-    const timeout = problem(GATEWAY_TIMEOUT, "No answer", "The server did not answer in time. Try again.");
-    const answer = await new Promise<T | Problem>((resolve) =>
-      send((error, value) => resolve(error ? timeout : value)),
-    );
+    if (this.isLost) return NO_CONNECTION;
+    const answer = await this.waitForAnswer(send);
     if (!isProblem(answer) || (isNotYours(answer) && token() === null)) return answer;
     if (answer.status !== UNAUTHORIZED || (token() === this.sentToken && !(await askToken())))
       return userMessage(answer);
     this.socket.disconnect().connect(); // The token is only sent when connecting.
+    this.isLost = false;
     return this.send(send);
+  }
+
+  private waitForAnswer<T>(send: Send<T>): Promise<T | Problem> {
+    return new Promise((resolve) => {
+      const end = (answer: T | Problem) => {
+        this.unanswered.delete(end);
+        resolve(answer);
+      };
+      this.unanswered.add(end);
+      send((error, value) => end(error ? NO_ANSWER : value));
+    });
   }
 }
 

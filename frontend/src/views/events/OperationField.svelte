@@ -10,6 +10,8 @@
 
   let { run }: { run: Run } = $props();
 
+  const SYNTAX_HELP = "Add “via 3” to choose the peer. Put quotes around text that contains spaces";
+
   let field = $state<HTMLInputElement>();
   let text = $state("");
   let mistake = $state("");
@@ -26,6 +28,7 @@
   const words = $derived(wordsOf(line));
   const kind = $derived(kinds.find((name) => name === words[0]?.toLowerCase()));
   const choices = $derived((kind && workload?.choices?.[kind]) || []);
+  const help = $derived(workload ? `${workload.forms.join(", ")}. ${SYNTAX_HELP}` : SYNTAX_HELP);
   const warning = $derived(premiseWarning(line, run));
 
   function choose(wordIndex: number, word: string) {
@@ -44,9 +47,7 @@
   <input
     class="small"
     aria-label="Operation to send"
-    title="{workload
-      ? `${workload.forms.join(', ')}. `
-      : ''}Add “via 3” to choose the peer. Put quotes around text that contains spaces"
+    title={run.disabledReason ?? help}
     placeholder="{example} ↵"
     maxlength="2000"
     autocomplete="off"
