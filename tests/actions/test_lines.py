@@ -264,6 +264,26 @@ def test_invalid_line_gets_a_one_sentence_error_with_a_valid_example(
     assert sentence in str(caught.value)
 
 
+@pytest.mark.parametrize(
+    ("line", "example"),
+    [
+        ("create city New York", '"New York"'),
+        ("update city New York City via 3", '"New York City"'),
+        ("FAIL REPLICAS 2 my key", '"my key"'),
+        ("create city " + "long " * 50, '"two words"'),
+        ('create city "New York" 3', None),
+        ("create city Rome VIA 3 4", None),
+        ("FAIL 3 4", None),
+    ],
+)
+def test_extra_words_after_a_key_or_value_get_advice_on_quotes(
+    line: str, example: str | None
+) -> None:
+    with pytest.raises(ScenarioError) as caught:
+        parse_action(line, 100, PEERS)
+    assert re.findall(r'quotes .* (".*")', str(caught.value)) == ([example] if example else [])
+
+
 def test_huge_partition_line_with_repeated_peers_is_refused() -> None:
     with pytest.raises(ScenarioError, match="lists peer 1 twice"):
         parse_action("PARTITION " + "1-30000|" * 10_000 + "1", 100, peers=30_000)

@@ -4,6 +4,7 @@ import re
 import unicodedata
 from collections.abc import Callable, Sequence
 from functools import lru_cache
+from itertools import takewhile
 from typing import NamedTuple, Self, TypeVar
 
 from ringscope.intake.values import (
@@ -21,6 +22,8 @@ T = TypeVar("T")
 
 #: The longest key or value, in characters.
 MAX_TEXT = 4000
+#: An error message repeats the user's text as an example only up to this length.
+_MAX_EXAMPLE_CHARACTERS = 60
 #: Matches a word that the parser accepts without quotes.
 BARE_WORD = lazy_pattern(r'(?!(?i:via)\Z)[^\s"\\#]+')
 
@@ -117,6 +120,8 @@ class LineParser:
         self.ticks = ticks
         self._after = ""  # Names the preceding keyword in error messages.
         self._usage_of = usage_of
+        # The word that `take_text` has consumed last, and the number of words that were left then.
+        self._last_text: tuple[Token, int] | None = None
 
     def error(self, expected: str, found: str | None = None, advice: str = "") -> ScenarioError:
         """Return a syntax error such as "FAIL needs `expected`, found `found`; `advice`".
@@ -203,6 +208,7 @@ class LineParser:
                 f"{what} of {self.verb} has {len(word.text)} characters, but at most {MAX_TEXT} "
                 "are allowed"
             )
+        self._last_text = word, len(self.words)
         return word.text
 
     def expect_end(self) -> None:
@@ -210,8 +216,21 @@ class LineParser:
         if self.words:
             raise ScenarioError(
                 f"{self.verb} has unexpected extra text, starting at {shown(self.words[0].text)}; "
-                f"write {self._usage_of(self.verb)}"
+                f"{self._suggest_quotes()}write {self._usage_of(self.verb)}"
             )
+
+    def _suggest_quotes(self) -> str:
+        """Return advice on quotes if the extra words directly follow a key or value, or else ""."""
+        if self._last_text is None:
+            return ""
+        first, words_left = self._last_text
+        rest = list(takewhile(lambda word: not word.is_keyword("VIA"), self.words))
+        if first.quoted or words_left != len(self.words) or not rest:
+            return ""
+        text = " ".join(word.text for word in [first, *rest])
+        if len(text) > _MAX_EXAMPLE_CHARACTERS or not text.isprintable():
+            text = "two words"
+        return f"put quotes around text that contains spaces, as in {in_quotes(text)}, or else "
 
 
 def tokenize(line: str) -> list[Token]:
