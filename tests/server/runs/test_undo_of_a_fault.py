@@ -28,6 +28,11 @@ def at_lines(info):
         (["DROP 0.5", "HEAL"], 20, "AT 20 DROP 0.5", []),
         (["DROP 0.5", "HEAL", "DROP 0.1", "HEAL"], 20, "AT 20 DROP 0.5",
          ["AT 40 DROP 0.1", "AT 50 HEAL"]),
+        (["PAUSE 2", "DROP 0.5", "HEAL"], 30, "AT 30 DROP 0.5", ["AT 20 PAUSE 2", "AT 40 HEAL"]),
+        (["DROP 0.5", "FAIL 2", "HEAL"], 30, "AT 30 FAIL 2", ["AT 20 DROP 0.5", "AT 40 HEAL"]),
+        (["DROP 0.5", "FAIL 2", "HEAL"], 20, "AT 20 DROP 0.5", ["AT 30 FAIL 2"]),
+        (["PAUSE 2", "DROP 0.5", "HEAL DROP"], 30, "AT 30 DROP 0.5", ["AT 20 PAUSE 2"]),
+        (["PAUSE 2", "RESUME 2"], 20, "AT 20 PAUSE 2", []),
     ],
 )  # fmt: skip
 def test_only_the_fault_and_what_depends_on_it_is_removed(client, injected, tick, without, kept):
@@ -36,6 +41,21 @@ def test_only_the_fault_and_what_depends_on_it_is_removed(client, injected, tick
     assert at_lines(branch) == kept
     hashes = [read(client, f"/api/runs/{id}/hash?tick={tick}") for id in (run, branch["id"])]
     assert hashes[0]["hash"] == hashes[1]["hash"]
+
+
+def test_an_earlier_action_of_the_same_tick_waits_in_the_branch(client):
+    run = start(client, injected=[["FAIL 2", "FAIL 3"]])
+    branch = post(client, f"/api/runs/{run}/branches", {"tick": 20, "without": ["AT 20 FAIL 3"]})
+    assert branch["actions"] == ["AT 20 FAIL 2"]
+    assert post(client, f"/api/runs/{branch['id']}/undo", {}, 200)["actions"] == []
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_equal_lines_are_removed_as_often_as_they_are_named(client, count):
+    line = "AT 22 FAIL RANDOM"
+    run = start(client, HEAD + f"{line}\n" * 2)
+    branch = post(client, f"/api/runs/{run}/branches", {"tick": 22, "without": [line] * count})
+    assert at_lines(branch) == [line] * (2 - count)
 
 
 def test_a_line_of_the_scenario_is_removed_however_it_was_typed(client):
