@@ -4,7 +4,7 @@ import { deleteRun, fetchTopic } from "../src/run/api";
 import type { Run } from "../src/run/run.svelte";
 import { openRun } from "../src/run/socketSource";
 import { toasts } from "../src/ui/toasts.svelte";
-import type { Problem, RunInfo } from "../src/wire";
+import type { ActionInfo, Problem, RunInfo } from "../src/wire";
 import { action, frame, info, snapshot } from "./fixtures";
 
 type Ack = (error: Error | null, value?: unknown) => void;
@@ -120,7 +120,26 @@ describe("Undo", () => {
     void (await openPausedRun(pending)).undo();
     await answerSocket(conflict("nothing-to-undo"));
     expect(shownErrors()).toEqual([]);
-    expect(findRequests("POST /api/runs/r/branches")).toMatchObject([{ body: { tick: 50, label: "without FAIL 3" } }]);
+    expect(findRequests("POST /api/runs/r/branches")).toMatchObject([
+      { body: { tick: 50, without: ["AT 50 FAIL 3"] } },
+    ]);
+  });
+
+  it.each([
+    ["one click with two lines", [["RESTART 2", "RESTART 3"]], ["AT 49 RESTART 2", "AT 49 RESTART 3"]],
+    ["the second of two clicks", [["RESTART 2"], ["RESTART 3"]], ["AT 49 RESTART 3"]],
+  ])("removes %s in one tick", async (_, clicks, without) => {
+    const run = await openPausedRun({ state: "running" });
+    const injected: ActionInfo[] = [];
+    for (const lines of clicks) {
+      void run.act(lines);
+      injected.push(...lines.map((line) => ({ ...action(49, line), is_fault: true })));
+      await answerSocket(info({ state: "running", tick: 50, injected: [...injected] }));
+    }
+    await vi.advanceTimersByTimeAsync(10);
+    void run.undo();
+    await settle();
+    expect(findRequests("POST /api/runs/r/branches")).toMatchObject([{ body: { tick: 49, without } }]);
   });
 
   it("removes the only pending action once when it is pressed twice", async () => {

@@ -15,7 +15,7 @@
 import { untrack } from "svelte";
 import { type Focus, snapshotAfter, type Suggestion } from "../routing/routes";
 import { showToast } from "../ui/toasts.svelte";
-import type { ActionInfo, BranchBody, FaultAnswer, Problem, RunGrade, RunInfo } from "../wire";
+import type { ActionInfo, BranchBody, Problem, RunGrade, RunInfo } from "../wire";
 import { failureSince, isPlayedOut, patienceOf } from "./aftermath";
 import { isNotYours, isOfKind, isProblem, problem, resumeRun, setSpeed, ApiError } from "./api";
 import { leaveBranchStart, modelOfBranch, takeBranchStart } from "./branchStart";
@@ -39,6 +39,7 @@ import { RunStory } from "./runStory.svelte";
 import { emptyModel, reduce, type RunModel } from "./runModel";
 import { LoadedRun } from "./loadedRun.svelte";
 import { EXTRA_BRANCH_TICKS } from "./shownRun.svelte";
+import { atLineOf, lastStepOf, listUserFaults, rememberClick } from "./undoStep";
 
 /** Maximum length of a branch's label. */
 const MAX_LABEL_LENGTH = 80;
@@ -58,6 +59,11 @@ export class Run extends LoadedRun {
   private failureShown: number | null = $state(null);
   /** Whether the run is paused at `failureShown`. *Play* then resumes the run instead of replaying it. */
   readonly isPausedAtFailure: boolean = $derived.by(() => this.isAtRest && this.cursor === this.failureShown);
+  /** The lines of the user's last fault at the cursor, which `undo` removes. It is empty if there is no such fault. */
+  readonly lastFault: readonly ActionInfo[] = $derived.by(() => {
+    if (!this.info || !this.isSimulated) return [];
+    return this.lastStepAtCursor(listUserFaults(this.info, this.tolerance));
+  });
   /** Called to navigate to a new branch. `focus` holds the parts of the focus that should change there. */
   onBranch: (branch: RunInfo, focus?: Partial<Focus>) => void = () => {};
 
@@ -373,6 +379,7 @@ export class Run extends LoadedRun {
       return false;
     }
     this.update({ type: "info", info: answer });
+    rememberClick(answer.injected.slice(-[line].flat().length));
     Object.assign(focus, focusAfterAction);
     await this.handle({ type: "acted", awaited: stops ? answer.injected.at(-1)! : null });
     return true;
@@ -405,34 +412,50 @@ export class Run extends LoadedRun {
     if (pastTick === null && this.next.pastTick === null && this.playback.hasPlayedOut) this.seek(this.failureShown);
   }
 
-  /** Undo the last injected action. If it has already taken effect, open a branch that forks just before it. */
+  /**
+   * Take back one step, and keep all others.
+   *
+   * The step is an action that waits for the next tick, or else `lastFault`, or else the user's last operation. If it
+   * has taken effect, this opens a paused branch that forks just before it.
+   */
   async undo(): Promise<void> {
-    const last = this.info?.injected.at(-1);
-    if (!last || !this.isSimulated) return;
-    const { actions, injected } = this.info!;
-    if (this.pendingActions.length) {
+    if (!this.info || !this.isSimulated) return;
+    const isPending = this.pendingActions.length > 0;
+    const step = this.lastFault.length && !isPending ? this.lastFault : this.lastStepAtCursor(this.info.injected);
+    if (!step.length) return;
+    if (this.next.link === "lost") return this.showRejection(problem(CONFLICT, "Not done", this.disabledReason!));
+    if (isPending && (await this.withdraw(step))) return;
+    const { tick } = step[0]!;
+    const label = `without ${step.map(({ text }) => text).join(", ")}`.slice(0, MAX_LABEL_LENGTH);
+    await this.openBranch({ tick, label, without: step.map(atLineOf), ticks: this.lengthOfBranch(tick) });
+  }
+
+  private lastStepAtCursor(actions: readonly ActionInfo[]): readonly ActionInfo[] {
+    return lastStepOf(actions.filter(({ tick }) => !this.inPast || tick < this.cursor));
+  }
+
+  /** Remove the pending actions of `step` from this run. Resolves to false if that needs a branch instead. */
+  private async withdraw(step: readonly ActionInfo[]): Promise<boolean> {
+    const injectedCount = this.info!.injected.length;
+    for (const _ of step) {
       const answer = await this.source.undo();
       if (!isProblem(answer)) {
         this.update({ type: "info", info: answer });
-        return showToast(actions.at(-1)!, "Undone");
+        continue;
       }
-      if (!isOfKind(answer, "nothing-to-undo")) return this.showRejection(answer);
-      // Either an earlier Undo has removed the action, or it has just taken effect and needs a branch.
-      if (this.next.info!.injected.length < injected.length) return;
+      if (isNotYours(answer)) return false;
+      // Either an earlier Undo has removed the action, or it has just taken effect.
+      if (isOfKind(answer, "nothing-to-undo")) return this.next.info!.injected.length < injectedCount;
+      this.showRejection(answer);
+      return true;
     }
-    const undone = injected.filter(({ tick }) => tick === last.tick).map(({ text }) => text);
-    await this.branch(last.tick, `without ${undone.join(", ")}`.slice(0, MAX_LABEL_LENGTH));
-  }
-
-  /** Open a paused branch that forks just before the faults of `answer`. It lacks them, and has all other actions. */
-  undoFaults({ lines, began }: FaultAnswer): Promise<RunInfo | null> {
-    const label = `without ${lines.map((line) => line.replace(/^AT \d+ /, "")).join(", ")}`.slice(0, MAX_LABEL_LENGTH);
-    return this.openBranch({ tick: began, label, without: lines, ticks: this.lengthOfBranch(began) });
+    showToast(step.map(atLineOf).join(", "), "Undone");
+    return true;
   }
 
   /** Create a paused branch at snapshot `tick`, and open it. Resolves to null if that is rejected. */
-  branch(tick = this.position, label = ""): Promise<RunInfo | null> {
-    return this.openBranch({ tick, label, ticks: this.lengthOfBranch(tick) });
+  branch(tick = this.position): Promise<RunInfo | null> {
+    return this.openBranch({ tick, ticks: this.lengthOfBranch(tick) });
   }
 
   /**
@@ -493,6 +516,7 @@ export class Run extends LoadedRun {
     this.opening = requested;
     try {
       const branch = await this.source.branch(requested);
+      if (requested.line) rememberClick(branch.injected.filter(({ tick }) => tick === requested.tick));
       // At full speed the new ticks would be over before they are seen.
       if ((requested.ticks || requested.line) && !branch.speed) await setSpeed(branch.id, NORMAL_SPEED);
       if (then !== "waits") {

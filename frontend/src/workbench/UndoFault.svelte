@@ -1,18 +1,30 @@
 <script lang="ts">
-  /** The button that opens a branch without the faults of `answer`. It is left out if the run cannot branch now. */
+  /**
+   * The button that opens a branch without the user's last fault at the cursor. It is left out if there is none.
+   *
+   * It is also left out while actions wait for the next tick, because their line in the banner has its own *Undo*.
+   */
+  import { joinWords } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
-  import type { FaultAnswer } from "../wire";
 
-  let { run, answer, onfollow }: { run: Run; answer: FaultAnswer; onfollow: () => void } = $props();
+  let { run, onfollow }: { run: Run; onfollow: () => void } = $props();
+
+  const isOffline = $derived(run.model.link === "lost");
+  const description = $derived.by(() => {
+    const lines = joinWords(run.lastFault.map(({ text }) => text));
+    return `Open a branch without your ${lines} at tick ${run.lastFault[0]?.tick} (Ctrl Z)`;
+  });
 
   function undo() {
-    void run.undoFaults(answer);
+    void run.undo();
     onfollow();
   }
 </script>
 
-{#if run.isSimulated && !run.pendingActions.length}
-  <button class="link small" title="Open a branch without {answer.lines.join(', ')}" onclick={undo}>Undo</button>
+{#if run.lastFault.length && !run.pendingActions.length}
+  <button class="link small" disabled={isOffline} title={isOffline ? run.disabledReason : description} onclick={undo}>
+    Undo
+  </button>
 {/if}
 
 <style>

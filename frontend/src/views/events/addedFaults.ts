@@ -3,6 +3,7 @@
  *
  * The server's answers call these faults "your", but its marks only say so for faults that were added during the run.
  */
+import { atLineOf } from "../../run/undoStep";
 import type { ActionInfo, Mark, MarkKind } from "../../wire";
 
 export interface AddedFaults {
@@ -25,7 +26,7 @@ export function findAddedFaults(
   testTicks: readonly number[],
 ): AddedFaults {
   const lines = new Set(answeredLines);
-  const isAdded = ({ tick, text }: ActionInfo) => lines.has(`AT ${tick} ${text}`);
+  const isAdded = (fault: ActionInfo) => lines.has(atLineOf(fault));
   const otherTicks = faults.filter((fault) => !isAdded(fault)).map(({ tick }) => tick);
   return { actions: faults.filter(isAdded), sharedTicks: new Set([...testTicks, ...otherTicks]) };
 }
