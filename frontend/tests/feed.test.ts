@@ -1,13 +1,18 @@
 import { describe, expect, it } from "vitest";
 import { findAddedFaults } from "../src/views/events/addedFaults";
-import { chooseLines, feedEvents, feedLines } from "../src/views/events/feed";
-import type { FeedEvent } from "../src/views/events/feedLine";
+import { chooseLines, feedEvents } from "../src/views/events/feed";
+import type { FeedEvent, FeedLine } from "../src/views/events/feedLine";
+import { feedLines } from "../src/views/events/mergeEvents";
 import type { ActionInfo, DamageChange, Mark, OperationView, PropertyChange } from "../src/wire";
 import { mark, operation } from "./fixtures";
 
+function describeLine({ tick, lastTick = tick, text, tone }: FeedLine): string {
+  return `${lastTick > tick ? `${tick}–${lastTick}` : tick} ${tone}: ${text}`;
+}
+
 function lines(marks: Mark[], operations: OperationView[], expected: number[] = [], wrong: number[] = []): string[] {
   const events = feedEvents(marks, operations, [], { expected: new Set(expected), wrong: new Set(wrong) });
-  return feedLines(events, events.length).map(({ tick, text, tone }) => `${tick} ${tone}: ${text}`);
+  return feedLines(events).map(describeLine);
 }
 const crash = (tick: number, peer: number) => mark(tick, { peer, text: "Never read." });
 const creates = (ended: (n: number) => number) =>
@@ -25,7 +30,7 @@ it("the feed groups a hundred creates into one line, whether they end together o
       [],
       creates((n) => 10 + n),
     ),
-  ).toEqual(["109 good: 100 creates succeed"]);
+  ).toEqual(["10–109 good: 100 creates succeed"]);
 });
 
 it("the feed lists failures separately from a group of successes", () => {
@@ -53,8 +58,8 @@ it("the feed shows interleaved groups of events as one line each", () => {
     }),
   );
   expect(lines(marks, [])).toEqual([
-    "54 doubtful: 20 peers are wrongly suspected",
-    "54 doubtful: 20 peers are suspected",
+    "50–54 doubtful: 20 peers are wrongly suspected",
+    "50–54 doubtful: 20 peers are suspected",
   ]);
 });
 
@@ -118,7 +123,7 @@ describe("a list that has no room for all lines", () => {
     { tick: 30, verb: "PARTITION", text: "PARTITION 1 | 2", is_fault: true },
   ] as ActionInfo[];
   const events = feedEvents([crash(5, 2), split, ...suspicions], operations, [], NOT_JUDGED, injected);
-  const all = feedLines(events, events.length);
+  const all = feedLines(events);
   const ticks = (room: number, size = 1) => chooseLines(all, room, () => size).map(({ tick }) => tick);
 
   it("keeps the operation with the focus even if it does not fit", () => {
@@ -153,15 +158,14 @@ describe("a list that has no room for all lines", () => {
   });
 });
 
-const describeAll = (events: FeedEvent[]) =>
-  feedLines(events, events.length).map(({ tick, text, tone }) => `${tick} ${tone}: ${text}`);
+const describeAll = (events: FeedEvent[]) => feedLines(events).map(describeLine);
 
 it("the feed has one line for all guarantees that are not promised, with their plain names", () => {
   const violated = (tick: number, detail: string) => mark(tick, { kind: "violated", lane: "property", detail });
   const marks = [violated(20, "accuracy"), violated(30, "consistency"), violated(90, "replicas")];
   expect(describeAll(feedEvents(marks, [], [], { ...NOT_JUDGED, exempt: new Set(["accuracy", "replicas"]) }))).toEqual([
-    "90 plain: Not promised under these faults: “No live peer is removed”, “Keys are on their replicas”",
     "30 bad: Consistency is violated",
+    "20–90 plain: Not promised under these faults: “No live peer is removed”, “Keys are on their replicas”",
   ]);
 });
 
@@ -174,8 +178,8 @@ describe("damaged keys", () => {
   it("get one line for neighbouring ticks, and another when they are back", () => {
     const damage = [change(10, "ab", "", 2), change(11, "c", "", 3), change(40, "", "a", 2), change(42, "", "bc", 0)];
     expect(describeAll(eventsOf(damage))).toEqual([
-      "42 good: 3 keys are back",
-      "11 bad: 3 of 100 keys are on no running peer",
+      "40–42 good: 3 keys are back",
+      "10–11 bad: 3 of 100 keys are on no running peer",
     ]);
   });
 
@@ -206,7 +210,7 @@ describe("damaged keys", () => {
 
   it("stay in a list that has no room", () => {
     const events = eventsOf([change(10, "a", "", 1)], [mark(50, { kind: "suspected", lane: "detection", peer: 1 })]);
-    expect(chooseLines(feedLines(events, 2), 0, () => 1).map(({ tick }) => tick)).toEqual([50, 10]);
+    expect(chooseLines(feedLines(events), 0, () => 1).map(({ tick }) => tick)).toEqual([50, 10]);
   });
 });
 
@@ -224,4 +228,56 @@ it("the feed calls a crash the user's if the answers name its line, unless the t
     "120 fault: You crash peer 3",
     "120 fault: Peer 2 crashes",
   ]);
+});
+
+describe("an event is never listed before its cause", () => {
+  const suspicion = (tick: number, peer: number) => mark(tick, { kind: "suspected", lane: "detection", peer });
+
+  it("a merged line stands at its first tick", () => {
+    const marks = [crash(109, 1), crash(113, 2), suspicion(115, 1), crash(117, 3)];
+    expect(lines(marks, [])).toEqual(["115 doubtful: Peer 1 is suspected", "109–117 fault: Peers 1, 2 and 3 crash"]);
+  });
+
+  it("a violation follows the answer of the same tick that has caused it", () => {
+    const violated = mark(15, { kind: "violated", lane: "property", detail: "consistency" });
+    const events = feedEvents([violated], [operation(1, { ended: 15, outcome: "success" })], [], NOT_JUDGED);
+    expect(events.map(({ stage }) => stage)).toEqual(["success", "guarantee"]);
+  });
+
+  /** Each peer goes through these steps again and again, and each step is the cause of the next. */
+  const CHAIN: Partial<Mark>[] = [
+    { kind: "crashed", lane: "failure" },
+    { kind: "suspected", lane: "detection" },
+    { kind: "removed", lane: "detection" },
+    { kind: "violated", lane: "property", detail: "accuracy" },
+    { kind: "restarted", lane: "peer" },
+  ];
+  const RESTART = CHAIN.length - 1;
+
+  it.each(Array.from({ length: 100 }, (_, seed) => seed + 1))("in random chains with seed %i", (seed) => {
+    let state = seed;
+    const random = (limit: number) => (state = (state * 48271) % 2147483647) % limit;
+    const marks: Mark[] = [];
+    /** Pairs of a cause and its effect. A mark is identified by its question. */
+    const pairs: [string, string][] = [];
+    for (let peer = 1; peer <= 6; peer++) {
+      let tick = random(30);
+      for (let step = 0; step < 2 * CHAIN.length; step++) {
+        const index = step % CHAIN.length;
+        // A restart depends on the crash, and not on its detection.
+        const causeStep = index === RESTART ? step - RESTART : step - 1;
+        if (step) pairs.push([`${peer}.${causeStep}`, `${peer}.${step}`]);
+        tick += index === RESTART ? 1 + random(4) : random(4);
+        marks.push(mark(tick, { ...CHAIN[index], peer, why: `${peer}.${step}`, injected: random(4) === 0 }));
+      }
+    }
+    const many = (all: readonly FeedEvent[]) => all.map(({ why }) => why).join(" ");
+    const events = feedEvents(marks, [], [], NOT_JUDGED).map((event) => ({ ...event, text: event.why, many }));
+    const oldestFirst = feedLines(events).reverse();
+    const rowOf = (name: string) => oldestFirst.findIndex(({ text }) => text.split(" ").includes(name));
+    expect(oldestFirst.flatMap(({ text }) => text.split(" "))).toHaveLength(marks.length);
+    expect(pairs.filter(([cause, effect]) => rowOf(cause) >= rowOf(effect))).toEqual([]);
+    const ticks = oldestFirst.map(({ tick }) => tick);
+    expect(ticks).toEqual(ticks.toSorted((a, b) => a - b));
+  });
 });

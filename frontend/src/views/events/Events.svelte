@@ -13,8 +13,9 @@
   import WhyButton from "../../why/WhyButton.svelte";
   import type { OperationView } from "../../wire";
   import { findAddedFaults } from "./addedFaults";
-  import { chooseLines, feedEvents, feedLines, eventOfOperation } from "./feed";
+  import { chooseLines, feedEvents, eventOfOperation } from "./feed";
   import type { FeedLine } from "./feedLine";
+  import { feedLines } from "./mergeEvents";
   import OperationField from "./OperationField.svelte";
 
   /** `onlyOperations` hides all other events and the field for sending operations. Lessons use it. */
@@ -38,6 +39,8 @@
   let focusedTransaction: number | undefined = $state();
   const lineHeight = $derived(24 * scale.value);
 
+  const byTick = (a: FeedLine, b: FeedLine) => a.tick - b.tick;
+
   const searchText = $derived(compact ? "" : run.focus.words.trim());
   // This is a separate derived value, so that the events are not collected again when other parts of `run.info` change.
   const injected = $derived(run.info!.injected);
@@ -59,14 +62,17 @@
   const count = $derived(events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
   const isDamaged = $derived(run.damage.keys.size > 0);
   // While keys are damaged, even an earlier repair would read like an all-clear.
-  const past = $derived(feedLines(events, count).filter(({ isRepair }) => !(isRepair && isDamaged)));
-  const all = $derived.by(() => {
+  const past = $derived(events.slice(0, count).filter(({ isRepair }) => !(isRepair && isDamaged)));
+  const pastLines = $derived(feedLines(past));
+  const all = $derived.by((): FeedLine[] => {
     const chosen = (test: (operation: OperationView) => boolean) =>
       run.operations.filter(test).map((operation) => eventOfOperation(operation, run));
-    const newestFirst = (lines: FeedLine[]) => lines.sort((a, b) => b.tick - a.tick);
-    if (searchText) return newestFirst(chosen((operation) => matches(operation, searchText)).reverse());
+    if (searchText)
+      return chosen((operation) => matches(operation, searchText))
+        .sort(byTick)
+        .reverse();
     const waiting = chosen(({ ended }) => ended === null);
-    return waiting.length ? newestFirst([...feedLines(waiting, waiting.length), ...past]) : past;
+    return waiting.length ? feedLines([...past, ...waiting].sort(byTick)) : pastLines;
   });
   const lines = $derived.by(() => {
     if (!compact) return chooseLines(all, MAX_LINES, () => 1);
@@ -154,9 +160,9 @@
     <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
     <ol aria-label="Events, the newest first" onkeydown={moveFocus} bind:this={list}>
       {#each lines as line, i (keys[i])}
-        {@const { tick, text, tone, why } = line}
+        {@const { tick, lastTick = tick, text, tone, why } = line}
         {@const isQuiet = tone !== "bad" || (compact && run.status[0]?.why !== undefined)}
-        {@const operation = line.isCrowd ? undefined : line.operation}
+        {@const operation = line.lastTick === undefined ? line.operation : undefined}
         <li
           class="small"
           class:chosen={operation && operation.transaction === run.operation?.transaction}
@@ -169,10 +175,10 @@
         >
           <button
             class="link"
-            title="{text}{operation ? `; ${detailsOf(operation)}` : ''}. Go to tick {tick}."
-            onclick={() => show(tick, operation)}
+            title="{text}{operation ? `; ${detailsOf(operation)}` : ''}. Go to tick {lastTick}."
+            onclick={() => show(lastTick, operation)}
           >
-            <span class="tick">{tick}</span><i aria-hidden="true"></i>
+            <span class="tick">{lastTick > tick ? `${tick}–${lastTick}` : tick}</span><i aria-hidden="true"></i>
             <span class="wrap text">
               {#if line.isOwn && !text.startsWith("You ")}<b class="own">You:</b>{/if}
               <Sentence {text} />{#if operation && answerOf(operation)}: <span class="mono">
@@ -303,6 +309,7 @@
   .tick {
     color: var(--accent);
     text-align: right;
+    white-space: nowrap;
   }
   .compact li:not(.whole) .text {
     display: -webkit-box;

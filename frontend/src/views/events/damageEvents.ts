@@ -4,7 +4,7 @@ import { describeDamage, describeRestored } from "../../run/damage";
 import type { DamageChange } from "../../wire";
 import type { FeedEvent } from "./feedLine";
 
-const COMMON = { why: "", subject: null, least: 2, isDamage: true } as const;
+const COMMON = { why: "", subject: null, least: 2, isDamage: true, stage: "damage", topic: "damage" } as const;
 
 function eventOfDamage({ tick, kind, count, total }: DamageChange): FeedEvent {
   const text = describeDamage(kind, count, total);

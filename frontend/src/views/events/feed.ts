@@ -2,7 +2,7 @@
  * Turns a run's history into the lines of the event list.
  *
  * 1. `feedEvents` converts timeline marks, operations, property changes and damage into events with a text.
- * 2. `feedLines` merges similar events that are close in time into one line, which is called a crowd.
+ * 2. `feedLines` (mergeEvents.ts) merges similar events that are close in time into one line, which is called a crowd.
  * 3. `chooseLines` selects the most important lines that fit into the available space.
  */
 import { groupBy } from "../../run/attributes";
@@ -15,10 +15,8 @@ import { whyOperation } from "../../run/questions";
 import type { ActionInfo, DamageChange, Lane, Mark, MarkKind, OperationView, PropertyChange } from "../../wire";
 import { isOfAddedFault, NO_ADDED_FAULTS } from "./addedFaults";
 import { damageEvents, findDamageKinds } from "./damageEvents";
-import type { FeedEvent, FeedLine } from "./feedLine";
+import type { FeedEvent, FeedLine, Stage } from "./feedLine";
 
-/** Consecutive events are merged only if they are at most this many ticks apart. */
-const MAX_GAP_TICKS = 5;
 /** A line names at most this many peers. If there are more, it gives only their number. */
 const MAX_NAMED = 4;
 /** The server may report a damaged key this many ticks after its guarantee has changed. */
@@ -42,6 +40,17 @@ const TONES: Record<Lane, FeedLine["tone"]> = {
 const FAULTS: ReadonlySet<MarkKind> = new Set([
   "crashed", "restarted", "restarted-with-disk", "joined", "leaving", "forgotten", "fault-began", "fault-ended",
 ]); // prettier-ignore
+
+/** The stages of the marks that are not faults. Any other mark is a "note". */
+const STAGES: Partial<Record<MarkKind, Stage>> = {
+  exception: "error",
+  suspected: "suspicion",
+  "wrongly-suspected": "suspicion",
+  removed: "removal",
+  "wrongly-removed": "removal",
+  wait: "guarantee",
+  violated: "guarantee",
+};
 
 /** The user's actions, by their tick. */
 type OwnActions = ReadonlyMap<number, readonly ActionInfo[]>;
@@ -94,9 +103,11 @@ function eventOfMark(mark: Mark, properties: readonly PropertyChange[], userActi
     subject: peer,
     tone: kind === "fault-began" ? "fault" : TONES[lane],
     kind: [kind, variant, isOwn, count > 1].join(),
+    stage: isFault ? "fault" : (STAGES[kind] ?? "note"),
+    topic: isFault || kind === "exception" ? `peer ${peer}` : undefined,
     isFault,
     isOwn,
-  };
+  } satisfies Partial<FeedEvent>;
   // A crash in the middle of a handler has that handler as its detail. It keeps its own sentence.
   const crowd = count > 1 || (kind === "crashed" && detail) ? undefined : CROWDS[kind];
   // The list of guarantees has the details of a violation, so a short text is enough here.
@@ -151,6 +162,7 @@ export function eventOfOperation(
     why: ended === null ? "" : whyOperation(transaction),
     isOwn,
     kind: [end, aside, isOwn].join(),
+    stage: end === "success" ? "success" : "failure",
     subject: kind,
     least: 3,
     many,
@@ -171,6 +183,7 @@ function eventOfExemption({ tick, detail, why }: Mark): FeedEvent {
     text: many([{ subject }]),
     tone: "plain",
     kind: "exempt",
+    stage: "guarantee",
     isExempt: true,
     least: 2,
     many,
@@ -185,6 +198,7 @@ function* recoveryEvents(properties: readonly PropertyChange[], damage: readonly
     tone: "good",
     why: "",
     kind: text,
+    stage: "guarantee",
     subject: null,
     least: 2,
     many: () => text,
@@ -209,7 +223,7 @@ function repeatsDamage({ tick, kind, detail }: Mark, damage: readonly DamageChan
   return [tick, tick + DAMAGE_DELAY_TICKS].some((end) => findDamageKinds(damage, end).includes("unheld"));
 }
 
-/** Return all events of a run, in order of time. */
+/** Return all events of a run, in order of time. Within a tick, a cause comes before its effects. */
 export function feedEvents(
   marks: readonly Mark[],
   operations: readonly OperationView[],
@@ -236,36 +250,18 @@ export function feedEvents(
   const ends = operations
     .filter(({ ended }) => ended !== null)
     .map((operation) => eventOfOperation(operation, judged, isOwnOperation(operation, userActions)));
-  // Within a tick, sort operations with the same outcome together, so that they can share a line.
-  ends.sort((a, b) => a.tick - b.tick || a.kind.localeCompare(b.kind));
-  const events = [...markEvents, ...ends, ...recoveryEvents(properties, damage), ...damageEvents(damage)];
+  // Within a tick, sort operations with the same outcome together. A success comes first, as it can cause a refusal.
+  const rankOf = ({ stage }: FeedEvent) => (stage === "success" ? 0 : 1);
+  ends.sort((a, b) => a.tick - b.tick || rankOf(a) - rankOf(b) || a.kind.localeCompare(b.kind));
+  // The guarantees are checked at the end of a tick, so they follow from everything else in it.
+  const events = [
+    ...markEvents.filter(({ stage }) => stage !== "guarantee"),
+    ...ends,
+    ...damageEvents(damage),
+    ...markEvents.filter(({ stage }) => stage === "guarantee"),
+    ...recoveryEvents(properties, damage),
+  ];
   return events.sort((a, b) => a.tick - b.tick);
-}
-
-/**
- * Return the lines for the first `count` events, the newest first, with similar events merged.
- *
- * A merged line has the "Why?" question of its first event and the tick and the tone of its last event.
- */
-export function feedLines(events: readonly FeedEvent[], count: number): FeedLine[] {
-  /** The groups of similar events. Each group has its newest event first. */
-  const crowds: FeedEvent[][] = [];
-  const open = new Map<string, FeedEvent[]>();
-  for (let i = count - 1; i >= 0; i--) {
-    const event = events[i]!;
-    const crowd = open.get(event.kind);
-    if (crowd && (event.isExempt || crowd.at(-1)!.tick - event.tick <= MAX_GAP_TICKS)) crowd.push(event);
-    else open.set(event.kind, (crowds[crowds.length] = [event]));
-  }
-  const lineOf = (crowd: FeedEvent[]): FeedLine => ({
-    ...crowd.at(-1)!,
-    tick: crowd[0]!.tick,
-    tone: crowd[0]!.tone,
-    isCrowd: true,
-    text: crowd.at(-1)!.many(crowd.toReversed()),
-  });
-  const lines = crowds.flatMap((crowd) => (crowd.length >= crowd[0]!.least ? [lineOf(crowd)] : crowd));
-  return lines.sort((a, b) => b.tick - a.tick);
 }
 
 /**
