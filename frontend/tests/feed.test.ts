@@ -44,7 +44,7 @@ it("the feed lists failures separately from a group of successes", () => {
 
 it("the feed shows neither an expected failure nor a crash in red", () => {
   expect(lines([crash(5, 2)], [operation(1, { ended: 15, outcome: "timeout" })], [1])).toEqual([
-    "15 plain: Read of a times out, as expected",
+    "15 plain: Read of a times out, as the test requires",
     "5 fault: Peer 2 crashes",
   ]);
 });
@@ -98,6 +98,24 @@ it("the feed shows only the brief text of an exception", () => {
 it("the feed does not call a failure logged by a student's code a timeout", () => {
   const logged = operation(1, { ended: 15, outcome: "timeout", logged: "fail" });
   expect(lines([], [logged])).toEqual(["15 bad: Read of a is logged as failed"]);
+});
+
+describe("a refused operation", () => {
+  const refusals = (count: number) => [1, 2, 3].slice(0, count).map((peer) => ({ tick: 14, peer, ok: false }));
+  const textOf = (over: Partial<OperationView>, facts = {}) => {
+    const refused = operation(1, { ended: 15, outcome: "failure", quorum: 2, answers: refusals(2), ...over });
+    return feedEvents([], [refused], [], { ...NOT_JUDGED, ...facts })[0]!.text;
+  };
+
+  it("names the cause if a quorum of the built-in store has replied", () => {
+    expect(textOf({ kind: "read" })).toBe("Read of a fails: no such key");
+    expect(textOf({ kind: "create" })).toBe("Create of a fails: the key already exists");
+  });
+
+  it("names no cause without a quorum, for a user's node, or in the replay of a log", () => {
+    const texts = [textOf({ answers: refusals(1) }), textOf({}, { node: {} }), textOf({}, { isReplay: true })];
+    expect(new Set(texts)).toEqual(new Set(["Read of a is refused"]));
+  });
 });
 
 it("the feed shows a violation with its tick but without its details", () => {
@@ -160,12 +178,12 @@ describe("a list that has no room for all lines", () => {
 
 const describeAll = (events: FeedEvent[]) => feedLines(events).map(describeLine);
 
-it("the feed has one line for all guarantees that are not promised, with their plain names", () => {
+it("the feed has one line for all guarantees that do not apply, with their plain names", () => {
   const violated = (tick: number, detail: string) => mark(tick, { kind: "violated", lane: "property", detail });
   const marks = [violated(20, "accuracy"), violated(30, "consistency"), violated(90, "replicas")];
   expect(describeAll(feedEvents(marks, [], [], { ...NOT_JUDGED, exempt: new Set(["accuracy", "replicas"]) }))).toEqual([
     "30 bad: Consistency is violated",
-    "20–90 plain: Not promised under these faults: “No live peer is removed”, “Keys are on their replicas”",
+    "20–90 plain: Do not apply under these faults: “No live peer is removed”, “Keys are on their replicas”",
   ]);
 });
 

@@ -203,7 +203,7 @@ def test_events_link_to_their_tick_and_cause_and_panels_can_be_enlarged(open_pag
     events, why = page.get_by_role("tabpanel"), page.locator("[aria-labelledby=why-title]")
     for line, cause in [
         ("All members have removed peers 2 and 10", "FAIL REPLICAS 2"),
-        ("Read of banut times out, as expected", "FAIL REPLICAS 2"),
+        ("Read of banut times out, as the test requires", "FAIL REPLICAS 2"),
         ("Peer 5 is suspected", "FAIL REPLICAS 1"),
         ("Peer 5 crashes", "FAIL REPLICAS 1"),
     ]:

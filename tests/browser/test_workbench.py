@@ -42,7 +42,7 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
     for name in "members", "events", "grade":
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
     page.keyboard.press("e")
-    expect(page.get_by_role("main")).to_contain_text("is refused, as expected")
+    expect(page.get_by_role("main")).to_contain_text("fails, as the test requires: no such key")
 
     page.keyboard.press("c")
     timeline = page.get_by_role("slider", name="Tick")

@@ -1,5 +1,6 @@
 /** Classifies and names client operations, both those of the built-in store and those of a node's workload. */
 import { type OperationKind, OPERATIONS, type OperationView, type Outcome } from "../wire";
+import { neededReplies, peersWith } from "./replies";
 
 type Meaning = (typeof OPERATIONS)[OperationKind];
 type Asked = Pick<OperationView, "kind" | "key" | "request" | "reads">;
@@ -21,6 +22,21 @@ export const hasFailed = ({ outcome }: OperationView): boolean => outcome !== nu
 
 /** Return whether an operation ended without any answer to its client. The outcome "failure" counts as an answer. */
 export const isUnanswered = ({ outcome }: OperationView): boolean => outcome === "timeout" || outcome === "lost";
+
+/**
+ * Return why the built-in store has refused an operation, or null if the replies do not show the cause.
+ *
+ * Do not call this for other code, which may refuse for reasons of its own.
+ */
+export function findRefusalCause(operation: OperationView): string | null {
+  const { outcome, answers, tallies } = operation;
+  const { compares, needs_key } = meaningOf(operation);
+  if (outcome !== "failure" || compares || answers.every(({ ok }) => ok)) return null;
+  // One of the stores with a planted bug reports a timeout as a failure.
+  const replyCount = tallies ? peersWith(operation, "arrived").length : answers.length;
+  if (replyCount < neededReplies(operation)) return null;
+  return needs_key ? "no such key" : "the key already exists";
+}
 
 interface OutcomeWords {
   /** The verb phrase in singular, plural and past tense, such as "times out", "time out" and "timed out". */

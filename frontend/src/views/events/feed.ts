@@ -7,12 +7,21 @@
  */
 import { groupBy } from "../../run/attributes";
 import { findAllJoined } from "../../run/detection";
-import { type Ending, endingOf, OUTCOME_WORDS } from "../../run/operations";
+import { type Ending, endingOf, findRefusalCause, OUTCOME_WORDS } from "../../run/operations";
 import { capitalize, namePeers } from "../../run/phrasing";
 import { PROMISES } from "../../run/promises";
 import type { Judged } from "../../run/results";
 import { whyOperation } from "../../run/questions";
-import type { ActionInfo, DamageChange, Lane, Mark, MarkKind, OperationView, PropertyChange } from "../../wire";
+import type {
+  ActionInfo,
+  DamageChange,
+  Lane,
+  Mark,
+  MarkKind,
+  NodeInfo,
+  OperationView,
+  PropertyChange,
+} from "../../wire";
 import { isOfAddedFault, NO_ADDED_FAULTS } from "./addedFaults";
 import { damageEvents, findDamageKinds } from "./damageEvents";
 import type { FeedEvent, FeedLine, Stage } from "./feedLine";
@@ -51,6 +60,9 @@ const STAGES: Partial<Record<MarkKind, Stage>> = {
   wait: "guarantee",
   violated: "guarantee",
 };
+
+/** What is known about the run. Without `node` and `isReplay`, its peers run the built-in store. */
+type RunFacts = Judged & { readonly node?: NodeInfo | null; readonly isReplay?: boolean };
 
 /** The user's actions, by their tick. */
 type OwnActions = ReadonlyMap<number, readonly ActionInfo[]>;
@@ -141,17 +153,24 @@ const OPERATION_TONES: Record<Ending | "waiting", FeedLine["tone"]> = {
   wrong: "bad",
 };
 
+const WAITING_WORDS = { one: "waits", many: "wait" };
+/** The verb for a refusal whose cause is known, and follows it. */
+const FAILURE_WORDS = { one: "fails", many: "fail" };
+
 /** Return the event for an operation. Its tick is the operation's end, or its start if it is still running. */
 export function eventOfOperation(
   operation: OperationView,
-  { expected, wrong, exempt }: Judged,
+  { expected, wrong, exempt, node, isReplay }: RunFacts,
   isOwn = false,
 ): FeedEvent {
   const { transaction, kind, key, request, started, ended } = operation;
   const end = ended === null ? "waiting" : wrong.has(transaction) ? "wrong" : endingOf(operation);
-  const words = end === "waiting" ? { one: "waits", many: "wait" } : OUTCOME_WORDS[end];
-  const aside = end !== "wrong" && end !== "waiting" && expected.has(transaction) ? ", as expected" : "";
-  const tone = aside ? "plain" : end === "wrong" && exempt?.has("consistency") ? "doubtful" : OPERATION_TONES[end];
+  const cause = end === "failure" && !node && !isReplay ? findRefusalCause(operation) : null;
+  const words = end === "waiting" ? WAITING_WORDS : cause ? FAILURE_WORDS : OUTCOME_WORDS[end];
+  const isRequired = end !== "wrong" && end !== "waiting" && expected.has(transaction);
+  const aside = (isRequired ? ", as the test requires" : "") + (cause ? `: ${cause}` : "");
+  const isExempt = end === "wrong" && exempt?.has("consistency");
+  const tone = isRequired ? "plain" : isExempt ? "doubtful" : OPERATION_TONES[end];
   const many = (all: readonly FeedEvent[]) =>
     `${all.length.toLocaleString("en")} ${all.every(({ subject }) => subject === kind) ? kind : "operation"}s ${words.many}${aside}`;
   return {
@@ -173,7 +192,7 @@ export function eventOfOperation(
 function eventOfExemption({ tick, detail, why }: Mark): FeedEvent {
   const many = (all: readonly Pick<FeedEvent, "subject">[]) => {
     const names = new Set(all.map(({ subject }) => `“${subject}”`));
-    return `Not promised under these faults: ${[...names].join(", ")}`;
+    return `${names.size > 1 ? "Do" : "Does"} not apply under these faults: ${[...names].join(", ")}`;
   };
   const subject = PROMISES[detail] ?? capitalize(detail);
   return {
@@ -228,7 +247,7 @@ export function feedEvents(
   marks: readonly Mark[],
   operations: readonly OperationView[],
   properties: readonly PropertyChange[],
-  judged: Judged,
+  judged: RunFacts,
   injected: readonly ActionInfo[] = [],
   damage: readonly DamageChange[] = [],
   added = NO_ADDED_FAULTS,
