@@ -4,6 +4,7 @@
   import { link } from "../routing/router.svelte";
   import { IS_SITE, runRoute } from "../routing/routes";
   import { fetchTopic } from "../run/api";
+  import { runTitle } from "../run/family";
   import { plural } from "../run/phrasing";
   import { OUTCOMES } from "../run/runResult";
   import { scoreOf } from "../run/score";
@@ -76,13 +77,13 @@
         <li>
           <input
             type="checkbox"
-            aria-label="Compare {run.label || run.name}"
+            aria-label="Compare {runTitle(run)}"
             checked={selected.includes(run.id)}
             onchange={() => toggle(run.id)}
           />
           <a title="Run id {run.run_id}" {...link(runRoute(run.id))}>
             <span class="one-line">
-              <strong>{run.label || run.name}</strong> <span class="quiet">{describeVariant(run)}</span>
+              <strong>{runTitle(run)}</strong> <span class="quiet">{describeVariant(run)}</span>
             </span>
             {#if outcome}
               <span data-outcome={outcome}>

@@ -4,6 +4,7 @@
   import { COURSE, IS_SITE, ROOT, runRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { readRuns, readScenarios, ApiError } from "../run/api";
+  import { runTitle } from "../run/family";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { fileOpener } from "../run/userFiles";
@@ -91,7 +92,7 @@
         </button>
       {/if}
       {#if playing}<a class="watch" {...link(runRoute(playing.id))}>
-          <Icon name="play" size={0.875} /> Watch {playing.label || playing.name}
+          <Icon name="play" size={0.875} /> Watch {runTitle(playing)}
         </a>{/if}
     </div>
     <p class="quiet small hint">Or drop the file on this page. You can also drop logs, lessons and zip files.</p>

@@ -12,7 +12,7 @@
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { Mark, RunInfo } from "../wire";
   import { handleTimeKey } from "../workbench/shortcuts";
-  import { branchName } from "../run/family";
+  import { branchTitle } from "../run/family";
   import Lanes from "../workbench/timeline/Lanes.svelte";
   import { axisOf, type LaneView } from "../workbench/timeline/lanes";
   import PlaybackControls from "../workbench/timeline/PlaybackControls.svelte";
@@ -64,7 +64,7 @@
   });
   $effect(() => router.syncUrl({ ...route, tick: pair.cursor }));
   $effect(() => {
-    document.title = a.info && b.info ? `${branchName(a.info)} and ${branchName(b.info)} · Ringscope` : "Ringscope";
+    document.title = a.info && b.info ? `${branchTitle(a.info)} and ${branchTitle(b.info)} · Ringscope` : "Ringscope";
   });
   // Both runs share the selection.
   let selected = untrack(() => a.selection);

@@ -5,7 +5,7 @@
   import Chart from "../ui/Chart.svelte";
   import { countPoints } from "../ui/chartShapes";
   import type { RunInfo } from "../wire";
-  import { branchName } from "../run/family";
+  import { branchTitle } from "../run/family";
   import { letterOf, type RunPair } from "./runPair.svelte";
 
   let { pair }: { pair: RunPair } = $props();
@@ -18,7 +18,7 @@
   ] as const;
 
   const nameOf = (info: RunInfo) =>
-    branchName(info) + (pair.runs.some((run) => run.info!.rules !== info.rules) ? `, rules ${info.rules}` : "");
+    branchTitle(info) + (pair.runs.some((run) => run.info!.rules !== info.rules) ? `, rules ${info.rules}` : "");
 
   const plots = $derived.by(() => {
     const nonEmptyPlots = PLOTS.filter(([, column]) =>

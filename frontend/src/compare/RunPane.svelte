@@ -10,7 +10,7 @@
   import Attributes from "../views/attributes/Attributes.svelte";
   import RunRing from "../views/ring/RunRing.svelte";
   import type { RunInfo } from "../wire";
-  import { branchName } from "../run/family";
+  import { branchTitle } from "../run/family";
   import type { RunPair } from "./runPair.svelte";
 
   let {
@@ -43,10 +43,10 @@
     <span class="letter">{letter}</span>
     {#if choices.length > 1 && info}
       <select aria-label="Run {letter}" value={info.id} onchange={(event) => onchoose(event.currentTarget.value)}>
-        {#each choices as choice (choice.id)}<option value={choice.id}>{branchName(choice)}</option>{/each}
+        {#each choices as choice (choice.id)}<option value={choice.id}>{branchTitle(choice)}</option>{/each}
       </select>
     {:else if info}
-      <strong>{branchName(info)}</strong>
+      <strong>{branchTitle(info)}</strong>
     {/if}
     {#if info}<a class="small" {...link(runRoute(info.id))}>Open</a>{/if}
   </div>
