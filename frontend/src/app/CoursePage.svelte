@@ -13,10 +13,11 @@
   import { link } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
   import { ApiError, fetchTopic, readCourseOf, readDeterminism, readScenarios, startRun, stepRun } from "../run/api";
+  import OutcomeWord from "../run/OutcomeWord.svelte";
   import { joinWords, verdict } from "../run/phrasing";
   import { whyCheck } from "../run/results";
   import { findResult, type Outcome, OUTCOMES, type RunResult } from "../run/runResult";
-  import { checksOf, shortTitleOf } from "../run/score";
+  import { checksOf, scoreOf, shortTitleOf, stateOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { standings, sumOf } from "../run/standings.svelte";
   import { type Assignment, ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";
@@ -58,9 +59,9 @@
 
   const done = $derived(scenarios.filter(({ name }) => name in grades).length);
   const isDone = $derived(done > 0 && done === scenarios.length);
-  const sum = (assignment: Assignment, part: "total" | "max") =>
-    scenariosOf(assignment).reduce((sum, { name }) => sum + (grades[name]?.[assignment][part] ?? 0), 0);
-  const pointsPerAssignment = (part: "total" | "max") =>
+  const sum = (assignment: Assignment, part: "won" | "max") =>
+    scenariosOf(assignment).reduce((sum, { name }) => sum + (scoreOf(grades[name] ?? null)?.[part] ?? 0), 0);
+  const pointsPerAssignment = (part: "won" | "max") =>
     assignments.map((assignment) => sum(assignment, part)).join(" + ");
 
   /** The official runs of C++ are part of its result, because the rows show only live runs. */
@@ -80,7 +81,7 @@
   const missesHarm = $derived(outcome === "passed" && verdicts.some((verdict) => verdict?.cause === "missed-harm"));
 
   function describePoints(): string {
-    const earned = `${subject} earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points`;
+    const earned = `${subject} earns ${pointsPerAssignment("won")} of ${pointsPerAssignment("max")} points`;
     if (!isCpp) return earned;
     if (confirmation === "pending") return `${earned} (provisional)`;
     if (confirmation === "unconfirmed") return `${earned} (not confirmed)`;
@@ -179,12 +180,15 @@
         <h2 class="apart">
           {ASSIGNMENTS[assignment]}
           {#if scenariosOf(assignment).every(({ name }) => name in grades)}<span>
-              {sum(assignment, "total")} of {sum(assignment, "max")}
+              {sum(assignment, "won")} of {sum(assignment, "max")}
             </span>{/if}
         </h2>
         {#each scenariosOf(assignment) as { name, words } (name)}
           {@const grade = grades[name]}
-          <h3 class="small">{name} <span class="quiet">{words}</span></h3>
+          <div class="scenario small" data-run-of={name}>
+            <h3 class="small">{name} <span class="quiet">{words}</span></h3>
+            <OutcomeWord {grade} />
+          </div>
           {#if grade}
             {@const result = findHiddenResult(grade)}
             {#if result}
@@ -204,7 +208,8 @@
                     <Verdict state={check.applies ? verdict(check) : "inapplicable"} /><span>
                       {shortTitleOf(check)}
                     </span><span class="small">
-                      <strong>{check.points}</strong><span class="quiet">/{check.max}</span>
+                      {#if stateOf(check) === "inapplicable"}<span class="quiet">does not apply</span>
+                      {:else}<strong>{check.points}</strong><span class="quiet">/{check.max}</span>{/if}
                     </span>
                     {#if check.passed === false}<span class="quiet small wrap reason">{check.reason}</span>{/if}
                   </a>
@@ -243,8 +248,11 @@
   h2 {
     font-size: 1rem;
   }
-  h3 {
-    margin: 0.75rem 0 0.25rem;
+  .scenario {
+    display: flex;
+    gap: 0.5rem;
+    justify-content: space-between;
+    margin: 0.75rem 0.25rem 0.25rem 0;
   }
   h3 span {
     font-weight: 400;

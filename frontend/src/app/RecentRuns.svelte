@@ -1,39 +1,26 @@
 <script lang="ts">
   /** Lists the most recent runs with their result and points, and lets the user select two of them to compare. */
-  import { SvelteMap } from "svelte/reactivity";
   import { link } from "../routing/router.svelte";
   import { IS_SITE, runRoute } from "../routing/routes";
-  import { fetchTopic } from "../run/api";
   import { runTitle } from "../run/family";
+  import { followFinalGrades } from "../run/finalGrades.svelte";
+  import OutcomeWord from "../run/OutcomeWord.svelte";
   import { plural } from "../run/phrasing";
-  import { OUTCOMES } from "../run/runResult";
   import { scoreOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
-  import type { RunGrade, RunInfo } from "../wire";
+  import type { RunInfo } from "../wire";
 
   /** `runs` is null while the list is loading. */
   let { runs }: { runs: readonly RunInfo[] | null } = $props();
 
   const MAX_SHOWN = 30;
   const shown = $derived(runs?.slice(0, MAX_SHOWN) ?? []);
-  const grades = new SvelteMap<string, RunGrade | null>();
+  const grades = followFinalGrades(() => shown);
 
   /** The ids of up to two runs that are selected for comparison. */
   let selected: readonly string[] = $state.raw([]);
   const toggle = (id: string) =>
     (selected = selected.includes(id) ? selected.filter((otherId) => otherId !== id) : [...selected.slice(-1), id]);
-
-  // Fetch the stored grades of the finished runs one at a time, so that the server stays responsive.
-  $effect(() => {
-    const leaving = new AbortController();
-    const finished = shown.filter(({ state }) => state === "finished");
-    void (async () => {
-      for (const { id } of finished)
-        if (!leaving.signal.aborted)
-          grades.set(id, await fetchTopic(id, "grade", "", leaving.signal).catch(() => null));
-    })();
-    return () => leaving.abort();
-  });
 
   /** Describe what distinguishes a run from others of the same scenario: its code, and its actions or its fork. */
   function describeVariant({ injected, parent, forked_at, node }: RunInfo): string {
@@ -87,8 +74,8 @@
             </span>
             {#if outcome}
               <span data-outcome={outcome}>
-                <strong class={OUTCOMES[outcome].tone}>{OUTCOMES[outcome].word}</strong>
-                {#if score}<span class="quiet">{score.won} of {score.max} points</span>{/if}
+                <OutcomeWord {grade} />
+                {#if score?.max}<span class="quiet">{score.won} of {score.max} points</span>{/if}
               </span>
             {:else}
               <span class="quiet">{run.state === "finished" ? "finished" : `${run.state} at tick ${run.tick}`}</span>

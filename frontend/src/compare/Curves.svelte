@@ -6,6 +6,7 @@
   import { countPoints } from "../ui/chartShapes";
   import type { RunInfo } from "../wire";
   import { branchTitle } from "../run/family";
+  import OutcomeWord from "../run/OutcomeWord.svelte";
   import { letterOf, type RunPair } from "./runPair.svelte";
 
   let { pair }: { pair: RunPair } = $props();
@@ -37,8 +38,11 @@
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
 <div class="curves" role="region" aria-label="Curves" tabindex="0">
   <p class="row">
-    {#each pair.runs as { info }, index (index)}
-      <span><strong>{letterOf(index)}</strong> <a {...link(runRoute(info!.id))}>{nameOf(info!)}</a></span>
+    {#each pair.runs as { info, lastGrade }, index (index)}
+      <span>
+        <strong>{letterOf(index)}</strong> <a {...link(runRoute(info!.id))}>{nameOf(info!)}</a>
+        <OutcomeWord grade={lastGrade} />
+      </span>
     {/each}
   </p>
   {#each plots as { title, curves } (title)}<Chart {title} {curves} time={pair} />{/each}

@@ -6,6 +6,7 @@
   import { joinWords, plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
   import { answerOf, requestOf } from "../run/operations";
+  import { checksOf, stateOf } from "../run/score";
   import { type CheckDifference, type OperationDifference, type OperationView } from "../wire";
   import { eventsOf, type DifferenceGroup, groupDifferences } from "./differences";
   import { type MeasureValues, letterOf, type RunPair } from "./runPair.svelte";
@@ -46,8 +47,13 @@
       : operation.outcome === "success" && !wrong.has(operation.transaction)
         ? "good"
         : "bad";
-  const titleOf = ({ section, check }: CheckDifference): string =>
-    pair.a.model.grade?.[section === "mp1" ? "mp1" : "mp2"].checks.find(({ id }) => id === check)?.title ?? check;
+  const findCheck = (run: Run, { check }: CheckDifference) => checksOf(run.lastGrade).find(({ id }) => id === check);
+  const titleOf = (difference: CheckDifference): string => findCheck(pair.a, difference)?.title ?? difference.check;
+
+  function describePoints(side: "a" | "b", difference: CheckDifference): string | number {
+    const check = findCheck(pair[side], difference);
+    return check && stateOf(check) === "inapplicable" ? "does not apply" : difference[side];
+  }
 
   const OPERATION_COLUMNS: Column<OperationDifference>[] = [
     {
@@ -82,8 +88,8 @@
   ]);
   const CHECK_COLUMNS: Column<CheckDifference>[] = [
     { title: "Check", kind: "head", text: titleOf },
-    { title: "A", kind: "number", text: ({ a }) => a },
-    { title: "B", kind: "number", text: ({ b }) => b },
+    { title: "A", kind: "number", text: (difference) => describePoints("a", difference) },
+    { title: "B", kind: "number", text: (difference) => describePoints("b", difference) },
     { title: "of", kind: "number", text: ({ most }) => most, tone: () => "quiet" },
   ];
 </script>

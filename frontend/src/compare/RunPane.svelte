@@ -6,6 +6,7 @@
   import Legend from "../ring/legend/Legend.svelte";
   import type { RingDifferences } from "../ring/Ring.svelte";
   import { damageHeadlines } from "../run/damage";
+  import OutcomeWord from "../run/OutcomeWord.svelte";
   import type { Run } from "../run/run.svelte";
   import Attributes from "../views/attributes/Attributes.svelte";
   import RunRing from "../views/ring/RunRing.svelte";
@@ -48,6 +49,7 @@
     {:else if info}
       <strong>{branchTitle(info)}</strong>
     {/if}
+    <OutcomeWord grade={run.lastGrade} />
     {#if info}<a class="small" {...link(runRoute(info.id))}>Open</a>{/if}
   </div>
   <div class="stage">

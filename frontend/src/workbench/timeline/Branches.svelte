@@ -4,6 +4,8 @@
   import { runRoute, START, formatUrl } from "../../routing/routes";
   import { follow, router } from "../../routing/router.svelte";
   import { deleteRun, labelRun, ApiError, startRun } from "../../run/api";
+  import { followFinalGrades } from "../../run/finalGrades.svelte";
+  import OutcomeWord from "../../run/OutcomeWord.svelte";
   import type { Run } from "../../run/run.svelte";
   import Icon from "../../ui/Icon.svelte";
   import { showToast } from "../../ui/toasts.svelte";
@@ -27,6 +29,7 @@
     run.family.map((branch) => (branch.id === run.id ? { ...branch, tick: run.end, state: run.info!.state } : branch)),
   );
   const rows = $derived(layoutTree(family));
+  const otherGrades = followFinalGrades(() => (shown ? run.family.filter(({ id }) => id !== run.id) : []));
   const currentRow = $derived(rows.find((row) => row.run.id === run.id));
   const comparedRow = $derived(
     currentRow && (currentRow.parent === null ? rows.find((row) => row !== currentRow) : rows[currentRow.parent]),
@@ -180,6 +183,9 @@
               <span class="head {row.run.state}" style:left="{positionOf(row.to) * 100}%"></span>
               {#if current}<span class="cursor" style:left="{positionOf(run.tick) * 100}%"></span>{/if}
             </span>
+            <span class="outcome small">
+              <OutcomeWord grade={current ? run.lastGrade : otherGrades.get(row.run.id)} />
+            </span>
           </li>
         {/each}
       </ul>
@@ -236,6 +242,16 @@
   .current .name {
     color: var(--text);
     font-weight: 650;
+  }
+  /* The word covers the end of the line, because the track must stay as wide as the time axis. */
+  .outcome {
+    position: absolute;
+    right: 1rem;
+    line-height: 1;
+  }
+  .outcome :global(strong) {
+    padding: 0 0.25rem;
+    background: var(--surface);
   }
   .track {
     position: relative;
