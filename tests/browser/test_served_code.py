@@ -9,7 +9,13 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import Tabs
 from tests.browser.diagnostics import serving
-from tests.browser.workbench import expect_text, expect_tick, visit
+from tests.browser.workbench import (
+    expect_check_in_sight,
+    expect_text,
+    expect_tick,
+    read_check_links,
+    visit,
+)
 
 #: Lists all peers for ever, so it earns the points for joining only.
 NODE = """
@@ -60,7 +66,18 @@ def test_served_code_is_graded_and_a_failed_check_links_to_its_explanation(start
         "Failed. mine.py earns 35 of 90 points"
     )
     lost = start.locator("[data-check='single.completeness']")
-    expect(lost).to_have_attribute("href", re.compile(r"\?why=check%3Dsingle.completeness$"))
+    expect(lost).to_have_attribute("href", re.compile(r"[?&]why=check%3Dsingle.completeness$"))
+
+
+def test_each_row_of_the_grade_opens_its_check_with_the_same_result(start):
+    start.get_by_role("link", name="Grade mine.py").click()
+    expect(start.locator("[data-run-of] [data-listed-outcome=failed]")).to_have_count(3)
+    for link in read_check_links(start):
+        visit(start, link.path)
+        has_failed = "why=" in link.path
+        if has_failed:
+            start.get_by_role("button", name="Close the explanation").click()
+        expect_check_in_sight(start, link.check, "failed" if has_failed else "passed")
 
 
 def test_the_built_in_store_can_be_chosen_and_is_named(start):

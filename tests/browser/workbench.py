@@ -1,7 +1,7 @@
 """Ways to the parts of the workbench."""
 
 import re
-from typing import Any
+from typing import Any, NamedTuple
 
 from playwright.sync_api import Locator, Page, expect
 
@@ -137,3 +137,24 @@ def fetch_grade(page: Page) -> Any:
 def injected(page: Page) -> list[str]:
     """Return the lines that were injected into the open run."""
     return list(info(page)["actions"])
+
+
+class CheckLink(NamedTuple):
+    """A row of the page that grades the course's scenarios."""
+
+    check: str
+    title: str
+    path: str
+
+
+def read_check_links(page: Page) -> list[CheckLink]:
+    rows = page.locator("a[data-check]").evaluate_all(
+        "all => all.map(a => [a.dataset.check, a.children[1].innerText, a.getAttribute('href')])"
+    )
+    return [CheckLink(*row) for row in rows]
+
+
+def expect_check_in_sight(page: Page, check: str, state: str) -> None:
+    """Wait until the grade panel shows the check with the id `check` in this state."""
+    row = part(page, "grade").locator(f"[data-verdict={state}]:has([data-check='{check}'])")
+    expect(row).to_be_visible()

@@ -95,10 +95,22 @@
     return cause === "course" || cause === "points" ? null : findResult(grade, [], []);
   }
 
-  const routeOf = (run: string, check: Check) =>
-    check.passed === false
-      ? runRoute(run, { why: whyCheck(check) })
-      : runRoute(run, { tick: check.tick === null ? null : snapshotAfter(check.tick) });
+  /** Return the first snapshot that shows the result of `check`, or null if only the end of the run does. */
+  function findResultSnapshot(grade: RunGrade, check: Check): number | null {
+    // Tests that start together share a line of the banner, which waits for all their results.
+    const together = checksOf(grade).filter(({ starts_at }) => starts_at === check.starts_at);
+    const ticks = together.map(({ result_at }) => result_at ?? Infinity);
+    // A check can pass at first, and fail because of a later event.
+    if (check.passed === false) ticks.push(check.tick ?? Infinity);
+    const snapshot = snapshotAfter(Math.max(...ticks));
+    return snapshot < grade.tick ? snapshot : null;
+  }
+
+  const routeOf = (grade: RunGrade, check: Check) =>
+    runRoute(grade.run, {
+      tick: findResultSnapshot(grade, check),
+      why: check.passed === false ? whyCheck(check) : null,
+    });
 
   /** Run and grade each scenario. These are ordinary runs, so rows can link to them and guests may start them. */
   async function gradeAll() {
@@ -204,7 +216,7 @@
             <ul>
               {#each checksOf(grade) as check (check.id)}
                 <li>
-                  <a data-check={check.id} title={check.reason} {...link(routeOf(grade.run, check))}>
+                  <a data-check={check.id} title={check.reason} {...link(routeOf(grade, check))}>
                     <Verdict state={check.applies ? verdict(check) : "inapplicable"} /><span>
                       {shortTitleOf(check)}
                     </span><span class="small">
