@@ -1,10 +1,12 @@
 """*Why?* looks like a page of its own, so the browser's Back and Forward treat it as one."""
 
 import re
+from contextlib import closing
 
 import pytest
 from playwright.sync_api import Locator, Page, expect
-from tests.browser.conftest import LONG
+from tests.browser.conftest import LONG, Tabs
+from tests.browser.diagnostics import serving
 from tests.browser.workbench import expect_state, expect_tick, part
 
 pytestmark = pytest.mark.slow
@@ -74,11 +76,12 @@ def test_why_that_is_closed_and_opened_at_once_has_one_history_entry(from_home):
     page = from_home
     ask_why(page)
     page.evaluate("""async () => {
-        document.querySelector("[aria-label='Close the explanation']").click();
+        dispatchEvent(new KeyboardEvent("keydown", { key: "Escape" }));
         await Promise.resolve();
-        document.querySelector("[data-transaction='2'] > button:last-of-type").click();
+        document.querySelector("[data-transaction='1'] > button:last-of-type").click();
     }""")
-    expect(page).to_have_url(re.compile("why=operation%3D2"))
+    expect(explanation(page).locator("[data-what-happened]")).to_be_visible()
+    expect(page).to_have_url(HAS_WHY)
     page.go_back()
     expect_run(page, 59)
     expect_back_to_lead_home(page)
@@ -115,12 +118,20 @@ def test_back_from_why_resumes_the_run_that_it_has_paused(open_page, post):
     expect_state(page, "running")
 
 
-def test_why_in_a_frame_leaves_the_history_of_the_outer_page_alone(open_page, run_at):
-    page = open_page("/api/health")
-    page.set_content(f'<iframe src="{run_at(60, TEXT)}" width="1400" height="850"></iframe>')
-    frame = page.frame_locator("iframe")
-    frame.locator("[data-transaction='1']").get_by_text("Why?").click()
-    page.evaluate("history.pushState(null, '', '#outer')")
-    frame.get_by_role("button", name="Close the explanation").click()
-    expect(frame.locator("[data-tick]")).to_have_attribute("data-tick", "59")
-    expect(page).to_have_url(re.compile("#outer$"))
+def test_why_in_a_frame_leaves_the_history_of_the_outer_page_alone(browser, tmp_path):
+    with (
+        serving(tmp_path / "instance", "--embed-from", "*") as address,
+        closing(Tabs(browser, address)) as tabs,
+    ):
+        page = tabs.open("/")
+        fields = {"text": TEXT, "tick": 60, "paused": True}
+        run = page.request.post(f"{address}/api/runs", data=fields).json()
+        outer = f'<iframe src="/runs/{run["id"]}" width="1400" height="850"></iframe>'
+        page.route("**/outer", lambda route: route.fulfill(content_type="text/html", body=outer))
+        page.goto(f"{address}/outer")
+        frame = page.frame_locator("iframe")
+        frame.locator("[data-transaction='1']").get_by_text("Why?").click()
+        page.evaluate("history.pushState(null, '', '#later')")
+        frame.get_by_role("button", name="Close the explanation").click()
+        expect(frame.locator("[data-tick]")).to_have_attribute("data-tick", "59")
+        expect(page).to_have_url(re.compile("#later$"))

@@ -95,7 +95,7 @@ export class Run extends LoadedRun {
   readonly isAtRest = $derived(this.shownPlayback.hasPlayedOut && this.info?.state === "paused");
   readonly hasJustStopped = $derived(this.shownPlayback.hasJustStopped);
   /** The cursor when *Why?* was opened. It is null for the newest snapshot, and undefined if a URL opened the panel. */
-  private askedAt: number | null | undefined;
+  askedAt: number | null | undefined;
   /** The request for a branch that is in progress, if any. */
   private opening: BranchBody | null = null;
   /** The speed that the user last chose, in ticks per second. */
