@@ -3,7 +3,7 @@
   import { untrack } from "svelte";
   import { MediaQuery, SvelteMap } from "svelte/reactivity";
   import { describeVotes, failureReason, matches, VOTE_SYMBOLS, votes, votesMislead } from "../../run/history";
-  import { answerOf, endingOf, hasFailed, meaningOf, OUTCOME_WORDS } from "../../run/operations";
+  import { answerOf, endingOf, findRefusalCause, hasFailed, meaningOf, OUTCOME_WORDS } from "../../run/operations";
   import { plural } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
   import { checksOf } from "../../run/score";
@@ -101,7 +101,11 @@
   /** Return a text such as "sent through peer 3 at tick 60", with the written value and the reason for a failure. */
   function detailsOf(operation: OperationView): string {
     const written = meaningOf(operation).stores ? `${operation.value}, ` : "";
-    const reason = hasFailed(operation) ? `: ${failureReason(run.node ? { ...operation, quorum: 0 } : operation)}` : "";
+    const isCauseInText = !run.node && !run.isReplay && findRefusalCause(operation) !== null;
+    const reason =
+      hasFailed(operation) && !isCauseInText
+        ? `: ${failureReason(run.node ? { ...operation, quorum: 0 } : operation)}`
+        : "";
     return `${written}sent through peer ${operation.coordinator} at tick ${operation.started}${reason}`;
   }
 
