@@ -249,6 +249,9 @@
     right: 1rem;
     line-height: 1;
   }
+  li:has(.outcome :global(strong)) .name {
+    max-width: calc(100% - 7rem);
+  }
   .outcome :global(strong) {
     padding: 0 0.25rem;
     background: var(--surface);
