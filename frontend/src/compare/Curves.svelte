@@ -5,7 +5,7 @@
   import Chart from "../ui/Chart.svelte";
   import { countPoints } from "../ui/chartShapes";
   import type { RunInfo } from "../wire";
-  import { branchTitle } from "../run/family";
+  import { branchName, branchTitle } from "../run/family";
   import OutcomeWord from "../run/OutcomeWord.svelte";
   import { letterOf, type RunPair } from "./runPair.svelte";
 
@@ -18,8 +18,8 @@
     ["Missing copies", "missing"],
   ] as const;
 
-  const nameOf = (info: RunInfo) =>
-    branchTitle(info) + (pair.runs.some((run) => run.info!.rules !== info.rules) ? `, rules ${info.rules}` : "");
+  const describeRules = ({ rules }: RunInfo) =>
+    pair.runs.some((run) => run.info!.rules !== rules) ? `, rules ${rules}` : "";
 
   const plots = $derived.by(() => {
     const nonEmptyPlots = PLOTS.filter(([, column]) =>
@@ -28,7 +28,7 @@
     return nonEmptyPlots.map(([title, column]) => ({
       title,
       curves: pair.runs.map(({ info, model: { series } }, index) => ({
-        name: `${letterOf(index)}: ${nameOf(info!)}`,
+        name: `${letterOf(index)}: ${branchName(info!)}${describeRules(info!)}`,
         points: countPoints(series.start, series[column]),
       })),
     }));
@@ -40,7 +40,8 @@
   <p class="row">
     {#each pair.runs as { info, lastGrade }, index (index)}
       <span>
-        <strong>{letterOf(index)}</strong> <a {...link(runRoute(info!.id))}>{nameOf(info!)}</a>
+        <strong>{letterOf(index)}</strong>
+        <a {...link(runRoute(info!.id))}>{branchTitle(info!)}{describeRules(info!)}</a>
         <OutcomeWord grade={lastGrade} />
       </span>
     {/each}
