@@ -162,7 +162,7 @@ def test_long_evidence_fits_a_small_window_without_resizing_the_bar(page, run_at
 
 
 @pytest.mark.slow
-def test_lost_keys_lead_until_they_are_back_and_undo_takes_back_the_restart(page, run_at):
+def test_lost_keys_lead_until_they_are_back_and_undo_removes_the_restart(page, run_at):
     crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2\n"
     visit(page, run_at(149, f"{main_job.READ_CONF}\n{crashes}"))
     expect(sentences(page, "lead")).to_contain_text("your crash of peers 2, 5 and 10")
@@ -179,7 +179,7 @@ def test_lost_keys_lead_until_they_are_back_and_undo_takes_back_the_restart(page
     assert findings(page) == []
     status(page).get_by_role("button", name="Undo").click()
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "148")
-    assert re.findall(r"(?m)^AT \d+ \w+", info(page)["conf"]) == ["AT 120 FAIL"] * 3
+    assert re.findall(r"(?m)^AT .*", info(page)["conf"]) == crashes.splitlines()
 
 
 def test_crashing_two_replicas_exceeds_a_limit_and_why_names_the_crashes(open_page, post):
