@@ -1,7 +1,5 @@
 """A run has one banner, which keeps its size, and a grade panel that agrees with it."""
 
-import re
-
 import pytest
 from playwright.sync_api import expect
 from tests.browser.legible import expect_legible
@@ -112,12 +110,10 @@ def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):
     [("create", 700), ("delete", 700), ("read", 400), ("update", 700), ("singlefailure", 700)],
 )
 def test_now_make_it_fail_ends_in_failed(page, post, scenario, tick):
-    run = post("/runs", {"scenario": scenario, "tick": tick, "paused": True})
+    run = post("/runs", {"scenario": scenario, "tick": tick, "paused": True, "speed": 500})
     visit(page, f"/runs/{run['id']}")
     status(page).get_by_role("button", name="Now make it fail").click()
     status(page).locator("[data-suggestion]").click()
-    expect(status(page)).to_have_attribute("data-tolerance", re.compile("."))
-    page.get_by_role("button", name="Skip to the end").click()
     expect(status(page)).to_have_attribute("data-outcome", "failed")
     assert fetch_grade(page)["verdict"]["outcome"] == "failed"
 

@@ -96,6 +96,8 @@ export class Run extends LoadedRun {
   readonly hasJustStopped = $derived(this.shownPlayback.hasJustStopped);
   /** The cursor when *Why?* was opened. It is null for the newest snapshot, and undefined if a URL opened the panel. */
   askedAt: number | null | undefined;
+  /** The line that `takeChallenge` has suggested, if any. */
+  private challengeLine: string | null = null;
   /** The request for a branch that is in progress, if any. */
   private opening: BranchBody | null = null;
   /** The speed that the user last chose, in ticks per second. */
@@ -359,7 +361,8 @@ export class Run extends LoadedRun {
     }
     const { position: tick, focus, selection } = this;
     const situation = this.situationIn(this.next);
-    const stops = stopsAfterAction(this.playback, situation);
+    // A challenge promises the result "Failed", which only the end of the run can give.
+    const stops = line !== this.challengeLine && stopsAfterAction(this.playback, situation);
     // Close the panels that were used to choose the action, so that its effect is visible.
     const focusAfterAction = {
       why: null,
@@ -475,9 +478,10 @@ export class Run extends LoadedRun {
     return this.openBranch({ tick, ticks: tick + EXTRA_BRANCH_TICKS }, { suggestions, tab: null });
   }
 
-  /** Move the cursor back to the challenge's snapshot, and offer the action that should make the run fail. */
+  /** Keep the cursor at the challenge's snapshot, and offer the action that should make the run fail. */
   takeChallenge({ tick, key, suggestion }: Challenge): void {
     Object.assign(this.focus, { suggestions: [suggestion], follow: key, selection: null, tab: null });
+    this.challengeLine = suggestion.line;
     this.goTo(tick);
   }
 
