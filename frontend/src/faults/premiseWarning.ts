@@ -34,7 +34,7 @@ export function premiseWarning(line: string, { info, grade }: GradedRun): string
     .flatMap(affectedBy)
     .map(({ title }) => `“${title}”`);
   const which = names.length > MAX_NAMED_CHECKS ? `up to ${names.length} checks` : joinWords(names);
-  const effect = `${first.is_certain ? "will" : "may"} turn grey and lose points`;
+  const effect = `${first.is_certain ? "will" : "may"} turn grey and no longer apply`;
   const action = verb.toLowerCase() in OPERATIONS ? "operation" : "fault";
   const scope = first.keys?.length ? " on its own keys" : "";
   return `The course's test ${first.text}${scope}. After this ${action}, ${which} ${effect}, even with correct code.`;

@@ -114,8 +114,8 @@
       {#if !plan && !suggestion}<HeadlineLink {run} headline={banner.linked} subject={fullText} onfollow={close} />{/if}
       {#if plan}
         <button class="link small" title="Undo the last action (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
-      {:else if faults.length}
-        <UndoFault {run} answer={faults.at(-1)!} onfollow={close} />
+      {:else}
+        <UndoFault {run} onfollow={close} />
       {/if}
       {#if hasDetails}
         <button class="link small" aria-expanded={isOpen} onclick={() => (isOpen = !isOpen)}>Details</button>

@@ -207,7 +207,7 @@
   .side {
     display: flex;
     flex-direction: column;
-    margin-top: -1px; /* The first panel's top border overlaps the status bar's bottom border. */
+    margin-top: -1px; /* The first panel's top border overlaps the banner's bottom border. */
     overflow-x: hidden;
     scrollbar-width: thin;
   }

@@ -296,7 +296,7 @@
     color: var(--text);
     line-height: 1.125rem;
   }
-  /* The headline already has the most important "Why?" button, so a line shows its button only on hover or focus. */
+  /* The banner already has the most important "Why?" button, so a line shows its button only on hover or focus. */
   @media (hover: hover) {
     li {
       position: relative;
