@@ -15,6 +15,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
+from urllib.parse import urlencode
 
 from PIL import Image, ImageDraw, ImageFont
 from playwright.sync_api import Locator, Page, expect
@@ -198,13 +199,13 @@ def tour(studio: Studio) -> None:
     repair = [175, 177, 186, 198, 200]
     film.play("2. A replica crashes, and the others replace its copy", repair, 0.45)
     studio.play_to(699)
-    passed = studio.page.url
+    passed = f"{studio.address}/runs/{studio.run}"
     film.hold("3. The run passes the course's test", 2, studio.button("Crash a peer"))
     studio.crash_and_survive()
     film.hold("4. Crash a peer, and see whether the system survives", 3.5)
-    studio.page.goto(passed)
-    studio.button("Now make it fail").click()
-    crash = studio.button("Crash 2 of the 3 replicas of banut")
+    suggestion = {"try": "FAIL REPLICAS 2 banut", "say": "Crash 2 of the 3 replicas of banut"}
+    studio.page.goto(f"{passed}?tick=144&{urlencode(suggestion)}")
+    crash = studio.button(suggestion["say"])
     film.hold("5. Go back, and crash two replicas", 2, crash)
     studio.crash(crash, 10)
     film.play("6. The read needs two answers, and gets one", [150, 151, 152, 156], 0.5)
@@ -224,10 +225,10 @@ def first_ten_minutes(studio: Studio) -> None:
     studio.open_run(scenario="read", tick=140)
     studio.save("workbench")
     studio.play_to(699)
+    passed = f"{studio.address}/runs/{studio.run}"
     studio.crash_and_survive()
     studio.save("survived")
-    page.go_back()
-    studio.button("Now make it fail").click()
+    page.goto(f"{passed}?tick=144")
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "144")
     for replica in 8, 10:
         page.locator(f'[data-peer="{replica}"]').click()
