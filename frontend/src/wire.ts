@@ -756,13 +756,15 @@ export interface StateHash {
  * What has happened in a run: its operations, timeline marks, counts and property results.
  *
  * A history either covers the whole run so far, or is an update with only what is new or changed.
- * An operation in an update replaces the earlier one with the same transaction number.
+ * An operation in an update replaces the earlier one with the same transaction number, and
+ * a fault replaces the earlier one with the same number.
  *
  * Attributes:
  *     attributes: The changes of the attributes of users' nodes.
  *     cut_off: For each attribute that changed too often, the tick at which its recording stopped.
  *     output: The lines that users' code has printed.
  *     damage: The changes in the keys whose stored copies contradict the confirmed writes.
+ *     faults: When each fault began and ended.
  */
 export interface History {
   operations: readonly OperationView[];
@@ -773,6 +775,7 @@ export interface History {
   cut_off: Readonly<Record<string, number>>;
   output: readonly PrintedLine[];
   damage: readonly DamageChange[];
+  faults: readonly FaultPeriod[];
 }
 
 /**
@@ -2457,6 +2460,40 @@ export interface DamageChange {
   positions: readonly number[];
   count: number;
   total: number;
+}
+
+/**
+ * The ticks in which one fault was active.
+ *
+ * A crash lasts until no live peer lists the crashed peer, or until the peer restarts. A leave
+ * lasts until the peer has stopped. A restart, a join and a forget end in the tick in which they
+ * begin. A line that crashes several peers has one period for each peer. A churn has a period,
+ * and so has each of its crashes, but its restarts have none.
+ *
+ * Attributes:
+ *     number: The index in the list of all periods of the run, which is sorted by `began`.
+ *     kind: "lasting" stands for all faults that can be healed, such as a partition or a pause.
+ *     peer: The affected peer, or None if the fault is not about a single peer.
+ *     is_added: Whether a user added the fault, by injecting it or by writing it into a course
+ *         test or a shipped scenario. The crashes of a churn belong to whoever added the churn.
+ *     ended: The tick in which the fault ended, or None while it is active.
+ *     ending: Why it ended, or "" while it is active. "replaced" means by a later fault, and
+ *         "crashed" means by the crash of `peer`. A peer that was "removed" is still down.
+ *     suspected: For a crash, the first of its ticks in which a live peer suspected `peer`.
+ *     verb: For a lasting fault, the words that its line begins with, such as `PARTITION HALVES`.
+ *     text: For a lasting fault, a clause that describes it, such as "peer 6 is paused".
+ */
+export interface FaultPeriod {
+  number: number;
+  kind: "crash" | "forget" | "join" | "lasting" | "leave" | "restart";
+  peer: number | null;
+  is_added: boolean;
+  began: number;
+  ended: number | null;
+  ending: "" | "crashed" | "over" | "removed" | "replaced" | "restarted";
+  suspected: number | null;
+  verb: string;
+  text: string;
 }
 
 /**

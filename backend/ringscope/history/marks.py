@@ -6,7 +6,7 @@ suspicion of a peer since its last start gets a mark.
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import Any, Literal
 
 import msgspec
 import numpy as np
@@ -84,6 +84,44 @@ class Mark(msgspec.Struct, frozen=True, gc=False):
     brief: str = ""
     file: str = ""
     line: int = 0
+
+
+PeriodKind = Literal["lasting", "crash", "leave", "restart", "join", "forget"]
+PeriodEnding = Literal["", "over", "replaced", "crashed", "removed", "restarted"]
+
+
+class FaultPeriod(msgspec.Struct, frozen=True, gc=False):
+    """The ticks in which one fault was active.
+
+    A crash lasts until no live peer lists the crashed peer, or until the peer restarts. A leave
+    lasts until the peer has stopped. A restart, a join and a forget end in the tick in which they
+    begin. A line that crashes several peers has one period for each peer. A churn has a period,
+    and so has each of its crashes, but its restarts have none.
+
+    Attributes:
+        number: The index in the list of all periods of the run, which is sorted by `began`.
+        kind: "lasting" stands for all faults that can be healed, such as a partition or a pause.
+        peer: The affected peer, or None if the fault is not about a single peer.
+        is_added: Whether a user added the fault, by injecting it or by writing it into a course
+            test or a shipped scenario. The crashes of a churn belong to whoever added the churn.
+        ended: The tick in which the fault ended, or None while it is active.
+        ending: Why it ended, or "" while it is active. "replaced" means by a later fault, and
+            "crashed" means by the crash of `peer`. A peer that was "removed" is still down.
+        suspected: For a crash, the first of its ticks in which a live peer suspected `peer`.
+        verb: For a lasting fault, the words that its line begins with, such as `PARTITION HALVES`.
+        text: For a lasting fault, a clause that describes it, such as "peer 6 is paused".
+    """
+
+    number: int
+    kind: PeriodKind
+    peer: int | None
+    is_added: bool
+    began: int
+    ended: int | None = None
+    ending: PeriodEnding = ""
+    suspected: int | None = None
+    verb: str = ""
+    text: str = ""
 
 
 def new_mark(

@@ -4,12 +4,13 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
 
+from ringscope.actions.action import Action
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.history._damage import DamageChange, DamageTracker
 from ringscope.history.attributes import AttributeChange, AttributeTracker
 from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
-from ringscope.history.marks import Mark, MarkBuilder
+from ringscope.history.marks import FaultPeriod, Mark, MarkBuilder
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.node_output import OutputTracker, PrintedLine
 from ringscope.history.operations import OperationTracker, OperationView
@@ -46,13 +47,15 @@ class History(msgspec.Struct, frozen=True, gc=False):
     """What has happened in a run: its operations, timeline marks, counts and property results.
 
     A history either covers the whole run so far, or is an update with only what is new or changed.
-    An operation in an update replaces the earlier one with the same transaction number.
+    An operation in an update replaces the earlier one with the same transaction number, and
+    a fault replaces the earlier one with the same number.
 
     Attributes:
         attributes: The changes of the attributes of users' nodes.
         cut_off: For each attribute that changed too often, the tick at which its recording stopped.
         output: The lines that users' code has printed.
         damage: The changes in the keys whose stored copies contradict the confirmed writes.
+        faults: When each fault began and ended.
     """
 
     operations: Sequence[OperationView]
@@ -63,6 +66,7 @@ class History(msgspec.Struct, frozen=True, gc=False):
     cut_off: Mapping[str, int] = {}
     output: Sequence[PrintedLine] = ()
     damage: Sequence[DamageChange] = ()
+    faults: Sequence[FaultPeriod] = ()
 
 
 _COLUMNS = ("sent", "received", "lost", "live", "listed", "suspected", "copies", "missing")
@@ -73,13 +77,18 @@ class HistoryBuilder:
 
     `placement` defines how the run places keys and peers on the ring. `outcome_texts` maps an
     operation's outcome, such as "timeout", to the wording shown on the dashboard's timeline.
+    `added_faults` are the lines of the scenario that count as a user's, like injected faults.
     """
 
     def __init__(
         self,
         placement: Placement = DEFAULT_PLACEMENT,
         outcome_texts: Mapping[str, str] | None = None,
+        *,
+        added_faults: Iterable[Action] = (),
     ) -> None:
+        from ringscope.history._fault_periods import FaultPeriodTracker
+
         self._membership = MembershipMatrix()
         self._copies = CopyTracker(self._membership, placement)
         self._incidents = IncidentTracker()
@@ -89,6 +98,7 @@ class HistoryBuilder:
         self._output = OutputTracker(self._marks.marks)
         self._operations = OperationTracker()
         self._damage = DamageTracker(placement)
+        self._faults = FaultPeriodTracker(self._membership, self._incidents, added_faults)
         #: How many marks, ticks, property changes, attribute changes, lines and damage changes
         #: `changes` has returned.
         self._returned = (0, 0, 0, 0, 0, 0)
@@ -96,7 +106,7 @@ class HistoryBuilder:
         self._start = 0
         self._trackers = EventDispatcher([
             self._membership, self._copies, self._incidents, self._marks, self._attributes,
-            self._output, self.monitor, self._operations, self._damage,
+            self._output, self.monitor, self._operations, self._damage, self._faults,
         ])  # fmt: skip
 
     def on_event(self, event: AnyEvent) -> None:
@@ -118,11 +128,12 @@ class HistoryBuilder:
 
     def full(self) -> History:
         """Return the complete history of the run so far."""
-        return self._history(self._operations.operations, 0, 0, 0, 0, 0, 0)
+        return self._history(self._operations.operations, self._faults.periods, 0, 0, 0, 0, 0, 0)
 
     def changes(self) -> History:
         """Return the part of the history that is new or changed since the last call."""
-        changes = self._history(self._operations.changed, *self._returned)
+        faults = self._faults.take_changed()
+        changes = self._history(self._operations.changed, faults, *self._returned)
         self._operations.changed.clear()
         self._returned = (
             len(self._marks.marks),
@@ -137,6 +148,7 @@ class HistoryBuilder:
     def _history(
         self,
         transactions: Iterable[int],
+        faults: Iterable[FaultPeriod],
         marks: int,
         ticks: int,
         properties: int,
@@ -144,7 +156,7 @@ class HistoryBuilder:
         lines: int,
         damage: int,
     ) -> History:
-        """Return a partial history, with the operations whose numbers are in `transactions`.
+        """Return a partial history, with `faults` and the operations with these `transactions`.
 
         Each other argument says how many entries to omit from the start of the list of that name.
         """
@@ -158,6 +170,7 @@ class HistoryBuilder:
             dict(self._attributes.cut_off),
             tuple(self._output.lines[lines:]),
             tuple(self._damage.changes[damage:]),
+            tuple(faults),
         )
 
     def _count(self, event: TickEnded) -> None:

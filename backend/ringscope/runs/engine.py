@@ -14,6 +14,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.course.official import (
     GRADED_PEERS,
     MAX_MEMBERSHIP_PEERS,
+    course_test,
     evaluate_rules,
     grading_note,
     sections_after,
@@ -85,11 +86,15 @@ class RunEngine:
     """
 
     def __init__(self, inputs: RunInputs, run: str, also: Iterable[EventObserver] = ()) -> None:
+        from ringscope.tolerance._added_lines import list_added_faults
+
         self._inputs = inputs
         self._run = run
         self.cluster = inputs.cluster()
         self.cluster.hosting.reports_replies = True
-        self.history_builder = HistoryBuilder(inputs.scenario.placement)
+        scenario = inputs.scenario
+        added = list_added_faults(scenario, is_course_test=course_test(scenario) is not None)
+        self.history_builder = HistoryBuilder(scenario.placement, added_faults=added)
         self._keys = KeyHistoryBuilder(inputs.scenario)
         self.judge = RunJudge(inputs, is_live=True)
         self.judge.follow(self.history_builder.property_changes)
