@@ -36,6 +36,7 @@ const saved: SavedRun = {
     cut_off: {},
     output: [],
     damage: [],
+    faults: [],
   },
   other_runs: {},
   pictures: [

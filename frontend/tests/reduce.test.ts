@@ -64,6 +64,7 @@ describe("history", () => {
     cut_off: {},
     output: [],
     damage: [],
+    faults: [],
     ...over,
   });
 

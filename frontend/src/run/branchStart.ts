@@ -1,5 +1,5 @@
 /** Passes initial data from a run to its new branch, so that the page does not go blank while the branch loads. */
-import type { ActionInfo, RunGrade, RunInfo, Snapshot } from "../wire";
+import type { ActionInfo, FaultPeriod, RunGrade, RunInfo, Snapshot } from "../wire";
 import { operationsAt } from "./history";
 import { emptyModel, type RunModel } from "./runModel";
 
@@ -31,7 +31,15 @@ export function modelOfBranch(
     attributes: shared(parent.attributes),
     output: shared(parent.output),
     damage: shared(parent.damage),
+    faultPeriods: parent.faultPeriods.filter(({ began }) => began < fork).map((period) => periodBefore(period, fork)),
   };
+}
+
+/** Return `period` as it was known before the tick `fork`. */
+function periodBefore(period: FaultPeriod, fork: number): FaultPeriod {
+  if (period.ended !== null && period.ended < fork) return period;
+  const wasSuspected = period.suspected !== null && period.suspected < fork;
+  return { ...period, ended: null, ending: "", suspected: wasSuspected ? period.suspected : null };
 }
 
 /** The router only passes a URL from one run to the next, so the data is kept here in between. */

@@ -2,6 +2,7 @@
 import type {
   AttributeChange,
   DamageChange,
+  FaultPeriod,
   Frame,
   History,
   Mark,
@@ -48,6 +49,8 @@ export interface RunModel {
   readonly output: readonly PrintedLine[];
   /** Every change in the damaged keys, oldest first. */
   readonly damage: readonly DamageChange[];
+  /** When each fault began and ended. The index of a period is its number. */
+  readonly faultPeriods: readonly FaultPeriod[];
 }
 
 /** A change to the model. "seek" and "live" move the cursor, and the other types carry data from the source. */
@@ -94,6 +97,7 @@ export function emptyModel(run: string): RunModel {
     cutOff: {},
     output: [],
     damage: [],
+    faultPeriods: [],
   };
 }
 
@@ -129,9 +133,8 @@ function applyFrame(model: RunModel, frame: Frame): RunModel {
   if (!frame.complete && (model.missed || frame.number !== model.number + 1)) {
     return frame.number <= model.number ? model : { ...model, missed: true };
   }
-  const base = frame.complete
-    ? { ...model, operations: [], marks: [], series: NO_SERIES, properties: [], attributes: [], output: [], damage: [] }
-    : model;
+  const noHistory = { operations: [], marks: [], series: NO_SERIES, properties: [], attributes: [], output: [] };
+  const base = frame.complete ? { ...model, ...noHistory, damage: [], faultPeriods: [] } : model;
   return {
     ...base,
     number: frame.number,
@@ -164,7 +167,15 @@ function applyHistory(model: RunModel, history: History): Partial<RunModel> {
     cutOff: Object.keys(history.cut_off).length === Object.keys(model.cutOff).length ? model.cutOff : history.cut_off,
     output: history.output.length ? [...model.output, ...history.output] : model.output,
     damage: history.damage.length ? [...model.damage, ...history.damage] : model.damage,
+    faultPeriods: mergePeriods(model.faultPeriods, history.faults),
   };
+}
+
+function mergePeriods(known: readonly FaultPeriod[], changed: readonly FaultPeriod[]): readonly FaultPeriod[] {
+  if (!changed.length) return known;
+  const merged = [...known];
+  for (const period of changed) merged[period.number] = period;
+  return merged;
 }
 
 /** Return `known` with changed operations replaced and new ones appended. Both lists must be sorted by transaction. */
