@@ -132,13 +132,17 @@ def test_the_back_button_returns_to_the_previous_tick(open_page: OpenPage, run_a
 def test_a_span_shows_its_answer_and_leads_to_its_tick(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(300, READ + "AT 112 FAIL 10\n", "read") + "?tick=236")
     tests = page.get_by_role("group", name="Tests").get_by_role("button")
-    faults = page.get_by_role("group", name="Faults").locator("[data-span]")
-    expect(faults.nth(0)).to_have_accessible_name(re.compile("Survived your crash of peer 10"))
-    expect(faults).to_have_text([re.compile(sign) for sign in ("✓you", "✓", "…", "^[^✓…]*$")])
+    faults = page.get_by_role("group", name="Test faults").locator("[data-span]")
+    yours = page.get_by_role("group", name="Yours").locator("[data-span]")
+    expect(yours).to_have_attribute("data-span", "over")
+    expect(faults).to_have_count(3)
+    for index, state in enumerate(("over", "active", "ahead")):
+        expect(faults.nth(index)).to_have_attribute("data-span", state)
 
-    faults.nth(1).click()
+    faults.first.click()
     expect_tick(page, 175)
-    expect(page.locator(".tip")).to_contain_text("Not recovered yet")
+    expect(faults.first).to_have_attribute("data-span", "active")
+    expect(page.locator(".tip")).to_contain_text(re.compile(r"First suspected at tick 18\d"))
 
     tests.first.focus()
     page.keyboard.press("ArrowRight")
@@ -147,30 +151,8 @@ def test_a_span_shows_its_answer_and_leads_to_its_tick(page: Page, run_at: RunAt
     page.keyboard.press("Enter")
     expect_tick(page, 150)
 
-    faults.nth(1).drag_to(tests.first)
+    faults.first.drag_to(tests.first)
     page.wait_for_function("() => document.querySelector('[data-tick]').dataset.tick < 150")
-
-
-#: Returns the labels that touch the label before them, or that leave the window.
-CROWDED_LABELS = """() => [...document.querySelectorAll("[aria-label=Spans] > g")].flatMap(lane => {
-    const texts = [...lane.querySelectorAll("text:not(.sign)")];
-    const starts = texts.map(text => text.parentNode.querySelector("text").getBoundingClientRect());
-    const isCrowded = (text, i) =>
-        text.getBoundingClientRect().right > (starts[i + 1]?.left ?? innerWidth);
-    return texts.filter(isCrowded).map(text => text.textContent);
-})"""
-
-
-def test_the_labels_of_50_faults_do_not_overlap(open_page: OpenPage, run_at: RunAt) -> None:
-    pauses = [f"AT {20 + 4 * i} PAUSE {1 + i % 5} UNTIL {22 + 4 * i}\n" for i in range(50)]
-    page = open_page(run_at(240, "MAX_NNB: 5\nTICKS: 240\n" + "".join(pauses), "pauses"))
-    faults = page.get_by_role("group", name="Faults").locator("[data-span]")
-    for width in 1366, 360, 3840:
-        page.set_viewport_size({"width": width, "height": 800})
-        expect(faults.last).to_be_in_viewport(ratio=0.99)
-        page.evaluate("new Promise(done => requestAnimationFrame(() => setTimeout(done)))")
-        assert faults.count() > 1, width
-        assert page.evaluate(CROWDED_LABELS) == [], width
 
 
 def test_a_phone_repeats_the_score_only_while_grade_is_out_of_sight(

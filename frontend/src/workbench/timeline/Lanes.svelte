@@ -3,6 +3,7 @@
   import type { Cursor } from "../../run/cursor.svelte";
   import { ZOOM_HINT } from "../../ui/zoom.svelte";
   import type { TimeAxis } from "./axis";
+  import LaneNames from "./LaneNames.svelte";
   import { lanePaths, type LaneView, marksNear } from "./lanes";
   import Tip from "./Tip.svelte";
   import { MARGIN } from "./track";
@@ -23,6 +24,9 @@
 
   /** The tooltip lists the marks within this distance of the pointer, in SVG units. */
   const HOVER_RADIUS = 5;
+  /** The height of all lanes together, and of each lane on a phone, in SVG units. */
+  const LANES_HEIGHT = 60;
+  const PHONE_LANE_HEIGHT = 12;
 
   function findHovered(tick: number, width: number) {
     const reach = axis.tickAt(axis.shareOf(tick) + HOVER_RADIUS / (width - 2 * MARGIN)) - tick;
@@ -30,9 +34,11 @@
   }
 </script>
 
-<Track names={lanes.map(({ name }) => name)} {time} {since} {axis} phoneLaneHeight={12}>
-  {#snippet children({ width, height, laneHeight, xOf }, hover)}
+<Track {time} {since} {axis} lanesHeight={LANES_HEIGHT} phoneLanesHeight={lanes.length * PHONE_LANE_HEIGHT}>
+  {#snippet children({ width, height, lanesHeight, isPhone, xOf }, hover)}
+    {@const laneHeight = lanesHeight / lanes.length}
     {@const hovered = hover === null ? [] : findHovered(hover, width)}
+    {#if !isPhone}<LaneNames lanes={lanes.map(({ name }) => ({ name, height: laneHeight }))} />{/if}
     <svg viewBox="0 0 {width} {height}" aria-hidden="true">
       <defs>
         <pattern id="lossy" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">

@@ -16,11 +16,15 @@
   import PlaybackControls from "./PlaybackControls.svelte";
   import { lanesOf, runAxisOf } from "./runLanes.svelte";
   import Spans from "./Spans.svelte";
+  import { MIN_ROW_HEIGHT } from "./track";
   import Track from "./Track.svelte";
 
   let { run }: { run: Run } = $props();
 
   const ZOOM_FACTOR = 4;
+  /** The lanes share a fixed height, in SVG units, so that a new lane or row does not move the ring. */
+  const LANES_HEIGHT = 5 * MIN_ROW_HEIGHT;
+  const PHONE_LANES_HEIGHT = 3 * MIN_ROW_HEIGHT;
   const isPhone = new MediaQuery("max-width: 760px");
 
   const lanes = lanesOf(() => run);
@@ -128,13 +132,14 @@
   </div>
   <div class="tracks">
     <Branches {run} axis={axis.current} />
-    <Track names={lanes.current.map(({ name }) => name)} time={run} axis={axis.current} phoneLaneHeight={15}>
+    <Track time={run} axis={axis.current} lanesHeight={LANES_HEIGHT} phoneLanesHeight={PHONE_LANES_HEIGHT}>
       {#snippet children(frame)}
         <Spans
           lanes={lanes.current}
           {frame}
           tick={run.tick}
           liveTick={lastTickOf(run.end)}
+          isZoomed={run.zoom.isZoomed}
           ongo={(tick) => run.goAheadTo(tick)}
         />
       {/snippet}
@@ -178,7 +183,10 @@
     }
   }
   .speed {
-    width: 5.25rem;
+    /* It shrinks before the row wraps, so that a longer tick number does not make the timeline higher. */
+    flex: 1 1 3rem;
+    min-width: 0;
+    max-width: 5.25rem;
     margin-left: auto;
     padding-inline: 0.25rem;
     border-color: var(--line);

@@ -1,29 +1,29 @@
 <script lang="ts">
-  /** The time axis with its named rows ("lanes"), and a cursor that the user can drag. `children` fills the lanes. */
+  /** The time axis with a cursor that the user can drag. `children` draws the lanes above it, and their names. */
   import { type Snippet, untrack } from "svelte";
   import { lastTickOf } from "../../routing/routes";
   import type { Cursor } from "../../run/cursor.svelte";
   import { roundNumbers } from "../../ui/axis";
   import { scale } from "../../ui/theme.svelte";
   import { zoomable } from "../../ui/zoom.svelte";
-  import type { TimeAxis } from "./axis";
+  import type { Stretch, TimeAxis } from "./axis";
   import { MARGIN, PHONE_WIDTH, type TrackFrame } from "./track";
 
   let {
-    names,
     time,
     since = null,
     axis,
-    phoneLaneHeight,
+    lanesHeight,
+    phoneLanesHeight,
     children,
   }: {
-    names: readonly string[];
     time: Cursor;
     /** The ticks from this one to the latest are highlighted. Null highlights nothing. */
     since?: number | null;
     axis: TimeAxis;
-    /** The height of each lane on a phone, in SVG units. */
-    phoneLaneHeight: number;
+    /** The height of all lanes together, in SVG units. */
+    lanesHeight: number;
+    phoneLanesHeight: number;
     /** Gets the geometry, and the tick under the pointer unless the user is dragging. */
     children: Snippet<[TrackFrame, number | null]>;
   } = $props();
@@ -31,12 +31,15 @@
   /** The width of a digit on the axis, and the free space between two numbers, in SVG units. */
   const DIGIT_WIDTH = 8;
   const LABEL_GAP = 18;
-  /** The lanes share this height, in SVG units, so that a new lane does not resize the ring. */
-  const LANES_HEIGHT = 60;
   /** The height of the tick labels below the lanes, in SVG units. */
-  const LABELS_HEIGHT = 20;
+  const LABELS_HEIGHT = 17;
+  /** The width of one tooth of the zigzag in a compressed range, in SVG units. */
+  const ZIGZAG_WIDTH = 7;
   /** A press on a button in a lane becomes a drag when the pointer has moved this far, in pixels. */
   const DRAG_PIXELS = 4;
+
+  const id = $props.id();
+  const hatching = { fill: `url(#${id}-hatching)`, clipPath: `url(#${id}-compressed)` };
 
   let outerWidth = $state(0);
   let windowWidth = $state(1440);
@@ -48,30 +51,45 @@
   const { ticks, zoom, tick: cursor } = $derived(time);
   const live = $derived(lastTickOf(time.end));
   const width = $derived(outerWidth / scale.value);
-  const narrow = $derived(windowWidth <= PHONE_WIDTH);
-  const laneHeight = $derived(narrow ? phoneLaneHeight : LANES_HEIGHT / names.length);
+  const isPhone = $derived(windowWidth <= PHONE_WIDTH);
   const axisWidth = $derived(Math.max(1, width - 2 * MARGIN));
-  const height = $derived(names.length * laneHeight + LABELS_HEIGHT);
-  const bottom = $derived(names.length * laneHeight);
+  const bottom = $derived(isPhone ? phoneLanesHeight : lanesHeight);
+  const height = $derived(bottom + LABELS_HEIGHT);
   const xOf = $derived.by(() => {
     // These are read here, so that `xOf` and `frame` are new whenever the positions change.
     const { shareOf } = axis;
     const length = axisWidth;
     return (tick: number) => MARGIN + shareOf(tick) * length;
   });
-  const frame: TrackFrame = $derived({ width, height, laneHeight, xOf });
+  const frame: TrackFrame = $derived({ width, height, lanesHeight: bottom, isPhone, xOf, hatching });
   const valueAt = (pixels: number) => axis.tickAt((pixels / scale.value - MARGIN) / axisWidth);
-  /** The ticks that get a label on the axis. The roundest numbers come first, and others fill the remaining gaps. */
+  /**
+   * The ticks that get a label on the axis. The edges of the compressed ranges come first, then the roundest numbers,
+   * and others fill the remaining gaps.
+   */
   const labelledTicks = $derived.by(() => {
     const labelSpacing = 70;
     const quietTicks = axis.quiet.reduce((sum, [from, to]) => sum + to - from, 0);
     const finest = (Math.max(zoom.span - quietTicks, zoom.span / 10) * labelSpacing) / axisWidth;
+    const edges = axis.quiet.flat().filter(Number.isInteger);
+    const isCompressed = (tick: number) => axis.quiet.some(([from, to]) => from < tick && tick < to);
+    const round = [10, 2, 1].flatMap((step) => roundNumbers(zoom.from, zoom.to, step * finest));
     const kept: number[] = [];
-    for (const step of [10, 2, 1])
-      for (const tick of roundNumbers(zoom.from, zoom.to, step * finest))
-        if (kept.every((other) => areLabelsApart(tick, other))) kept.push(tick);
+    for (const tick of [...edges, ...round.filter((tick) => !isCompressed(tick))])
+      if (kept.every((other) => areLabelsApart(tick, other))) kept.push(tick);
     return kept;
   });
+
+  /** The outline of all compressed ranges, across the lanes. */
+  const compressed = $derived(axis.quiet.map(([from, to]) => `M${xOf(from)} 0V${bottom}H${xOf(to)}V0`).join(""));
+
+  /** Return a zigzag line that underlines a compressed range. */
+  function zigzagOf([from, to]: Stretch): string {
+    const length = xOf(to) - xOf(from);
+    const count = Math.max(1, Math.round(length / ZIGZAG_WIDTH));
+    const step = length / count / 4;
+    return `M${xOf(from)} ${bottom + 2}` + `l${step} -2l${2 * step} 4l${step} -2`.repeat(count);
+  }
 
   function areLabelsApart(a: number, b: number): boolean {
     const needed = halfWidthOf(a) + halfWidthOf(b) + LABEL_GAP;
@@ -142,12 +160,7 @@
 </script>
 
 <svelte:window bind:innerWidth={windowWidth} />
-<div class="lanes" data-picture="timeline">
-  {#if !narrow}
-    <div class="names small quiet" aria-hidden="true" style:line-height="{laneHeight * scale.value}px">
-      {#each names as name (name)}<div data-picture-text>{name}</div>{/each}
-    </div>
-  {/if}
+<div class="lanes" class:has-names={!isPhone} data-picture="timeline">
   <div
     class="track"
     role="presentation"
@@ -173,29 +186,36 @@
     >
       {#if width}
         <svg viewBox="0 0 {width} {height}" aria-hidden="true">
-          <rect class="future" x={xOf(live)} y="0" width={Math.max(0, xOf(ticks) - xOf(live))} height={bottom} />
           {#if since !== null}
             <rect class="since" x={xOf(since)} y="0" width={Math.max(0, xOf(live) - xOf(since))} height={bottom} />
             <path class="since-line" d="M{xOf(since)} 0V{bottom}" />
           {/if}
           <path class="base" d="M{MARGIN} {bottom}H{MARGIN + axisWidth}" />
-          {#each axis.quiet as [from, to] (from)}
-            <path class="shortened" d="M{xOf(from)} {bottom}H{xOf(to)}" />
-          {/each}
+          <pattern id="{id}-hatching" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(30)">
+            <path class="hatching" d="M1 0V5" />
+          </pattern>
+          <clipPath id="{id}-compressed"><path d={compressed} /></clipPath>
+          <path class="compressed" d={compressed} fill={hatching.fill} />
           {#each labelledTicks as tick (tick)}
             <path class="base" d="M{xOf(tick)} {bottom}v4" />
-            <text x={xOf(tick)} y={bottom + 17} text-anchor={anchorAt(xOf(tick))}>
+            <text x={xOf(tick)} y={bottom + 15} text-anchor={anchorAt(xOf(tick))}>
               {tick}
             </text>
           {/each}
           <path class="live" d="M{xOf(live)} 0V{bottom}" />
           {#if hover !== null}<path class="hover" d="M{xOf(hover)} 0V{bottom}" />{/if}
           <path class="cursor" d="M{xOf(cursor)} 0V{bottom}" />
-          <path class="knob" d="M{xOf(cursor) - 6} {bottom + 4}h12v-3l-6-6l-6 6z" />
         </svg>
       {/if}
     </div>
-    {#if width}{@render children(frame, dragging ? null : hover)}{/if}
+    {#if width}
+      {@render children(frame, dragging ? null : hover)}
+      <svg class="front" viewBox="0 0 {width} {height}" aria-hidden="true">
+        <rect class="future" x={xOf(live)} y="0" width={Math.max(0, xOf(ticks) - xOf(live))} height={bottom} />
+        <path class="zigzag" d={axis.quiet.map(zigzagOf).join("")} />
+        <path class="knob" d="M{xOf(cursor) - 6} {bottom + 5}h12v-2l-6-6l-6 6z" />
+      </svg>
+    {/if}
   </div>
   {#if zoom.isZoomed}<button class="small" title="Show all ticks (0)" onclick={() => zoom.reset()}>
       Show all
@@ -209,18 +229,12 @@
   }
   .lanes {
     position: relative;
-    display: grid;
-    grid-template-columns: auto minmax(0, 1fr);
-    gap: 0.5rem;
   }
-  .names {
-    width: 4.75rem;
-    text-align: right;
+  .has-names {
+    padding-left: 5.25rem;
   }
   .track {
     position: relative;
-    grid-column: -2 / -1;
-    min-width: 0;
     cursor: ew-resize;
     touch-action: pan-y;
   }
@@ -232,8 +246,12 @@
     width: 100%;
     height: 100%;
   }
+  .front {
+    pointer-events: none;
+  }
+  /* The shade lies over the spans, so that it also covers the backgrounds of their labels. */
   .future {
-    fill: var(--sunk);
+    fill: light-dark(rgb(20 40 36 / 7%), rgb(255 255 255 / 5%));
   }
   .since {
     fill: var(--accent-soft);
@@ -245,11 +263,13 @@
   .base {
     stroke: var(--line);
   }
-  .shortened {
-    stroke: var(--faint);
-    stroke-width: 3;
-    stroke-dasharray: 0.1 6;
-    stroke-linecap: round;
+  .hatching,
+  .compressed {
+    stroke: var(--line-strong);
+  }
+  .zigzag {
+    fill: none;
+    stroke: var(--quiet);
   }
   text {
     fill: var(--quiet);

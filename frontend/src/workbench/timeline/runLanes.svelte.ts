@@ -4,7 +4,7 @@ import type { Run } from "../../run/run.svelte";
 import { checksOf } from "../../run/score";
 import { exemptIn } from "../../run/survival";
 import { type TimeAxis, timeAxis } from "./axis";
-import { faultSpans, userFaultsOf } from "./faultSpans";
+import { faultSpans } from "./faultSpans";
 import { problemSpans, roleSpans } from "./markSpans";
 import { byStart, type SpanLane } from "./spans";
 import { operationSpans, testSpans } from "./testSpans";
@@ -29,15 +29,13 @@ function stable<T>(compute: () => T, dataOf = (value: T): unknown => value): { r
   };
 }
 
-/** Return the reactive lanes of a run. A lane without spans is left out, except for the faults. */
+/** Return the reactive lanes of a run. A lane without spans is left out, but one lane for faults is always there. */
 export function lanesOf(getRun: () => Run): { readonly current: readonly SpanLane[] } {
   const run = $derived(getRun());
   const tests = stable(() => testSpans(run.lastGrade, run.grade, run.ticks - 1));
   const exempt = stable(() => exemptIn(run.model.grade));
-  const userFaults = stable(() => userFaultsOf(run.model.grade?.tolerance?.faults ?? [], run.tolerance?.faults ?? []));
-  const activeSince = stable(() => run.model.live?.faults.map(({ since }) => since) ?? []);
-  const planned = $derived(run.info!.faults);
-  const injected = $derived(run.info!.injected);
+  const hasTests = $derived(tests.current.length > 0);
+  const periods = $derived(run.model.faultPeriods);
 
   const operations = $derived.by(() => {
     const starts = new Set(tests.current.map(({ from }) => from));
@@ -46,29 +44,31 @@ export function lanesOf(getRun: () => Run): { readonly current: readonly SpanLan
   });
   const work: SpanLane[] = $derived.by(() => {
     const ofOperations = { name: "Operations", spans: operations };
-    if (!tests.current.length) return [ofOperations];
+    if (!hasTests) return [ofOperations];
     // A log does not say which operations belong to a test.
     if (run.isReplay) return [{ name: "Tests", spans: tests.current }, ofOperations];
     return [{ name: "Tests", spans: [...tests.current, ...operations].sort(byStart) }];
   });
-  const faults: SpanLane = $derived({
-    name: "Faults",
-    spans: faultSpans({
-      marks: run.marks,
-      properties: run.properties,
-      damage: run.damageChanges,
-      planned,
-      injected,
-      userFaults: userFaults.current,
-      activeSince: activeSince.current,
-    }),
+  const faults: SpanLane[] = $derived.by(() => {
+    const spans = faultSpans(periods);
+    return [
+      {
+        name: hasTests ? "Test faults" : "Faults",
+        spans: spans.filter(({ kind }) => kind === "fault"),
+        faultsOf: "scenario",
+      },
+      { name: "Yours", spans: spans.filter(({ kind }) => kind === "yours"), faultsOf: "user" },
+    ];
   });
   const roles: SpanLane = $derived({
     name: run.marks.some(({ lane }) => lane === "role") ? "Roles" : "Notes",
     spans: roleSpans(run.marks),
   });
   const problems: SpanLane = $derived({ name: "Problems", spans: problemSpans(run.marks, exempt.current) });
-  const current = $derived([...work, faults, roles, problems].filter((lane) => lane === faults || lane.spans.length));
+  const current = $derived.by(() => {
+    const placeholder = periods.length ? null : faults[0];
+    return [...work, ...faults, roles, problems].filter((lane) => lane === placeholder || lane.spans.length);
+  });
   return {
     get current() {
       return current;

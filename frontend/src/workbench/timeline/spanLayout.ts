@@ -1,26 +1,41 @@
 /**
- * Places the spans of one lane so that no labels overlap, however many spans there are.
+ * Places the spans of one lane in rows, so that no bars or labels overlap, however many spans there are.
  *
- * 1. A label begins where its span begins. It may be longer than the span, and use the room up to the next span.
- * 2. If even its shortest label does not fit there, the span is merged with its neighbours, as in "5 faults".
- * 3. Each box gets the longest label that fits.
+ * 1. A bar reaches from the first tick of its span to the last. It is never shortened to make room.
+ * 2. A label is inside its bar if it fits there. Otherwise it follows the bar, and keeps clear of the next bar. At the
+ *    end of the lane, it may precede the bar.
+ * 3. A span goes into the first row with room for it. If there is none, it is merged with the last box of a row, as in
+ *    "5 faults". A merged bar reaches from the first start to the last end.
+ * 4. Each box gets the longest label that fits.
+ *
+ * The time is linear in the number of spans, and the result does not depend on the cursor.
  */
-import { plural } from "../../run/phrasing";
-import { answerAt, byStart, describeSpan, type Span, type SpanKind, type SpanResult } from "./spans";
+import { groupBy } from "../../run/attributes";
+import { MergedSpans } from "./spanLabels";
+import type { Span, SpanLane } from "./spans";
 
 /** One span, or several merged spans, at its place in the lane. All positions are in SVG units. */
 export interface SpanBox {
   readonly spans: readonly Span[];
-  /** The position of the first tick. */
+  readonly row: number;
+  /** The positions of the first and the last tick, limited to the lane. An open span ends at the newest tick. */
   readonly left: number;
-  /** The position of the last tick, or null if a span has not ended. It may be beyond `limit`. */
-  readonly right: number | null;
-  /** The position up to which the box may be drawn without touching the next box. */
-  readonly limit: number;
+  readonly right: number;
+  /** Whether the span has not ended at `right`. An arrowhead then follows the bar. */
+  readonly goesOn: boolean;
+  /** The position of the first suspicion of a crashed peer, or null if none is shown. */
+  readonly suspicion: number | null;
+  /** The label, or "" if the lane is too narrow for any. */
   readonly label: string;
-  /** The label's left edge. It is left of the span only at the end of the lane. */
+  readonly side: "inside" | "after" | "before";
   readonly labelLeft: number;
   readonly labelWidth: number;
+}
+
+export interface LaneLayout {
+  readonly rowCount: number;
+  /** The boxes, sorted by their start. */
+  readonly boxes: readonly SpanBox[];
 }
 
 export interface LaneFrame {
@@ -28,134 +43,190 @@ export interface LaneFrame {
   readonly left: number;
   readonly right: number;
   readonly xOf: (tick: number) => number;
+  /** Returns the newest tick. It is called only for open spans, so that other lanes are not laid out in each tick. */
+  readonly getLiveTick: () => number;
   /** Returns the width of a label, including its sign and padding. */
   readonly widthOf: (label: string) => number;
+  /** A text that begins each label. */
+  readonly prefix: string;
 }
 
-/** The free space between two boxes, in SVG units. */
-const GAP = 2;
-/** Up to this many merged spans are named one by one, if there is room. */
-const MAX_NAMED = 3;
+// These sizes are in SVG units.
+export const ARROW_WIDTH = 6;
+export const SUSPICION_WIDTH = 8;
+const MIN_BAR_WIDTH = 3;
+/** The space between a label outside its bar and any other box. It shows which bar the label belongs to. */
+const CLEARANCE = 10;
+/** If more faults of one kind are in sight, as under churn, they share a row. A few picked names would mislead. */
+const MAX_SEPARATE_FAULTS = 12;
 
-/** In a merged box, the kind with the highest rank gives the label. */
-const KINDS: Readonly<Record<SpanKind, { noun: string; rank: number }>> = {
-  yours: { noun: "fault", rank: 1 },
-  fault: { noun: "fault", rank: 0 },
-  test: { noun: "test", rank: 1 },
-  operation: { noun: "operation", rank: 0 },
-  leader: { noun: "leader", rank: 2 },
-  role: { noun: "change", rank: 1 },
-  note: { noun: "note", rank: 0 },
-  problem: { noun: "problem", rank: 0 },
-};
+type Label = Pick<SpanBox, "label" | "side" | "labelLeft" | "labelWidth">;
 
-const SERIOUS: ReadonlySet<SpanResult> = new Set(["bad", "doubtful"]);
+/** A box whose label has not been chosen yet. */
+class Bar extends MergedSpans {
+  left = Infinity;
+  right = -Infinity;
+  goesOn = false;
+  /** Whether the label is only a noun or the number of spans. This is the last resort in a narrow lane. */
+  isTerse = false;
+  private knownReach: number | undefined;
 
-const countOf = (spans: readonly Span[]): number => spans.reduce((sum, { count }) => sum + count, 0);
+  constructor(private readonly frame: LaneFrame) {
+    super();
+  }
 
-/** Return labels that name each of a few spans, as in "peer 3, peer 5". */
-function joinLabels(spans: readonly Span[]): string[] {
-  if (spans.length > MAX_NAMED) return [];
-  const levels = Math.max(...spans.map(({ labels }) => labels.length));
-  const lists = Array.from({ length: levels }, (_, level) =>
-    spans.map(({ labels }) => labels.at(level - levels) ?? labels[0]),
-  );
-  // "2 faults" says more than "crash, crash".
-  return lists.filter((names) => new Set(names).size === names.length).map((names) => names.join(", "));
-}
+  override add(span: Span): void {
+    super.add(span);
+    const { left, right, xOf, getLiveTick } = this.frame;
+    const end = xOf(span.to ?? getLiveTick());
+    this.left = Math.min(this.left, Math.max(left, xOf(span.from)));
+    this.right = Math.max(this.right, Math.min(right, end), this.left + MIN_BAR_WIDTH);
+    this.goesOn ||= span.to === null || end > right;
+    this.knownReach = undefined;
+  }
 
-/** Return labels that count spans of one kind, as in "5 faults". */
-function countLabels(spans: readonly Span[]): readonly string[] {
-  const { kind, labels } = spans[0]!;
-  if (spans.length === 1) return labels;
-  const counted = plural(countOf(spans), KINDS[kind].noun);
-  return kind === "yours" ? [`you: ${counted}`, "you"] : [counted];
-}
+  override listLabels(): readonly string[] {
+    if (!this.isTerse) return super.listLabels();
+    const { spans, noun } = this;
+    return spans.length > 1 ? [`×${spans.length}`] : [noun ?? spans[0]!.kind];
+  }
 
-/** Return the possible labels of a box, the best first. */
-function labelsOf(spans: readonly Span[]): readonly string[] {
-  if (spans.length === 1) return spans[0]!.labels;
-  const rank = spans.reduce((highest, { kind }) => Math.max(highest, KINDS[kind].rank), 0);
-  const leading = spans.filter(({ kind }) => KINDS[kind].rank === rank);
-  const others = spans.length - leading.length;
-  const suffix = others ? ` +${others}` : "";
-  const counted = countLabels(leading).map((label) => label + suffix);
-  // In a list, "you:" would seem to cover the faults of the test, too.
-  const isOfBoth = others > 0 && leading[0]!.kind === "yours";
-  return isOfBoth ? counted : [...joinLabels(spans), ...counted];
-}
+  /** The right end of the drawing, including the arrowhead. */
+  get tip(): number {
+    return this.goesOn ? this.right + ARROW_WIDTH : this.right;
+  }
 
-interface Group {
-  readonly spans: readonly Span[];
-  readonly left: number;
-  /** The width of the shortest label. */
-  readonly needed: number;
-}
+  /** The position from which the row is free, if the box has its shortest label. */
+  get reach(): number {
+    this.knownReach ??= this.findInside() ? this.tip : this.tip + this.shortestWidth + CLEARANCE;
+    return this.knownReach;
+  }
 
-function groupOf(spans: readonly Span[], { left, xOf, widthOf }: LaneFrame): Group {
-  return { spans, left: Math.max(left, xOf(spans[0]!.from)), needed: Math.min(...labelsOf(spans).map(widthOf)) };
-}
+  get suspicion(): number | null {
+    const { suspectedAt } = this.spans[0]!;
+    if (this.spans.length > 1 || suspectedAt === undefined) return null;
+    const x = this.frame.xOf(suspectedAt);
+    const isInSight = this.left <= x && x <= this.right;
+    if (!isInSight || this.right - this.left < SUSPICION_WIDTH) return null;
+    return Math.max(this.left + SUSPICION_WIDTH / 2, Math.min(x, this.right - SUSPICION_WIDTH / 2));
+  }
 
-function mergeNeighbours(spans: readonly Span[], frame: LaneFrame): Group[] {
-  const groups: Group[] = [];
-  let first = 0;
-  while (first < spans.length) {
-    let end = first + 1;
-    let group = groupOf(spans.slice(first, end), frame);
-    // A merged label can be wider than the first one, and then covers further spans.
-    for (;;) {
-      const reach = group.left + group.needed + GAP;
-      while (end < spans.length && frame.xOf(spans[end]!.from) < reach) end++;
-      if (end - first === group.spans.length) break;
-      group = groupOf(spans.slice(first, end), frame);
+  private get shortestWidth(): number {
+    const { widthOf, prefix } = this.frame;
+    return Math.min(...this.listLabels().map((label) => widthOf(prefix + label)));
+  }
+
+  /** Return the best label that fits into the bar, or beside it between the positions `from` and `to`. */
+  findLabel(from: number, to: number): Label | undefined {
+    return this.findInside() ?? this.findBetween("after", this.tip, to) ?? this.findBetween("before", from, this.left);
+  }
+
+  private findInside(): Label | undefined {
+    const { left, right, suspicion } = this;
+    if (suspicion === null) return this.findBetween("inside", left, right);
+    return (
+      this.findBetween("inside", suspicion + SUSPICION_WIDTH / 2, right) ??
+      this.findBetween("inside", left, suspicion - SUSPICION_WIDTH / 2)
+    );
+  }
+
+  private findBetween(side: Label["side"], from: number, to: number): Label | undefined {
+    const { widthOf, prefix } = this.frame;
+    // Rounding must not take away the room that `reach` has reserved.
+    const room = to - from + 1e-6;
+    for (const words of this.listLabels()) {
+      const label = prefix + words;
+      const labelWidth = widthOf(label);
+      if (labelWidth <= room) return { label, side, labelLeft: side === "before" ? to - labelWidth : from, labelWidth };
     }
-    groups.push(group);
-    first = end;
-  }
-  return groups;
-}
-
-/** The last label moves left to stay in the lane. Merge the last groups until there is room for that. */
-function mergeAtEnd(groups: Group[], frame: LaneFrame): void {
-  while (groups.length > 1) {
-    const last = groups.at(-1)!;
-    const before = groups.at(-2)!;
-    if (before.left + before.needed + GAP <= frame.right - last.needed) return;
-    groups.splice(-2, 2, groupOf([...before.spans, ...last.spans], frame));
+    return undefined;
   }
 }
 
-function findRight(spans: readonly Span[], { right, xOf }: LaneFrame): number | null {
-  if (spans.some(({ to }) => to === null)) return null;
-  return Math.min(right, xOf(spans.reduce((last, { to }) => Math.max(last, to!), 0)));
+/** Return the bar that takes a span for which no row has room. Faults of one kind stay together, such as crashes. */
+function chooseBarToJoin(rows: readonly Bar[][], { noun }: Span): Bar {
+  const lastBars = rows.map((row) => row.at(-1)!);
+  const alike = lastBars.findLast((bar) => bar.noun === noun);
+  return alike ?? lastBars.reduce((earliest, bar) => (bar.right <= earliest.right ? bar : earliest));
 }
 
-/** Return the boxes for those `spans` that are in view, from left to right. `spans` must be sorted by their start. */
-export function layoutSpans(spans: readonly Span[], frame: LaneFrame): SpanBox[] {
-  const { xOf, widthOf } = frame;
+function fillRows(spans: readonly Span[], frame: LaneFrame, maxRows: number): Bar[][] {
+  const { xOf } = frame;
   const visible = spans.filter(({ from, to }) => xOf(from) <= frame.right && (to === null || xOf(to) >= frame.left));
-  const groups = mergeNeighbours(visible, frame);
-  mergeAtEnd(groups, frame);
+  const byNoun = groupBy(visible, ({ noun }) => noun);
+  const rows: Bar[][] = [];
+  for (const span of visible) {
+    const left = xOf(span.from);
+    const isCrowded = byNoun.get(span.noun)!.length > MAX_SEPARATE_FAULTS;
+    const sharedRow = isCrowded ? rows.find((row) => row.at(-1)!.noun === span.noun) : undefined;
+    const usableRows = sharedRow ? [sharedRow] : rows;
+    // The first comparison often saves the measuring of labels.
+    const freeRow = usableRows.find((row) => row.at(-1)!.tip <= left && row.at(-1)!.reach <= left);
+    if (!freeRow && (sharedRow || rows.length === maxRows)) {
+      chooseBarToJoin(usableRows, span).add(span);
+      continue;
+    }
+    const bar = new Bar(frame);
+    bar.add(span);
+    if (freeRow) freeRow.push(bar);
+    else rows.push([bar]);
+  }
+  return rows;
+}
+
+/** Return the leftmost position for a label that precedes the bar at `index`. */
+function roomBefore(row: readonly Bar[], index: number, frame: LaneFrame): number {
+  const previous = row[index - 1];
+  return previous ? Math.max(previous.reach, previous.tip + CLEARANCE) : frame.left;
+}
+
+/** Merge the last bars of `row` until the last label has room before the end of the lane. */
+function mergeAtEnd(row: Bar[], frame: LaneFrame): void {
+  while (row.length > 1 && !row.at(-1)!.findLabel(roomBefore(row, row.length - 1, frame), frame.right)) {
+    for (const span of row.pop()!.spans) row.at(-1)!.add(span);
+  }
+}
+
+function labelRow(bars: Bar[], row: number, frame: LaneFrame): SpanBox[] {
+  mergeAtEnd(bars, frame);
   const boxes: SpanBox[] = [];
   let limit = frame.right;
-  for (const { spans, left, needed } of groups.toReversed()) {
-    const labelLeft = Math.max(frame.left, Math.min(left, limit - needed));
-    const room = Math.max(needed, limit - labelLeft);
-    const label = labelsOf(spans).find((candidate) => widthOf(candidate) <= room)!;
-    boxes.push({ spans, left, right: findRight(spans, frame), limit, label, labelLeft, labelWidth: widthOf(label) });
-    limit = labelLeft - GAP;
+  for (let index = bars.length - 1; index >= 0; index--) {
+    const bar = bars[index]!;
+    const { spans, left, right, goesOn, suspicion } = bar;
+    const noLabel: Label = { label: "", side: "inside", labelLeft: left, labelWidth: 0 };
+    const from = roomBefore(bars, index, frame);
+    bar.isTerse = !bar.findLabel(from, limit);
+    const label = bar.findLabel(from, limit) ?? noLabel;
+    boxes.push({ spans, row, left, right, goesOn, suspicion, ...label });
+    limit = Math.min(left, label.labelLeft) - CLEARANCE;
   }
-  return boxes.reverse();
+  return boxes;
 }
 
-/** Return the sentences of a box's tooltip and accessible name. Of many spans, the serious ones are described. */
-export function describeBox({ spans }: SpanBox, tick: number): string[] {
-  if (spans.length <= MAX_NAMED) return spans.map((span) => describeSpan(span, tick));
-  const isImportant = (span: Span) => KINDS[span.kind].rank > 0 || SERIOUS.has(answerAt(span, tick).result);
-  const atCursor = spans.filter(({ from }) => from === tick);
-  const important = spans.filter(isImportant).slice(0, MAX_NAMED);
-  const chosen = new Set([...atCursor, ...important, ...spans.slice(0, MAX_NAMED)]);
-  const described = [...chosen].slice(0, MAX_NAMED).sort(byStart);
-  const rest = `And ${spans.length - MAX_NAMED} more, up to tick ${spans.at(-1)!.from}.`;
-  return [...described.map((span) => describeSpan(span, tick)), rest];
+/** Lay out those `spans` that are in view, in at most `maxRows` rows. `spans` must be sorted by their start. */
+export function layoutSpans(spans: readonly Span[], frame: LaneFrame, maxRows = 1): LaneLayout {
+  const rows = fillRows(spans, frame, maxRows);
+  const boxes = rows.flatMap((bars, row) => labelRow(bars, row, frame));
+  return { rowCount: Math.max(1, rows.length), boxes: boxes.sort((a, b) => a.left - b.left || a.row - b.row) };
+}
+
+/**
+ * Lay out several lanes in at most `maxRows` rows together. Each lane gets at least one row.
+ *
+ * If the lanes need more rows, the highest lane gives one up. Of equally high lanes, the first does.
+ */
+export function shareRows(
+  lanes: readonly SpanLane[],
+  frameOf: (lane: SpanLane) => LaneFrame,
+  maxRows: number,
+): LaneLayout[] {
+  const layouts = lanes.map((lane) => layoutSpans(lane.spans, frameOf(lane), maxRows - lanes.length + 1));
+  const counts = layouts.map(({ rowCount }) => rowCount);
+  for (let excess = counts.reduce((sum, count) => sum + count, 0) - maxRows; excess > 0; excess--) {
+    counts[counts.indexOf(Math.max(...counts))]!--;
+  }
+  return lanes.map((lane, i) =>
+    counts[i] === layouts[i]!.rowCount ? layouts[i]! : layoutSpans(lane.spans, frameOf(lane), counts[i]),
+  );
 }

@@ -1,13 +1,19 @@
-/** The data of the timeline. A span is a named range of ticks, such as a test or a fault, and a lane is a row of spans. */
+/** The data of the timeline. A span is a named range of ticks, such as a test or a fault, and a lane groups spans. */
 
-/** How a span stands at the cursor. "ahead" has not begun, "open" has no answer yet, and "plain" needs none. */
-export type SpanResult = "bad" | "doubtful" | "open" | "ahead" | "good" | "plain";
+/**
+ * How a span stands at the cursor. "ahead" has not begun, "open" has no answer yet, and "plain" needs none.
+ *
+ * A fault that has begun is "active" or "over".
+ */
+export type SpanResult = "bad" | "doubtful" | "open" | "active" | "over" | "ahead" | "good" | "plain";
 
 /** The signs that show a result without colour. */
 export const SIGNS: Readonly<Record<SpanResult, string>> = {
   bad: "✕",
   doubtful: "!",
   open: "…",
+  active: "",
+  over: "",
   ahead: "",
   good: "✓",
   plain: "",
@@ -36,16 +42,22 @@ export interface Span {
   readonly count: number;
   /** The answers in order of time. Before the first one, the span is "ahead". */
   readonly answers: readonly SpanAnswer[];
+  /** For a fault, its kind in a word, such as "crash" or "split". */
+  readonly noun?: string;
+  /** For a crash, the tick in which the peer was first suspected. */
+  readonly suspectedAt?: number | undefined;
 }
 
 export interface SpanLane {
   readonly name: string;
   /** The spans, sorted by their first tick. */
   readonly spans: readonly Span[];
+  /** For a lane of faults, who has made them. "scenario" includes the course's tests. */
+  readonly faultsOf?: "scenario" | "user";
 }
 
 const AHEAD: SpanAnswer = { since: 0, result: "ahead", text: "" };
-const WORST_FIRST: readonly SpanResult[] = ["bad", "doubtful", "open", "ahead", "plain", "good"];
+const WORST_FIRST: readonly SpanResult[] = ["bad", "doubtful", "open", "active", "over", "ahead", "plain", "good"];
 
 export const byStart = (a: Span, b: Span): number => a.from - b.from;
 
@@ -67,6 +79,16 @@ export function describeSpan(span: Span, tick: number): string {
   if (to === null) ticks = `From tick ${from}`;
   if (to === from) ticks = `Tick ${from}`;
   return `${ticks}: ${title} ${answerAt(span, tick).text}`.trim();
+}
+
+/** Return at most `maxCount` lanes. If there are more, the last lanes without faults are combined into one. */
+export function foldLanes(lanes: readonly SpanLane[], maxCount: number): readonly SpanLane[] {
+  const excess = lanes.length - maxCount;
+  if (excess <= 0) return lanes;
+  const folded = lanes.filter(({ faultsOf }) => !faultsOf).slice(-excess - 1);
+  const name = folded.map((lane) => lane.name).join(", ");
+  const combined = { name, spans: folded.flatMap(({ spans }) => spans).sort(byStart) };
+  return lanes.map((lane) => (lane === folded[0] ? combined : lane)).filter((lane) => !folded.includes(lane));
 }
 
 /** Return the tick to which a click on merged `spans` goes. Repeated clicks visit each of them. */
