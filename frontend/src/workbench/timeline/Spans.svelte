@@ -71,7 +71,9 @@
 </script>
 
 {#if !frame.isPhone}
-  <LaneNames lanes={shownLanes.map(({ name }, i) => ({ name, height: rowCounts[i]! * rowHeight }))} />
+  <LaneNames
+    lanes={shownLanes.map(({ name, shortName }, i) => ({ name: shortName ?? name, height: rowCounts[i]! * rowHeight }))}
+  />
   {#if hasActiveFault && !isZoomed}<div class="legend small quiet" aria-hidden="true">active</div>{/if}
 {/if}
 <svg viewBox="0 0 {frame.width} {frame.height}" role="toolbar" aria-label="Spans" tabindex="-1" onkeydown={onKeyDown}>

@@ -22,10 +22,13 @@
   let { run }: { run: Run } = $props();
 
   const ZOOM_FACTOR = 4;
-  /** The lanes share a fixed height, in SVG units, so that a new lane or row does not move the ring. */
-  const LANES_HEIGHT = 5 * MIN_ROW_HEIGHT;
-  const PHONE_LANES_HEIGHT = 3 * MIN_ROW_HEIGHT;
   const isPhone = new MediaQuery("max-width: 760px");
+  const isLowWindow = new MediaQuery("max-height: 700px");
+  /** The number of rows depends only on the window, so that a new lane or fault does not move the ring. */
+  const rowCount = $derived.by(() => {
+    if (isPhone.current) return 3;
+    return isLowWindow.current ? 4 : 5;
+  });
 
   const lanes = lanesOf(() => run);
   const axis = runAxisOf(() => run);
@@ -132,7 +135,7 @@
   </div>
   <div class="tracks">
     <Branches {run} axis={axis.current} />
-    <Track time={run} axis={axis.current} lanesHeight={LANES_HEIGHT} phoneLanesHeight={PHONE_LANES_HEIGHT}>
+    <Track time={run} axis={axis.current} lanesHeight={rowCount * MIN_ROW_HEIGHT}>
       {#snippet children(frame)}
         <Spans
           lanes={lanes.current}

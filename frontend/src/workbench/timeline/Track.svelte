@@ -14,7 +14,7 @@
     since = null,
     axis,
     lanesHeight,
-    phoneLanesHeight,
+    phoneLanesHeight = lanesHeight,
     children,
   }: {
     time: Cursor;
@@ -23,7 +23,7 @@
     axis: TimeAxis;
     /** The height of all lanes together, in SVG units. */
     lanesHeight: number;
-    phoneLanesHeight: number;
+    phoneLanesHeight?: number;
     /** Gets the geometry, and the tick under the pointer unless the user is dragging. */
     children: Snippet<[TrackFrame, number | null]>;
   } = $props();

@@ -50,6 +50,8 @@ export interface Span {
 
 export interface SpanLane {
   readonly name: string;
+  /** The text beside the lane, if `name` is too long for that. */
+  readonly shortName?: string;
   /** The spans, sorted by their first tick. */
   readonly spans: readonly Span[];
   /** For a lane of faults, who has made them. "scenario" includes the course's tests. */
@@ -87,7 +89,7 @@ export function foldLanes(lanes: readonly SpanLane[], maxCount: number): readonl
   if (excess <= 0) return lanes;
   const folded = lanes.filter(({ faultsOf }) => !faultsOf).slice(-excess - 1);
   const name = folded.map((lane) => lane.name).join(", ");
-  const combined = { name, spans: folded.flatMap(({ spans }) => spans).sort(byStart) };
+  const combined = { name, shortName: "Other", spans: folded.flatMap(({ spans }) => spans).sort(byStart) };
   return lanes.map((lane) => (lane === folded[0] ? combined : lane)).filter((lane) => !folded.includes(lane));
 }
 
