@@ -81,8 +81,8 @@ describe("the layout of a lane", () => {
     expect(labelsOf([split(0, 100), span(10)])).toEqual(["2 faults"]);
   });
 
-  it("keeps the crashes of a churn in one row, and measures a bounded number of labels for each", () => {
-    const crashes = Array.from({ length: 20_000 }, (_, i) => span(i / 20));
+  it("keeps the crashes of a churn in one row, and measures few labels", () => {
+    const crashes = Array.from({ length: 20_000 }, (_, i) => span(i / 20, { to: i / 20 }));
     let measured = 0;
     const widthOf = (label: string) => {
       measured++;
@@ -90,7 +90,7 @@ describe("the layout of a lane", () => {
     };
     const { rowCount } = layoutSpans([split(0, null), ...crashes], { ...FRAME, widthOf }, 5);
     expect(rowCount).toBe(2);
-    expect(measured).toBeLessThan(crashes.length);
+    expect(measured).toBeLessThan(crashes.length / 10);
   });
 
   it("still names a new leader in a merged box", () => {
@@ -251,9 +251,7 @@ describe("the span of a fault", () => {
 
   it("covers the peers that crash together, until the last one is removed", () => {
     const spans = faultSpans([crash(10, { ended: 124 }), crash(2, { suspected: 110 })]);
-    expect(spans).toMatchObject([
-      { to: 124, suspectedAt: 110, count: 2, labels: ["peers 2 and 10 crash", "crash 2, 10"] },
-    ]);
+    expect(spans).toMatchObject([{ to: 124, suspectedAt: 110, count: 2, labels: ["crash 2, 10"] }]);
     expect(rangesOf(faultSpans([crash(2, { ended: null, ending: "" }), crash(10)]))).toEqual([[100, null]]);
   });
 

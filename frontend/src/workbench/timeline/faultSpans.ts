@@ -42,8 +42,8 @@ function namePeerFault(noun: PeerKind, periods: readonly FaultPeriod[]): Wording
   const [one, many] = PEER_VERBS[noun];
   const peers = periods.map(({ peer }) => peer!).sort((a, b) => a - b);
   const sentence = `${namePeers(peers, MAX_NAMED)} ${peers.length === 1 ? one : many}`;
-  const short = peers.length > MAX_NAMED ? `${noun} ×${peers.length}` : `${noun} ${peers.join(", ")}`;
-  return { noun, title: `${capitalize(sentence)}.`, labels: [sentence, short] };
+  const label = peers.length > MAX_NAMED ? `${noun} ×${peers.length}` : `${noun} ${peers.join(", ")}`;
+  return { noun, title: `${capitalize(sentence)}.`, labels: [label] };
 }
 
 /** Return a sentence that says why the span of `count` faults has ended, or "" if they have simply ended. */

@@ -70,6 +70,8 @@ class Bar extends MergedSpans {
   /** Whether the label is only a noun or the number of spans. This is the last resort in a narrow lane. */
   isTerse = false;
   private knownReach: number | undefined;
+  /** The value of `reach` when `isFreeAt` last measured it. Spans may have been added since. */
+  private earlierReach = -Infinity;
 
   constructor(private readonly frame: LaneFrame) {
     super();
@@ -100,6 +102,15 @@ class Bar extends MergedSpans {
   get reach(): number {
     this.knownReach ??= this.findInside() ? this.tip : this.tip + this.shortestWidth + CLEARANCE;
     return this.knownReach;
+  }
+
+  /** Return whether another bar can begin at the position `x` of the same row. */
+  isFreeAt(x: number): boolean {
+    // Measuring the label after each of thousands of spans would be slow, and merging a few more does no harm.
+    const isCrowded = this.spans.length > MAX_SEPARATE_FAULTS;
+    if (x < this.tip || (isCrowded && x < this.earlierReach)) return false;
+    this.earlierReach = this.reach;
+    return this.reach <= x;
   }
 
   get suspicion(): number | null {
@@ -160,8 +171,7 @@ function fillRows(spans: readonly Span[], frame: LaneFrame, maxRows: number): Ba
     const isCrowded = byNoun.get(span.noun)!.length > MAX_SEPARATE_FAULTS;
     const sharedRow = isCrowded ? rows.find((row) => row.at(-1)!.noun === span.noun) : undefined;
     const usableRows = sharedRow ? [sharedRow] : rows;
-    // The first comparison often saves the measuring of labels.
-    const freeRow = usableRows.find((row) => row.at(-1)!.tip <= left && row.at(-1)!.reach <= left);
+    const freeRow = usableRows.find((row) => row.at(-1)!.isFreeAt(left));
     if (!freeRow && (sharedRow || rows.length === maxRows)) {
       chooseBarToJoin(usableRows, span).add(span);
       continue;
