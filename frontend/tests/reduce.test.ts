@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { modelOfBranch } from "../src/run/branchStart";
 import { emptyModel, type ModelUpdate, reduce, type RunModel } from "../src/run/runModel";
 import { frame, info, key, mark, operation, series, snapshot } from "./fixtures";
 
@@ -80,6 +81,18 @@ describe("history", () => {
       [2, null],
       [3, null],
     ]);
+  });
+
+  it("replaces the period of a fault that has ended, and reopens it in a branch that forks before its end", () => {
+    const active = { number: 0, began: 10, suspected: null, ended: null, ending: "" };
+    const ended = { ...active, suspected: 21, ended: 32, ending: "removed" };
+    const later = { ...active, number: 1, began: 32 };
+    const model = fold(
+      complete(1, { history: history({ faults: [active] }) }),
+      partial(2, { history: history({ faults: [ended, later] }) }),
+    );
+    expect(model.faultPeriods).toEqual([ended, later]);
+    expect(modelOfBranch(model, info({ forked_at: 20 }), null, null).faultPeriods).toEqual([active]);
   });
 
   it("is replaced by a complete frame", () => {
