@@ -279,6 +279,19 @@ def test_the_cursor_decides_which_faults_are_active_and_moves_no_span(
     assert all(each == bars[0] for each in bars)
 
 
+def test_the_span_of_a_test_lasts_until_the_next_test_starts(page: Page, run_at: RunAt) -> None:
+    open_run(page, run_at(300, READ, "timeline"), 299)
+    window = measure_at(page, 1366, 768)
+    # The course's schedule starts the first four read tests at 150, 175, 225 and 275.
+    periods = [(150, 174), (175, 224), (225, 274)]
+    shares = {tick: move_cursor(page, tick)["cursorShare"] for each in periods for tick in each}
+    ruler = Ruler(window["axis"], shares, 299)
+    _, *spans = [span for span in window["spans"] if span["lane"] == "Tests"]
+    for span, (first, last) in zip(spans[:3], periods, strict=True):
+        assert ruler.starts_at(span, Fault("Tests", first, last))
+        assert ruler.ends_at(span, Fault("Tests", first, last))
+
+
 def test_a_crash_has_a_mark_where_the_peer_was_first_suspected(page: Page, run_at: RunAt) -> None:
     text = f"{CREATE}AT 130 FAIL 5\n"
     [crash] = list_faults(text, ["130 FAIL 5"], 200)
