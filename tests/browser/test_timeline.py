@@ -153,6 +153,8 @@ def measure_at(page: Page, width: int, height: int) -> Measured:
             - drawing.clientWidth / drawing.clientHeight) < 0.05;
     }""")
     expect_legible(timeline_of(page))
+    if width >= 1366:
+        assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
     return dict(timeline_of(page).evaluate(MEASURE))
 
 

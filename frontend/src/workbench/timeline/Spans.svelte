@@ -120,7 +120,7 @@
     display: flex;
     gap: 0.25rem;
     align-items: center;
-    line-height: 1;
+    line-height: 1.3;
     pointer-events: none;
   }
   .legend::before {
