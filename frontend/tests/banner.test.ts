@@ -34,6 +34,10 @@ describe("while a run plays", () => {
     expect([banner.tone, ...textsOf(banner)]).toEqual([tone, "Answer.", "Evidence.", "Test 1."]);
   });
 
+  it("a test that has passed is left to the Grade panel", () => {
+    expect(textsOf(composeBanner([{ ...TEST, tone: "good" }], null, fault("good")))).toEqual(["Answer.", "Evidence."]);
+  });
+
   it("a good answer does not hide damaged keys", () => {
     const banner = composeBanner([DAMAGE, TEST], null, fault("good"));
     expect(banner).toMatchObject({ tone: "doubtful", linked: DAMAGE });

@@ -54,7 +54,10 @@ def test_page_and_rest_give_the_same_result(page, run_at, lines, outcome, word, 
     expect(bar).to_have_attribute("data-outcome", outcome)
     expect(bar).to_have_attribute("data-tone", tone)
     page.set_viewport_size(LAPTOP)
-    expect(bar).to_contain_text(f"{word}. {result['detail']} {result['advice']}")
+    # After a pass, a button is the next step.
+    next_step = "Now make it fail" if outcome == "passed" else result["advice"]
+    expect(bar).to_contain_text(f"{word}. {result['detail']}")
+    expect(bar).to_contain_text(next_step)
     expect(bar).to_contain_text(verdict["subject"]["text"], ignore_case=True)
     expect(bar.locator("[data-sentence]").filter(visible=False)).to_have_count(0)
     expect(page.locator("[data-narrator]")).to_contain_text(f"{word}. {result['detail']}")
@@ -72,8 +75,8 @@ def test_answers_for_faults_are_among_the_details_and_undo_stays_in_the_bar(page
     expect(bar.get_by_role("button", name="Why?")).to_be_visible()
 
     bar.get_by_role("button", name="Details").click()
-    parts = fetch_grade(page)["verdict"]["answers"][0]["parts"]
-    expect(bar.locator("[data-result-part]")).to_have_text(parts)
+    result = fetch_grade(page)["verdict"]["answers"][0]
+    expect(bar.locator("[data-result-part]")).to_have_text([result["advice"], *result["parts"]])
     expect(bar.locator("[data-answer]")).to_have_count(2)
     bar.get_by_role("button", name="Details").click()
 

@@ -58,11 +58,11 @@ def test_a_scenario_is_started_played_and_graded(open_page: OpenPage) -> None:
 
 def test_a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(30, "MAX_NNB: 3\nTICKS: 30\nSEED: 7\n", "short"))
-    expect_text(page, "The scenario ends here.")
+    expect_text(page, "Press Play or add an action to continue.")
     before = page.url
     option(page, "Time", "Rewind").click()
     expect_snapshot(page, 0)
-    expect(page.get_by_text("The scenario ends here.")).to_have_count(0)
+    expect(page.get_by_text("Press Play or add an action to continue.")).to_have_count(0)
     page.locator("body").press("End")
     option(page, "Time", "Run again").click()
     expect(page).not_to_have_url(re.compile(re.escape(before.split("?")[0])))

@@ -155,7 +155,8 @@ export function composeBanner(
   const test = lines.find(({ isTest }) => isTest);
   if (!fault) return tellLine(first, test);
   const banner = tellFault(fault, lines);
-  if (!test || banner.told.includes(test)) return banner;
+  // A test that has passed is no news beside the fault, and the Grade panel shows it.
+  if (!test || test.tone === "good" || banner.told.includes(test)) return banner;
   const told = test.detail ? banner.told : [...banner.told, test];
   return { ...banner, sentences: [...banner.sentences, nameTest(test)], told };
 }

@@ -72,6 +72,11 @@ export function findResult(
   };
 }
 
+/** Return `result` with its advice among the remaining lines, for a banner that offers the next step as a button. */
+export function withAdviceAside(result: RunResult): RunResult {
+  return result.advice ? { ...result, advice: "", parts: [result.advice, ...result.parts] } : result;
+}
+
 /** Return the words of `verdict`. Those of an earlier release are its summary, and the `note` of its grade. */
 function wordsOf({ cause, answers, summary }: RunVerdict, note: string): ResultLine {
   if (cause !== null) return answers[0]!;

@@ -21,7 +21,7 @@ import type {
 } from "../wire";
 import { readOnlyReason } from "./peerActions";
 import { groupBy, isRole, defaultRingAttributes, type Track, tracksOf } from "./attributes";
-import { challengeOf } from "./challenge";
+import { type Challenge, challengeOf } from "./challenge";
 import { Cursor } from "./cursor.svelte";
 import { createDamageCache, type Damage, findKeyToFollow } from "./damage";
 import { defaultFollowedKey } from "./followedKey";
@@ -32,7 +32,7 @@ import { cellTable, type Concepts, conceptsOf, restrictTo, withAttributes, withL
 import { AFTERGLOW_TICKS } from "./operations";
 import { blockSizeOf, type PeerAppearance, peerAppearances } from "./peers";
 import { expectedFailures, nameOfCode, passedChecks } from "./results";
-import { findResult, type RunResult } from "./runResult";
+import { findResult, type RunResult, withAdviceAside } from "./runResult";
 import { isTestPending, scoreOf } from "./score";
 import { standings } from "./standings.svelte";
 import { statusLines } from "./status";
@@ -199,11 +199,18 @@ export abstract class ShownRun extends Cursor {
     const standing = this.node?.language === "C++" ? standings.of(this.node.reference) : null;
     return [standing?.next, ...(standing?.warnings ?? [])].some((cause) => cause?.kind === "build");
   });
+  /** A fault that would make the run fail from the cursor on, or null if there is none that the user can add. */
+  private readonly lethalFault: Challenge | null = $derived.by(() =>
+    this.isSimulated ? challengeOf(this.info!, this.shown!, this.followedKey) : null,
+  );
   /** The server's result if the cursor is at the end of the run, and otherwise null. A replayed log has none. */
   readonly result: RunResult | null = $derived.by(() => {
     const result = this.hasEnded ? findResult(this.grade, this.verdicts, this.headlines) : null;
-    const hasDoubtfulPoints = this.hasObstacle && this.isGraded && result?.outcome === "passed";
-    return hasDoubtfulPoints ? { ...result, advice: UNCONFIRMED_POINTS } : result;
+    if (result?.outcome !== "passed") return result;
+    if (this.hasObstacle && this.isGraded) return { ...result, advice: UNCONFIRMED_POINTS };
+    // The advice after a survival is to try another fault, which "Now make it fail" offers.
+    const cause = this.grade!.verdict!.cause;
+    return this.lethalFault && (cause === "survived" || cause === "excused") ? withAdviceAside(result) : result;
   });
   /** The status lines for the banner, with the leading line first. */
   readonly status: readonly Headline[] = $derived.by(() => {
@@ -248,11 +255,11 @@ export abstract class ShownRun extends Cursor {
   });
   /** A suggestion for making this run fail. It is null if the run has not passed, or if there is nothing to suggest. */
   readonly challenge = $derived.by(() => {
-    if (!this.isSimulated || this.status.some(({ tone }) => tone === "bad")) return null;
+    if (this.status.some(({ tone }) => tone === "bad")) return null;
     const hasSurvived = !this.tolerance || this.tolerance.result === "survived";
     const hasPassedSoFar = hasSurvived && this.status[0]?.tone === "good" && passedChecks(this.grade) !== null;
     const hasPassed = this.hasEnded ? this.result?.outcome === "passed" : hasPassedSoFar;
-    return hasPassed ? challengeOf(this.info!, this.shown!, this.followedKey) : null;
+    return hasPassed ? this.lethalFault : null;
   });
 
   /** The selection before a peer was selected. It is restored after an action, so the user sees the key again. */

@@ -10,7 +10,7 @@
   import VerdictRow from "../../ui/VerdictRow.svelte";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { Check } from "../../wire";
-  import { destinationOf, detailsOf, noteOf, STATE_WORDS } from "./checkRows";
+  import { destinationOf, detailsOf, isRunning, STATE_WORDS } from "./checkRows";
   import Properties from "./Properties.svelte";
   import ResultRows from "./ResultRows.svelte";
 
@@ -122,7 +122,7 @@
             {state}
             word={STATE_WORDS[state]}
             name={shortTitleOf(check)}
-            text={compact && !isExpanded ? noteOf(check, grade.tick, isNext) : details}
+            text={compact && !isExpanded ? "" : details}
             title={isExpanded ? null : `${details} Click to go to this test.`}
             {compact}
             aria-expanded={state === "pending" && !isExpanded ? undefined : isExpanded}
@@ -136,7 +136,8 @@
               {:else}
                 <span class="small side">
                   <span class:quiet={!isNext}>
-                    <span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}
+                    {#if isRunning(check, grade.tick)}running
+                    {:else}<span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}{/if}
                   </span>
                   <span class="points">
                     {#if state === "pending"}{check.max}<span class="visually-hidden"> points</span>

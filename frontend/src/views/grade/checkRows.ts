@@ -12,11 +12,9 @@ export const STATE_WORDS: Readonly<Record<CheckState, string>> = {
 
 const hasStarted = ({ starts_at }: Check, ticksRun: number): boolean => (starts_at ?? Infinity) < ticksRun;
 
-/** Return the second line of a row in the compact panel, or "" if the row needs none. */
-export function noteOf(check: Check, ticksRun: number, isNext: boolean): string {
-  if (!isNext) return "";
-  return hasStarted(check, ticksRun) ? "Running" : "Next";
-}
+/** Return whether the test of a check has started, but has no result yet. */
+export const isRunning = (check: Check, ticksRun: number): boolean =>
+  stateOf(check) === "pending" && hasStarted(check, ticksRun);
 
 /** Return the full description of a check's state, in sentences. */
 export function detailsOf(check: Check, ticksRun: number): string {

@@ -123,7 +123,7 @@
             </span>{/if}
           {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
         {:else if run.isOver}
-          <span data-finished>The scenario ends here. Press Play or add an action to continue.</span>
+          <span data-finished>Press Play or add an action to continue.</span>
         {:else if run.isAtRest}
           Your action has taken effect. Press Play to continue.
         {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
