@@ -57,6 +57,13 @@ def test_the_result_of_a_correct_store(tmp_path, variant, timeline, outcome, cau
     assert not any(harm.is_bug for harm in verdict.tolerance.ending.harms)
 
 
+def test_a_split_is_named_before_an_earlier_loss_as_the_reason_for_no_result():
+    verdict = verdict_on(TEA, "AT 90 DROP 0.1\nAT 100 PARTITION 1,3")
+    first, second, *_ = verdict.tolerance.ending.doubts
+    assert (first.kind, second.kind) == ("active-fault", "active-fault")
+    assert "split" in first.text
+
+
 def test_the_verdict_names_the_guarantees_that_do_not_apply():
     assert verdict_on(TEA, "AT 100 FAIL 4").inapplicable == ()
     assert verdict_on(TEA, "AT 100 PAUSE 4 UNTIL 160").inapplicable == ("accuracy",)

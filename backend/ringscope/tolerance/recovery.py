@@ -74,8 +74,8 @@ def list_active_faults(
 ) -> Iterator[Doubt]:
     """Yield a doubt for each of the `obstacles` that still keeps the peers from recovering."""
     last_violation = max((s.violated_at or 0 for s in properties if not s.kept), default=-1)
-    for obstacle in obstacles:
-        # Peers can work through loss and delay, but not across a complete block.
+    # Peers can work through loss and delay, but not across a complete block, so that comes first.
+    for obstacle in sorted(obstacles, key=lambda obstacle: bool(obstacle.loss or obstacle.delay)):
         is_tolerated = (obstacle.loss or obstacle.delay) and last_violation < obstacle.began
         if obstacle.incident.ended is None and not is_tolerated:
             text = describe_active_fault(obstacle.incident)
