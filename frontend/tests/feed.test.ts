@@ -299,3 +299,10 @@ describe("an event is never listed before its cause", () => {
     expect(ticks).toEqual(ticks.toSorted((a, b) => a - b));
   });
 });
+
+it("a paused peer that crashes is not said to resume", () => {
+  const marks = [mark(9, { kind: "fault-ended", detail: "PAUSE", peer: 3 }), mark(9, { kind: "crashed", peer: 3 })];
+  const judged = { expected: new Set<number>(), wrong: new Set<number>() };
+  expect(feedEvents(marks, [], [], judged)).toHaveLength(1);
+  expect(feedEvents(marks.slice(0, 1), [], [], judged)).toHaveLength(1);
+});

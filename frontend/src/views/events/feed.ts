@@ -95,7 +95,7 @@ const CROWDS: Partial<Record<MarkKind, Wording>> = {
   removed: (peers) => `all members have removed ${peers}`,
 };
 
-/** Return a short text for a mark of kind "wait", or "" if there is none. The page's headline has the full text. */
+/** Return a short text for a mark of kind "wait", or "" if there is none. The banner has the full text. */
 function describeWait({ tick, detail }: Mark, properties: readonly PropertyChange[]): string {
   if (detail === "durability") return "A written value exists only on crashed peers";
   const change = properties.find((candidate) => candidate.name === detail && candidate.tick === tick + 1);
@@ -255,7 +255,10 @@ export function feedEvents(
   const userActions = groupBy([...injected, ...added.actions], ({ tick }) => tick);
   // If a peer calls `Node.say` in the tick in which its role changes, its text replaces our generic line.
   const speakers = new Set(marks.flatMap(({ lane, tick, peer }) => (lane === "said" ? `${tick} ${peer}` : [])));
+  // A crash ends the pause of its peer, but "Peer 9 resumes" would say that the peer is back.
+  const crashes = new Set(marks.flatMap(({ kind, tick, peer }) => (kind === "crashed" ? `${tick} ${peer}` : [])));
   const markEvents = marks
+    .filter(({ kind, tick, peer }) => !(kind === "fault-ended" && crashes.has(`${tick} ${peer}`)))
     .filter(
       ({ lane, tick, peer }) =>
         lane !== "operation" && lane !== "unserved" && !(lane === "role" && speakers.has(`${tick} ${peer}`)),
