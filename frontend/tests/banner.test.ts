@@ -11,7 +11,7 @@ const DAMAGE: Headline = { text: "Keys are lost.", tone: "doubtful" };
 const ERROR: Headline = { text: "KeyError. In line 3.", tone: "bad", covers: ["code"] };
 
 const fault = (tone: Headline["tone"], isRecovering = false): NewestFault => ({
-  ...{ deed: "You did it.", isRecovering },
+  ...{ deed: "You did it.", isRecovering, isAfterHarm: false },
   answer: { text: "Answer.", detail: "Evidence.", tone },
 });
 const textsOf = ({ sentences }: Banner) => sentences.map(({ text }) => text);
@@ -36,6 +36,11 @@ describe("while a run plays", () => {
 
   it("a test that has passed is left to the Grade panel", () => {
     expect(textsOf(composeBanner([{ ...TEST, tone: "good" }], null, fault("good")))).toEqual(["Answer.", "Evidence."]);
+  });
+
+  it("a fault after the harm comes before the answer, which does not name it", () => {
+    const banner = composeBanner([TEST], null, { ...fault("doubtful"), isAfterHarm: true });
+    expect(textsOf(banner).slice(0, 2)).toEqual(["You did it.", "Answer."]);
   });
 
   it("a good answer does not hide damaged keys", () => {
@@ -88,9 +93,9 @@ describe("what the user did", () => {
     expect(deedOf(SPLIT, crash(5), crash(3))).toBe("You split the network and crashed peers 3 and 5.");
   });
 
-  it("counts the faults if their names are too long", () => {
+  it("names only the last action if all names are too long", () => {
     expect(deedOf(SPLIT, crash(5), other("DROP 0.3", "let messages get lost"), other("HEAL", "ended the faults"))).toBe(
-      "You added 4 faults.",
+      "You ended the faults, after 3 other actions.",
     );
   });
 });

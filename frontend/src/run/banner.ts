@@ -13,6 +13,7 @@ import { groupBy } from "./attributes";
 import { type Headline, isError, isTrouble } from "./headline";
 import { joinWords, namePeers, plural } from "./phrasing";
 import type { RunResult } from "./runResult";
+import { atLineOf } from "./undoStep";
 
 export interface BannerSentence {
   readonly text: string;
@@ -39,12 +40,14 @@ export interface NewestFault {
   readonly answer: Headline;
   /** Whether it is too early for an answer. */
   readonly isRecovering: boolean;
+  /** Whether the user's last action came after the harm that the answer reports, so that the answer omits it. */
+  readonly isAfterHarm: boolean;
 }
 
 const RANKS = { required: 0, heading: 1, cause: 2, advice: 3, moreCause: 4, context: 5 };
 /** A longer sentence is hard to read in bold type, and needs too much space. */
 const MAX_HEADING_LENGTH = 90;
-/** If the user's actions need more characters than this, they are only counted. */
+/** If the user's actions need more characters than this, only the last one is named. */
 const MAX_DEED_LENGTH = 60;
 const SEVERITIES: Readonly<Record<Headline["tone"], number>> = { good: 0, plain: 0, doubtful: 1, bad: 2 };
 
@@ -114,8 +117,11 @@ function tellDeed({ deed, answer, isRecovering }: NewestFault, situation: Headli
 }
 
 /** Tell the answer for the fault, and then the leading status line if the answer does not account for it. */
-function tellAnswer(answer: Headline, first: Headline): Banner {
-  const sentences = [lead(answer.text), ...body(answer.detail, "detail", RANKS.cause)];
+function tellAnswer({ deed, answer, isAfterHarm }: NewestFault, first: Headline): Banner {
+  const heading = isAfterHarm
+    ? [lead(deed), ...continueHeading(answer.text, "lead", RANKS.heading)]
+    : [lead(answer.text)];
+  const sentences = [...heading, ...body(answer.detail, "detail", RANKS.cause)];
   const isWorse = SEVERITIES[first.tone] > SEVERITIES[answer.tone];
   const isOtherFailure = first.tone === "bad" && !first.covers?.some((name) => answer.covers?.includes(name));
   if (!(isWorse || isOtherFailure || first.cures))
@@ -130,7 +136,7 @@ function tellFault(fault: NewestFault, lines: readonly Headline[]): Banner {
   const first = lines[0]!;
   // A red banner must not begin with "Survived".
   const isOutranked = isError(first) || (first.tone === "bad" && fault.answer.tone !== "bad");
-  if (!(isOutranked || fault.isRecovering)) return tellAnswer(fault.answer, first);
+  if (!(isOutranked || fault.isRecovering)) return tellAnswer(fault, first);
   return tellDeed(fault, isTrouble(first) ? first : lines.find(({ isProgress }) => isProgress));
 }
 
@@ -164,7 +170,7 @@ export function composeBanner(
 /** Return a sentence such as "You crashed peers 2 and 3" for the `AT` lines of a fault, given the run's `actions`. */
 export function describeDeed(lines: readonly string[], actions: readonly ActionInfo[]): string {
   const wanted = new Set(lines);
-  const done = actions.filter(({ tick, text }) => wanted.has(`AT ${tick} ${text}`)).sort((a, b) => a.tick - b.tick);
+  const done = actions.filter((action) => wanted.has(atLineOf(action))).sort((a, b) => a.tick - b.tick);
   const groups = groupBy(done, ({ deed, words, peers }) => (deed && peers.length && deed !== words ? deed : words));
   const clauses = [...groups].map(([deed, group]) => {
     if (deed === group[0]!.words) return deed;
@@ -172,6 +178,7 @@ export function describeDeed(lines: readonly string[], actions: readonly ActionI
     return `${deed} ${namePeers(peers)}`;
   });
   const text = joinWords(clauses);
-  const isNamed = done.length >= wanted.size && text.length <= MAX_DEED_LENGTH;
-  return isNamed ? `You ${text}.` : `You added ${plural(lines.length, "fault")}.`;
+  if (done.length < wanted.size) return `You added ${plural(lines.length, "fault")}.`;
+  if (text.length <= MAX_DEED_LENGTH || done.length === 1) return `You ${text}.`;
+  return `You ${done.at(-1)!.words}, after ${plural(done.length - 1, "other action")}.`;
 }

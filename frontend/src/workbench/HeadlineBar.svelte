@@ -9,6 +9,7 @@
   import { withVerdict } from "../run/results";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { describeSurvival } from "../run/survival";
+  import { atLineOf } from "../run/undoStep";
   import Icon from "../ui/Icon.svelte";
   import BannerDetails from "./BannerDetails.svelte";
   import BannerText from "./BannerText.svelte";
@@ -47,8 +48,11 @@
   const newestFault: NewestFault | null = $derived.by(() => {
     const fault = faults.at(-1);
     if (!fault || verdict || brokenFiles.length) return null;
-    const deed = describeDeed(fault.lines, [...run.info!.faults, ...run.info!.injected]);
-    return { deed, answer: answers[0]!, isRecovering: fault.is_recovering };
+    const actions = [...run.info!.faults, ...run.info!.injected];
+    const [last] = run.lastFault;
+    const isAfterHarm = fault.tick !== null && last !== undefined && last.tick > fault.tick;
+    const deed = describeDeed(isAfterHarm ? run.lastFault.map(atLineOf) : fault.lines, actions);
+    return { deed, answer: answers[0]!, isRecovering: fault.is_recovering, isAfterHarm };
   });
   const plan = $derived.by(() => {
     const actions = run.pendingActions;
