@@ -105,6 +105,17 @@ def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):
     expect(status(page).locator("[data-full-text]")).to_contain_text(advice)
 
 
+def test_both_sides_of_a_split_are_in_sight_on_a_phone(page, run_at):
+    page.set_viewport_size(WINDOWS[0])
+    open_tick(page, run_at(700, f"{READ_CONF}\nAT 120 PARTITION HALVES\n", "read"), 220)
+    timeline = page.get_by_role("region", name="Timeline").bounding_box()
+    captions = page.locator("[data-side] > p")
+    expect(captions).to_have_count(2)
+    upper, lower = (caption.bounding_box() for caption in captions.all())
+    assert upper["y"] < lower["y"]
+    assert lower["y"] + lower["height"] <= timeline["y"] + 1
+
+
 @pytest.mark.parametrize(
     ("scenario", "tick"),
     [("create", 700), ("delete", 700), ("read", 400), ("update", 700), ("singlefailure", 700)],

@@ -49,6 +49,9 @@
     "selected" | "highlighted" | "differs" | "scale" | "isStill" | "onselect" | "tooltip" | "over"
   > = $props();
 
+  /** A side needs this much more width than height, because its labels stand beside the ring. */
+  const SIDE_ASPECT = 1.15;
+
   let [width, height] = $state([0, 0]);
   const { shown, info, operations } = $derived(moment);
   const has = $derived(conceptsOf(info.node));
@@ -75,7 +78,7 @@
   const regrouped = $derived(split && !has.positions ? regroup(shown.peers, split) : null);
   const sides = $derived(split && has.positions ? sidesOf(split, shown, shown.peers.length <= LARGE) : [null]);
   const columns = $derived.by(() => {
-    const size = (count: number) => Math.min(width / count, height / Math.ceil(sides.length / count));
+    const size = (count: number) => Math.min(width / count / SIDE_ASPECT, height / Math.ceil(sides.length / count));
     return sides.reduce((best, _, i) => (size(i + 1) >= size(best) ? i + 1 : best), 1);
   });
   const rows = $derived(Math.ceil(sides.length / columns));
