@@ -58,7 +58,7 @@ it("the row for the guarantees leaves out those that do not apply, and names tho
   const rows = [row("accuracy", "violated"), row("replicas", "holds")];
   expect(guaranteesRow(rows, new Set(["accuracy"]), ended("passed")).state).toBe("passed");
   expect(guaranteesRow(rows, new Set(), ended("failed"))).toMatchObject({ state: "failed", note: "accuracy" });
-  expect(guaranteesRow([rows[0]!], new Set(["accuracy"]), ended("passed")).state).toBe("pending");
+  expect(guaranteesRow([rows[0]!], new Set(["accuracy"]), ended("passed")).state).toBe("inapplicable");
 });
 
 it("a result that no other row shows gets a row of its own", () => {

@@ -77,7 +77,7 @@
       <p class="total" data-total>
         {#if otherResult}
           <b class="word {otherResult.tone}">{otherResult.word}</b>
-          {#if score.max}{score.won} of {score.max} points{/if}
+          {#if score.max}despite {score.won} of {score.max} points{/if}
         {:else if !score.max}
           No check applies
         {:else if isUndecided}

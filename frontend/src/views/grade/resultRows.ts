@@ -72,7 +72,9 @@ export function guaranteesRow(rows: readonly PropertyRow[], exempt: ReadonlySet<
   if (open.length && !outcome) return { name, state: "pending", summary: "not decided yet" };
   if (open.length) return { name, state: "doubtful", summary: "not decided", note: nameAll(open) };
   if (!applying.some(({ standing, isUntested }) => standing === "holds" && !isUntested))
-    return { name, state: "pending", summary: "not checked" };
+    return applying.length < rows.length
+      ? { name, state: "inapplicable", summary: "none applies" }
+      : { name, state: "pending", summary: "not checked" };
   if (applying.length < rows.length) return { name, state: "passed", summary: "all that apply hold" };
   const isPartial = applying.some(({ isUntested }) => isUntested);
   return { name, state: "passed", summary: isPartial ? "all checked ones hold" : "all hold" };
