@@ -46,7 +46,7 @@
     display: grid;
     gap: 0.375rem;
     flex: none;
-    max-height: 9rem;
+    max-height: max(9rem, 33vh);
     margin: 0.5rem 0.75rem 0;
     overflow: auto;
     padding: 0.5rem;

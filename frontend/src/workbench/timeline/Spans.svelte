@@ -34,6 +34,9 @@
     ongo: (tick: number) => void;
   } = $props();
 
+  /** The line between two lanes also runs between their names, for this many SVG units. */
+  const NAMES_WIDTH = 76;
+
   const maxRows = $derived(Math.floor(frame.lanesHeight / MIN_ROW_HEIGHT));
   const shownLanes = $derived(foldLanes(lanes, maxRows));
 
@@ -79,7 +82,7 @@
 <svg viewBox="0 0 {frame.width} {frame.height}" role="toolbar" aria-label="Spans" tabindex="-1" onkeydown={onKeyDown}>
   {#each shownLanes as lane, i (lane.name)}
     {@const top = countRowsBefore(i) * rowHeight}
-    {#if i}<path d="M{MARGIN} {top}H{frame.width - MARGIN}" />{/if}
+    {#if i}<path d="M{frame.isPhone ? MARGIN : -NAMES_WIDTH} {top}H{frame.width - MARGIN}" />{/if}
     <SpanRows
       {lane}
       layout={layouts[i]}
@@ -112,7 +115,7 @@
     pointer-events: none;
   }
   path {
-    stroke: var(--line);
+    stroke: var(--line-strong);
   }
   .legend {
     position: absolute;
