@@ -46,13 +46,17 @@
     display: grid;
     gap: 0.375rem;
     flex: none;
-    max-height: max(9rem, 33vh);
+    max-height: 9rem;
     margin: 0.5rem 0.75rem 0;
     overflow: auto;
     padding: 0.5rem;
     border-left: 3px solid var(--suspect);
     border-radius: 0.25rem;
     background: var(--sunk);
+  }
+  /* The left column has no matrix that would lose the space. */
+  :global(.left) > section {
+    max-height: max(9rem, 33vh);
   }
   h2 {
     font-size: var(--small);

@@ -158,7 +158,7 @@
     .views:has(:global([data-picture="ring"])) {
       --above: calc(var(--status-height) + 8.25rem);
       --legend: 2rem;
-      height: clamp(min(25rem, 100vw + 2rem), 100svh - var(--above) - var(--below) + var(--legend), 36rem);
+      height: clamp(min(25rem, 100vw + 1.5rem), 100svh - var(--above) - var(--below) + var(--legend), 36rem);
     }
     .views:has(:global([data-picture="ring"])):has(:global([data-cells])) {
       height: calc(min(24rem, 100vw - 8rem) + 24rem);
