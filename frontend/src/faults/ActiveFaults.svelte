@@ -54,7 +54,7 @@
     border-radius: 0.25rem;
     background: var(--sunk);
   }
-  /* The left column has no matrix that would lose the space. */
+  /* If all panels share one column, the others need the space. */
   :global(.left) > section {
     max-height: max(9rem, 33vh);
   }

@@ -157,7 +157,7 @@
     /* The picture ends above the timeline if it can, so that both sides of a split are in sight. */
     .views:has(:global([data-picture="ring"])) {
       --above: calc(var(--status-height) + 8.25rem);
-      --legend: 2rem;
+      --legend: 1.75rem;
       height: clamp(min(25rem, 100vw + 1.5rem), 100svh - var(--above) - var(--below) + var(--legend), 36rem);
     }
     .views:has(:global([data-picture="ring"])):has(:global([data-cells])) {

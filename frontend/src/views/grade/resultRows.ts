@@ -47,7 +47,7 @@ export function keysRow(grade: RunGrade, damage: Damage): ResultRow {
     const harmed = harms.reduce((sum, { count }) => sum + count, 0);
     return { name, state, summary: `${ofTotal(harmed, total)} ${harms.length === 1 ? harms[0]!.word : "damaged"}` };
   }
-  if (!audit?.intact) return { name, state: "pending", summary: grade.final ? "not checked" : "not checked yet" };
+  if (!audit?.intact) return { name, state: "pending", summary: grade.final ? "not checked" : "not yet checked" };
   return { name, state: audit.unchecked ? "pending" : "passed", summary: `${ofTotal(audit.intact, total)} intact` };
 }
 
@@ -69,7 +69,7 @@ export function guaranteesRow(rows: readonly PropertyRow[], exempt: ReadonlySet<
   const open = applying.filter(({ standing, isUntested }) => standing === "open" && !isUntested);
   if (open.some((row) => row.name === "assumptions"))
     return { name, state: "doubtful", summary: "outside the node's assumptions" };
-  if (open.length && !outcome) return { name, state: "pending", summary: "not decided yet" };
+  if (open.length && !outcome) return { name, state: "pending", summary: "not yet decided" };
   if (open.length) return { name, state: "doubtful", summary: "not decided", note: nameAll(open) };
   if (!applying.some(({ standing, isUntested }) => standing === "holds" && !isUntested))
     return applying.length < rows.length
