@@ -50,7 +50,7 @@ def test_an_earlier_action_of_the_same_tick_waits_in_the_branch(client):
     assert post(client, f"/api/runs/{branch['id']}/undo", {}, 200)["actions"] == []
 
 
-@pytest.mark.parametrize("count", [1, 2])
+@pytest.mark.parametrize("count", [1, 2, 3])
 def test_equal_lines_are_removed_as_often_as_they_are_named(client, count):
     line = "AT 22 FAIL RANDOM"
     run = start(client, HEAD + f"{line}\n" * 2)

@@ -49,8 +49,10 @@ def _get_indexes(actions: Sequence[Action], lines: Collection[str], tick: int) -
         if action.tick >= tick and missing[str(action)]:
             missing[str(action)] -= 1
             indexes.add(index)
-    for line in missing.elements():
-        raise invalid(f"the run has no action '{line}' at tick {tick} or later")
+    found = {str(actions[index]) for index in indexes}
+    for line in lines:
+        if line not in found:
+            raise invalid(f"the run has no action '{line}' at tick {tick} or later")
     return indexes
 
 
