@@ -2,8 +2,8 @@
   /** The list that *Details* unfolds below a run's banner. */
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
-  import Prose from "../ui/Prose.svelte";
   import Sentence from "../ui/Sentence.svelte";
+  import WithCode from "../ui/WithCode.svelte";
   import HeadlineLink from "./HeadlineLink.svelte";
   import HeadlineSign from "./HeadlineSign.svelte";
 
@@ -28,7 +28,7 @@
 <ul class="raised">
   {#if fullText}
     <li data-full-text>
-      {#key fullText}<span translate="yes"><Prose plain text={fullText} /></span>{/key}
+      {#key fullText}<span translate="yes"><WithCode text={fullText} /></span>{/key}
     </li>
   {/if}
   {#each parts as part, i (i)}<li data-result-part><Sentence text={part} /></li>{/each}

@@ -1,7 +1,7 @@
 <script lang="ts">
   /** The sentences of a run's banner: a bold line, and the others in smaller type. */
   import type { BannerSentence } from "../run/banner";
-  import Prose from "../ui/Prose.svelte";
+  import WithCode from "../ui/WithCode.svelte";
 
   let { sentences }: { sentences: readonly BannerSentence[] } = $props();
   const heading = $derived(sentences.filter(({ isHeading }) => isHeading));
@@ -12,7 +12,7 @@
   {#each shown as { text, role, rank }, i (`${i} ${text}`)}
     <!-- Each new text gets a new element, for the reason given in Sentence.svelte. -->
     <span translate="yes" data-sentence={role} data-rank={rank}>
-      {#if role === "advice"}<Prose plain {text} />{:else}{text}{/if}
+      <WithCode {text} />
     </span>{" "}
   {/each}
 {/snippet}
