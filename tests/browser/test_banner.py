@@ -88,6 +88,12 @@ def test_grade_panel_agrees_with_the_result(page, run_at, scenario, lines, outco
     expect(panel.locator("[data-result-row=Keys]")).to_contain_text(f"{count} of 100")
 
 
+def test_a_running_check_says_so_in_place_of_its_tick(page, run_at):
+    open_tick(page, run_at(700, READ_CONF, "read"), 230)
+    running = part(page, "grade").locator("[data-check]").filter(has_text="running")
+    expect(running).to_have_attribute("data-check", "read.3.1")
+
+
 def test_courses_own_total_is_in_the_enlarged_panel(page, run_at):
     path = run_at(700, f"{READ_CONF}\nAT 120 PARTITION HALVES UNTIL 200\n", "read")
     visit(page, f"{path}?tab=grade")

@@ -283,7 +283,7 @@ def test_a_fault_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None
     expect(form.locator("code")).to_have_text("AT 61 PAUSE 3")
     form.get_by_role("button", name="Inject here: new branch").click()
     expect(page).not_to_have_url(re.compile(re.escape(before)))
-    expect(page.locator("[data-tolerance]")).to_contain_text("your pause of peer 3")
+    expect(page.locator("[data-tolerance]")).to_contain_text("You paused peer 3.")
     assert warnings == []
 
 

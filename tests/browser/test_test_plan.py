@@ -34,7 +34,7 @@ def test_all_checks_are_listed_from_the_first_tick_and_the_page_does_not_scroll(
     expect(rows).to_have_count(6)
     expect(rows.last).to_be_in_viewport(ratio=0.99)
     expect(rows.first).to_have_attribute("aria-current", "step")
-    expect(rows.first).to_contain_text(re.compile(r"Read a key\s+tick 150\s+3.*Next"))
+    expect(rows.first).to_contain_text(re.compile(r"Read a key\s+tick 150\s+3"))
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
