@@ -3,7 +3,7 @@ import { type Damage, NO_DAMAGE } from "../src/run/damage";
 import type { PropertyRow } from "../src/run/history";
 import { scoreOf } from "../src/run/score";
 import { decidingRows, guaranteesRow, keysRow } from "../src/views/grade/resultRows";
-import type { Check, KeyCounts, RunGrade } from "../src/wire";
+import type { Check, FaultPeriod, KeyCounts, RunGrade } from "../src/wire";
 import { check } from "./fixtures";
 
 const NO_KEYS = { intact: 0, lost: 0, wrong: 0, returned: 0, unanswered: 0, unchecked: 0 };
@@ -31,23 +31,30 @@ it("a check that does not apply neither earns nor costs points", () => {
 
 describe("the row for the keys", () => {
   it("has passed only after an audit has read all keys", () => {
-    expect(keysRow(gradeOf({}), NO_DAMAGE).state).toBe("pending");
-    expect(keysRow(ended("passed", { intact: 8, unchecked: 1 }), NO_DAMAGE).state).toBe("pending");
-    expect(keysRow(ended("passed", { intact: 9 }), NO_DAMAGE)).toMatchObject({
+    expect(keysRow(gradeOf({}), NO_DAMAGE, []).state).toBe("pending");
+    expect(keysRow(ended("passed", { intact: 8, unchecked: 1 }), NO_DAMAGE, []).state).toBe("pending");
+    expect(keysRow(ended("passed", { intact: 9 }), NO_DAMAGE, [])).toMatchObject({
       state: "passed",
       summary: "9 of 9 intact",
     });
   });
 
   it("does not use the audit of an earlier fault", () => {
-    const tolerance = { keys: { ...NO_KEYS, intact: 9 }, faults: [{ is_recovering: true }] };
-    expect(keysRow(gradeOf({ tolerance }), NO_DAMAGE).state).toBe("pending");
+    const tolerance = { keys: { ...NO_KEYS, intact: 9 }, faults: [{ closed: null }] };
+    expect(keysRow(gradeOf({ tolerance }), NO_DAMAGE, []).state).toBe("pending");
+  });
+
+  it("does not use an audit after a later crash of the test", () => {
+    const tolerance = { keys: { ...NO_KEYS, intact: 9 }, faults: [{ closed: 150 }] };
+    const faults = [{ began: 120 }, { began: 175 }] as FaultPeriod[];
+    const stateAt = (tick: number) => keysRow(gradeOf({ tick, tolerance }), NO_DAMAGE, faults).state;
+    expect([175, 176].map(stateAt)).toEqual(["passed", "pending"]);
   });
 
   it("is red only if the run has failed", () => {
-    expect(keysRow(gradeOf({}), DAMAGE)).toMatchObject({ state: "doubtful", summary: "1 of 9 damaged" });
-    expect(keysRow(ended("passed", { intact: 7, lost: 2 }), DAMAGE).state).toBe("doubtful");
-    expect(keysRow(ended("failed", { intact: 7, lost: 2 }), DAMAGE)).toMatchObject({
+    expect(keysRow(gradeOf({}), DAMAGE, [])).toMatchObject({ state: "doubtful", summary: "1 of 9 damaged" });
+    expect(keysRow(ended("passed", { intact: 7, lost: 2 }), DAMAGE, []).state).toBe("doubtful");
+    expect(keysRow(ended("failed", { intact: 7, lost: 2 }), DAMAGE, [])).toMatchObject({
       ...{ state: "failed", summary: "2 of 9 lost" },
     });
   });

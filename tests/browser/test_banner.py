@@ -94,6 +94,14 @@ def test_a_running_check_says_so_in_place_of_its_tick(page, run_at):
     expect(running).to_have_attribute("data-check", "read.3.1")
 
 
+def test_keys_are_not_called_intact_from_an_audit_before_the_tests_next_crash(page, run_at):
+    path = run_at(700, f"{READ_CONF}\nAT 120 FAIL 3\n", "read")
+    # The course's test crashes a replica at tick 175.
+    for tick, state in (170, "passed"), (180, "pending"), (699, "passed"):
+        open_tick(page, path, tick)
+        expect(page.locator("[data-result-row=Keys]")).to_have_attribute("data-state", state)
+
+
 def test_courses_own_total_is_in_the_enlarged_panel(page, run_at):
     path = run_at(700, f"{READ_CONF}\nAT 120 PARTITION HALVES UNTIL 200\n", "read")
     visit(page, f"{path}?tab=grade")

@@ -24,7 +24,7 @@
     run.info!.tested_key !== null || run.shown!.key_count > 0 || run.damage.total > 0 || !!grade.tolerance?.keys,
   );
   const rows = $derived.by(() => {
-    const keys = hasKeys ? [keysRow(grade, run.damage)] : [];
+    const keys = hasKeys ? [keysRow(grade, run.damage, run.model.faultPeriods)] : [];
     const guarantees = guaranteesRow(run.verdicts, run.exempt, grade);
     const deciding = decidingRows(grade, [...keys, guarantees]);
     return [...deciding, ...keys, ...(sumsUpGuarantees ? [guarantees] : [])];

@@ -5,7 +5,7 @@ import { joinWords } from "../../run/phrasing";
 import { checksOf, stateOf } from "../../run/score";
 import { reportIn } from "../../run/survival";
 import type { VerdictState } from "../../ui/Verdict.svelte";
-import type { Check, KeyCounts, RunGrade } from "../../wire";
+import type { Check, FaultPeriod, KeyCounts, RunGrade } from "../../wire";
 
 export interface ResultRow {
   readonly name: string;
@@ -23,16 +23,20 @@ const ofTotal = (count: number, total: number): string =>
   `${count.toLocaleString("en")} of ${total.toLocaleString("en")}`;
 
 /** Return the counts of the latest audit, or null if there is none or a fault has happened since. */
-function findAudit(grade: RunGrade): KeyCounts | null {
+function findAudit(grade: RunGrade, faults: readonly FaultPeriod[]): KeyCounts | null {
   const report = reportIn(grade);
-  const isOutdated = !grade.final && report?.faults.at(-1)?.is_recovering;
-  return isOutdated ? null : (report?.keys ?? null);
+  if (grade.final) return report?.keys ?? null;
+  // While a run plays, the keys are read when the answer for a user's fault becomes final.
+  const auditTick = report?.faults.at(-1)?.closed ?? null;
+  if (auditTick === null) return null;
+  const isOutdated = faults.some(({ began }) => began > auditTick && began < grade.tick);
+  return isOutdated ? null : report!.keys;
 }
 
 /** Return the row for the keys. They are only called intact after an audit has read them. */
-export function keysRow(grade: RunGrade, damage: Damage): ResultRow {
+export function keysRow(grade: RunGrade, damage: Damage, faults: readonly FaultPeriod[]): ResultRow {
   const name = "Keys";
-  const audit = findAudit(grade);
+  const audit = findAudit(grade, faults);
   const total = Object.values(audit ?? {}).reduce((sum: number, count: number) => sum + count, 0);
   const harms = Object.entries(KEY_HARMS).flatMap(([kind, word]) => {
     const count = audit?.[kind as keyof typeof KEY_HARMS];
