@@ -265,7 +265,8 @@ def _add_headers_and_compress(response: Response, auth: AuthMiddleware) -> Respo
     # Even "frame-ancestors *" would block the webviews of editors, so "*" omits the directive.
     if "*" not in auth.embedders:
         policy += "; frame-ancestors " + (" ".join(auth.embedders) or "'none'")
-    if request.path.startswith("/openapi"):
+    # Swagger UI and the manual have inline scripts. Neither page contains text from users.
+    if request.path.startswith(("/openapi", "/manual/")):
         policy = policy.replace("default-src 'self';", "default-src 'self' 'unsafe-inline';")
     else:
         policy = policy.replace("; style-src", f"; script-src 'self' {SCRIPT_SOURCE}; style-src")
