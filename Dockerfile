@@ -5,6 +5,13 @@ WORKDIR /ringscope/frontend
 COPY frontend ./
 RUN npm run build
 
+FROM python:3.11-slim AS manual
+WORKDIR /ringscope
+COPY docs/tools/requirements.txt ./pins.txt
+RUN pip install --no-cache-dir --require-hashes -r pins.txt
+COPY . ./
+RUN python docs/tools/build.py
+
 FROM python:3.11-slim AS installed
 RUN useradd --create-home ringscope && install -d -o ringscope /data
 WORKDIR /ringscope
@@ -14,6 +21,7 @@ COPY pyproject.toml hatch_build.py README.md LICENSE ./
 COPY testcases testcases
 COPY backend backend
 COPY --from=page /ringscope/backend/ringscope/server/static backend/ringscope/server/static
+COPY --from=manual /ringscope/build/manual build/manual
 RUN RINGSCOPE_PURE=1 pip install --no-cache-dir --no-deps --editable .
 
 # The compiler stays in this stage; only the machine code goes on.

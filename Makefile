@@ -43,15 +43,10 @@ notebooks: setup
 	@$(PYTHON) make.py docs-installed
 	@build/docs-env/bin/python docs/notebooks.py renew
 
-# The documentation as web pages in build/manual, in an environment of its own.
-# Do not add --quiet: it hides the warnings from --strict, so broken links would pass.
+# The manual in build/manual, for any web host. `make setup` builds a smaller one for the server.
 docs: setup
 	@$(PYTHON) make.py docs-installed
-	@rm -rf build/docs && mkdir build/docs
-	@cp -r README.md CONTRIBUTING.md SECURITY.md CHANGELOG.md LICENSE docs testcases build/docs
-	@build/docs-env/bin/python docs/tools/linked_sources.py build/docs
-	@build/docs-env/bin/python docs/notebooks.py pages build/docs
-	@NO_MKDOCS_2_WARNING=1 build/docs-env/bin/mkdocs build --strict
+	@build/docs-env/bin/python docs/tools/build.py --standalone
 
 # The dashboard without a server, and the documentation, in build/site: see docs/how-to/static-site.md.
 site: setup
@@ -73,6 +68,8 @@ lock: .venv/test-installed
 	@mv .venv/pins requirements.txt
 	@$(LOCK) pyproject.toml --extra test --output-file tests/requirements.txt
 	@$(LOCK) pyproject.toml --extra docs --output-file docs/requirements.txt
+	@echo mkdocs-material | $(LOCK) - --constraint docs/requirements.txt \
+		--output-file docs/tools/requirements.txt
 	@echo jupyter-server-proxy | $(LOCK) pyproject.toml - --extra notebook \
 		--constraint requirements.txt --output-file docs/notebooks/requirements.txt
 

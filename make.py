@@ -42,6 +42,7 @@ LOCKS = ROOT / "build/locks"
 FRONTEND = ROOT / "frontend"
 PAGE = ROOT / "backend/ringscope/server/static/index.html"
 SAVED_PAGE = PAGE.parent / "offline/page.js"
+MANUAL = ROOT / "build/manual/index.html"
 #: Each environment gets pip as an ordinary package, which is much faster than `ensurepip`.
 PIP = "pip==26.3.1"
 #: These variables would make pip install somewhere else, or something other than the pinned
@@ -69,6 +70,17 @@ WHEELS = {
     "win-arm64": range(12, 15),
     "win32": range(0),
 }
+
+NO_PYPI_ADVICE = (
+    "pip could not install the packages (see above). It needs a connection to PyPI. Behind a "
+    "proxy, set HTTPS_PROXY; for a mirror, set PIP_INDEX_URL. Then try again. To install without "
+    "a connection, see docs/how-to/install.md."
+)
+NO_NPM_ADVICE = (
+    "npm could not install the dashboard's packages (see above). It needs a connection to its "
+    "registry. Behind a proxy, set HTTPS_PROXY; for a mirror, set NPM_CONFIG_REGISTRY. Or install "
+    "a wheel that was built on another machine, which needs no npm; see docs/how-to/install.md."
+)
 
 running: "set[subprocess.Popen[str]]" = set()
 #: Set after a signal or a failed command, so that no further command is started.
@@ -100,11 +112,17 @@ def attempt(program: object, *words: object, **options: Any) -> "tuple[int, str]
     return process.returncode, output
 
 
-def call(*command: object, **options: Any) -> None:
-    """Run a command, and exit if it fails. The command is expected to print its own error."""
+def call(*command: object, advice: str = "", **options: Any) -> None:
+    """Run a command, and exit if it fails.
+
+    The command is expected to print its own error. `advice` follows it, except after Ctrl-C.
+    """
     code = attempt(*command, **options)[0]
     if code:
+        was_stopping = stopping.is_set()
         stopping.set()
+        if advice and not was_stopping:
+            refuse(advice)
         sys.exit(code if 0 < code < 256 else 1)
 
 
@@ -257,7 +275,7 @@ def pip_install(environment: Path, *words: object, **variables: str) -> None:
     # These options override `user`, `target` and `prefix` in pip's configuration files.
     location = "--no-user", "--target=", "--prefix", environment
     # Few of the modules are ever imported, and compiling all takes longer than the installation.
-    call(*pip, "install", *location, "--no-compile", *words, env=variables)
+    call(*pip, "install", *location, "--no-compile", *words, env=variables, advice=NO_PYPI_ADVICE)
 
 
 def install_pins(environment: Path, pins: str) -> None:
@@ -384,7 +402,8 @@ def install_npm_packages(*, with_tools: bool) -> None:
         for stamp in FRONTEND.glob("node_modules/.*installed"):
             stamp.unlink()
         tools = "--include=dev" if with_tools else "--omit=dev"
-        call("npm", "ci", tools, "--loglevel=error", cwd=FRONTEND, stdout=subprocess.DEVNULL)
+        command = "npm", "ci", tools, "--loglevel=error"
+        call(*command, cwd=FRONTEND, stdout=subprocess.DEVNULL, advice=NO_NPM_ADVICE)
         for stamp in stamps:
             stamp.touch()
 
@@ -429,10 +448,38 @@ def page() -> None:
                 refuse("Stopped." if stopping.is_set() else "npm could not build that page.")
 
 
+def is_manual_stale() -> bool:
+    """Return whether the manual's web pages are missing, or older than one of their sources."""
+    version = ROOT / "backend/ringscope/__init__.py"
+    sources = [version, ROOT / "mkdocs.yml", *ROOT.glob("*.md")]
+    for folder in "docs", "testcases":
+        sources += [path for path in (ROOT / folder).rglob("*.*") if path.suffix != ".pyc"]
+    return is_stale(MANUAL, *sources)
+
+
+def web_manual() -> None:
+    """Build the manual that the server offers, if it is out of date.
+
+    MkDocs gets an environment of its own, because the server may be running from `.venv`.
+    """
+    environment = ROOT / "build/manual-env"
+    pins = "docs/tools/requirements.txt"
+    with locked(LOCKS / "manual", "building the manual"):
+        if not is_manual_stale():
+            return
+        print("Building the manual ...", flush=True)
+        create(environment)
+        if is_stale(environment / "installed", ROOT / pins):
+            install_pins(environment, pins)
+            (environment / "installed").touch()
+        python = folder_of(environment, "scripts") / "python"
+        call(python, "docs/tools/build.py", advice="MkDocs could not build the manual (see above).")
+
+
 def setup() -> None:
     """Install, compile and build everything, so that no later command has to wait."""
     installed(page)
-    together(compiled, page)
+    together(compiled, page, web_manual)
 
 
 def build_saved_page_beside_server() -> None:
@@ -444,22 +491,36 @@ def build_saved_page_beside_server() -> None:
             print("Runs cannot be saved as HTML until `make setup` succeeds.", file=sys.stderr)
 
 
+def build_manual_beside_server() -> None:
+    """Build the manual if it is out of date. A failure does not stop the server."""
+    if stopping.wait(SERVER_START_SECONDS):
+        return
+    try:
+        web_manual()
+    except SystemExit as stop:
+        if stop.code == 2:  # Any other code means that the server is stopping.
+            print("The server keeps running. `make setup` builds the manual.", file=sys.stderr)
+
+
 def run() -> None:
     """Start the server with the scenario in the PLAY setting, and serve until Ctrl-C.
 
-    The server compiles the kernels by itself. The page for saved runs is built while it runs.
+    The server compiles the kernels by itself. The page for saved runs and the manual are built
+    while it runs.
     """
     installed(dashboard, bytecode)
     dashboard()
     port = ["--port", SETTINGS["PORT"]] if SETTINGS["PORT"] else []
     with ThreadPoolExecutor(1) as background:
         background.submit(build_saved_page_beside_server)
+        if is_manual_stale():
+            background.submit(build_manual_beside_server)
         call("ringscope", "serve", "--host", SETTINGS["HOST"], *port, "--demo", SETTINGS["PLAY"])
 
 
 def notebook() -> None:
     """Open the user's copy of the tour in JupyterLab, and serve until Ctrl-C."""
-    together(notebook_installed, compiled, page)
+    together(notebook_installed, compiled, page, web_manual)
     tour = ROOT / "notebooks/tour.ipynb"
     if not tour.exists():  # An existing copy holds the user's work.
         tour.parent.mkdir(exist_ok=True)
@@ -549,7 +610,7 @@ def test() -> None:
 
 def test_slow() -> None:
     """Run the slow tests, which cover browsers, compilers, servers, searches and upgrades."""
-    together(compiled, page, test_installed)
+    together(compiled, page, test_installed, web_manual)
     pytest(LANES["slow"])
 
 
@@ -561,7 +622,7 @@ def test_all() -> None:
 
 def release() -> None:
     """Run the release tests: Wine, fresh installations, other compilers, the site and notebooks."""
-    together(compiled, page, test_installed, notebook_installed)
+    together(compiled, page, test_installed, notebook_installed, web_manual)
     pytest(LANES["release"])
 
 
@@ -570,7 +631,7 @@ def coverage() -> None:
 
     Compiled kernels are reported as not covered.
     """
-    together(compiled, page, test_installed)
+    together(compiled, page, test_installed, web_manual)
     pytest("not release", "--cov=ringscope", "--cov-report=term:skip-covered")
 
 

@@ -1,12 +1,13 @@
-# The documentation as a site.  `make docs` copies what it links to into one place first, and writes the
-# site to build/manual; docs/notebooks.py turns the notebooks into pages.
-site_name: Ringscope
-docs_dir: build/docs
-site_dir: build/manual
+# The manual as web pages. docs/tools/build.py copies the sources into one folder, and runs MkDocs.
+site_name: !ENV MANUAL_NAME
+docs_dir: !ENV MANUAL_SOURCES
+# The package needs neither the theme's source maps nor its search for other languages.
 exclude_docs: |
   requirements.txt
   redirects.txt
   /docs/**/*.py
+  /assets/**/*.map
+  /assets/javascripts/lunr/
 use_directory_urls: false
 theme:
   name: material
@@ -29,6 +30,7 @@ plugins:
 nav:
   - README.md
   - docs/README.md
+  - docs/how-to/install.md
   - Tutorials:
       - docs/tutorials/first-ten-minutes.md
       - docs/tutorials/from-the-template.md

@@ -1,7 +1,6 @@
-"""The manual's notebooks: `make notebooks` renews their outputs, `make docs` turns them into pages.
+"""The manual's notebooks: `make notebooks` renews their outputs, and `make docs` runs the tour.
 
     python docs/notebooks.py renew          run those whose outputs are stale, and save them
-    python docs/notebooks.py pages FOLDER   write the pages in this copy of the sources
 
 Running all takes minutes, so outputs are saved in the notebooks, beside a hash of a trial with two
 seeds.  A test repeats the trial, and so notices when a cell or the engine gives something else.
@@ -10,6 +9,7 @@ seeds.  A test repeats the trial, and so notices when a cell or the engine gives
 import ast
 import json
 import re
+import runpy
 import sys
 from contextlib import chdir
 from hashlib import sha256
@@ -28,13 +28,12 @@ from ringscope.notebook.ring_svg import SvgPicture
 from ringscope.notebook.run import Run
 
 NOTEBOOKS = sorted(Path(__file__).absolute().with_name("notebooks").glob("*.ipynb"))
-#: Its saved outputs lack the dashboards, which are large. So each build of the manual runs it.
+#: Its saved outputs lack the dashboards, which are large. So `make docs` runs it.
 TOUR = "tour"
-PLOTLY = "application/vnd.plotly.v1+json"
+_PAGES = runpy.run_path(str(Path(__file__).with_name("tools") / "notebook_pages.py"))
+PLOTLY = _PAGES["PLOTLY"]
+is_live_frame = _PAGES["is_live_frame"]
 ERASED = {"text/plain": ""}
-LIBRARY = '<script src="../plotly.min.js"></script>\n\n'
-
-# --- Outputs --------------------------------------------------------------------------------------
 
 
 def trial(path: Path) -> str:
@@ -147,11 +146,6 @@ def draw_lines(figure: Any) -> SvgPicture:
     )
 
 
-def is_live_frame(output: Any) -> bool:
-    """Return whether `output` is the frame of a live dashboard, whose server has ended."""
-    return 'name="ringscope-cell-' in output.get("data", {}).get("text/html", "")
-
-
 def renew() -> None:
     """Run the notebooks whose outputs are stale, and save them."""
     import nbformat
@@ -168,56 +162,16 @@ def renew() -> None:
         nbformat.write(notebook, path)
 
 
-# --- Pages ----------------------------------------------------------------------------------------
-
-
-def page(notebook: Any) -> str:
-    """Return a notebook as Markdown."""
-    parts = []
-    for number, cell in enumerate(notebook.cells):
-        if cell.cell_type == "markdown":
-            parts.append(cell.source)
-            continue
-        parts.append(f"```python\n{cell.source}\n```")
-        shown = (show(output, f"cell-{number}") for output in cell.outputs)
-        parts += [f'<div class="output">\n{output}\n</div>' for output in shown if output]
-    text = "\n\n".join(parts)
-    return LIBRARY + text if "Plotly.newPlot" in text else text
-
-
-def show(output: Any, place: str) -> str:
-    """Return an output of a cell as HTML, in the richest format that it has."""
-    forms = output.get("data") or {"text/plain": output.text}
-    if PLOTLY in forms:
-        figure = json.dumps({**forms[PLOTLY], "config": {"responsive": True}})
-        script = f'Plotly.newPlot("{place}", {figure})'.replace("</", "<\\/")
-        return f'<div id="{place}"></div><script>{script}</script>'
-    if is_live_frame(output):  # The output before it shows the run.
-        return ""
-    if "text/html" in forms:  # without pandas' own border
-        return forms["text/html"].replace('<table border="1" class="dataframe">', "<table>")
-    text = forms["text/plain"]
-    return forms.get("image/svg+xml") or (f"<pre>{escape(text)}</pre>" if text else "")
-
-
-def write_pages(site: Path) -> None:
-    """Replace the notebooks in `site` by pages, which share one copy of plotly.js."""
+def make_standalone(sources: Path) -> None:
+    """Add the tour's dashboards and plotly.js to a copy of the manual's sources."""
     import nbformat
 
-    for path in site.glob("docs/notebooks/*.ipynb"):
-        notebook = executed(path) if path.stem == TOUR else nbformat.read(path, as_version=4)
-        path.with_suffix(".md").write_text(page(notebook), encoding="utf-8")
-        path.unlink()
-    for path in site.rglob("*.md"):
-        path.write_text(path.read_text("utf-8").replace(".ipynb)", ".md)"), encoding="utf-8")
-    (site / "docs/plotly.min.js").write_text(get_plotlyjs(), encoding="utf-8")
+    tour = sources / f"docs/notebooks/{TOUR}.ipynb"
+    nbformat.write(executed(tour), tour)
+    (sources / "docs/plotly.min.js").write_text(get_plotlyjs(), encoding="utf-8")
 
 
 if __name__ == "__main__":
-    match sys.argv[1:]:
-        case ["renew"]:
-            renew()
-        case ["pages", folder]:
-            write_pages(Path(folder))
-        case _:
-            sys.exit(__doc__)
+    if sys.argv[1:] != ["renew"]:
+        sys.exit(__doc__)
+    renew()

@@ -17,6 +17,7 @@ from uv import find_uv_bin
 ROOT = Path(__file__).parents[1]
 PAGE = "backend/ringscope/server/static/index.html"
 SAVED_PAGE = "backend/ringscope/server/static/offline/page.js"
+MANUAL = "build/manual/index.html"
 PINS = "requirements.txt", "tests/requirements.txt", "frontend/node-requirements.txt"
 #: Stands for each tool: notes its call, and fails if that begins with $FAILING.
 TOOL = """#!/bin/sh
@@ -26,6 +27,7 @@ case "$call" in
 "${FAILING:-nothing}"*) exit 3 ;;
 *build-dashboard) touch ../backend/ringscope/server/static/index.html ;;
 *build-saved-page) touch ../backend/ringscope/server/static/offline/page.js ;;
+*tools/build.py) touch build/manual/index.html ;;
 *chromium.py) echo /chromium ;;
 pytest*) printf '%s\\n' "$RINGSCOPE_CHROMIUM" "$@" ;;
 esac
@@ -51,7 +53,7 @@ class Checkout:
             shutil.copy(ROOT / name, folder)
         sources = *PINS, "pyproject.toml", "backend/ringscope/a.py", "frontend/src/a.ts"
         stamps = (f".venv/{name}" for name in ("installed", "compiled", "test-installed"))
-        for name in *sources, PAGE, SAVED_PAGE, *stamps, ".venv/page-tested":
+        for name in *sources, PAGE, SAVED_PAGE, MANUAL, *stamps, ".venv/page-tested":
             self.write(name, "")
         for name in "installed", "tools-installed":
             self.write(f"frontend/node_modules/.{name}", "")
@@ -59,6 +61,9 @@ class Checkout:
         self.write(".venv/pyvenv.cfg", f"command = python -m venv {folder / '.venv'}\n")
         for tool in "python", "ringscope", "node", "npm", "ruff", "mypy", "pytest":
             self.write(f".venv/bin/{tool}", TOOL).chmod(0o755)
+        self.add_package("build/manual-env", "pip")
+        self.write("build/manual-env/installed", "")
+        self.write("build/manual-env/bin/python", TOOL).chmod(0o755)
         for path in folder.rglob("*"):
             os.utime(path, (0, 0))
 
@@ -114,6 +119,8 @@ def checkout(tmp_path):
         ("frontend/package-lock.json", {"--loglevel=error", "build-dashboard", "build-saved-page"}),
         ("frontend/node_modules/a.js", set()),
         ("tests/requirements.txt", set()),
+        ("docs/how-to/a.md", {"docs/tools/build.py"}),
+        ("docs/tools/requirements.txt", {"-r docs/tools/requirements.txt", "docs/tools/build.py"}),
         ("requirements.txt", {"-r requirements.txt", "--editable .", "check-node.js", "compile"}),
     ],
 )
@@ -148,7 +155,9 @@ def test_make_notebook_installs_jupyterlab_once_and_keeps_the_users_copy_of_the_
     checkout.add_package("build/notebook-env", "pip")
     os.utime(checkout.write("build/notebook-env/installed", ""), (0, 0))
     checkout.write("docs/notebooks/requirements.txt", "")
-    install, _, start = checkout.make("notebook").calls
+    calls = checkout.make("notebook").calls
+    calls.remove("python docs/tools/build.py")
+    install, _, start = calls
     assert install.endswith("--require-hashes -r docs/notebooks/requirements.txt")
     assert (checkout.folder / "notebooks/tour.ipynb").read_text() == "shipped"
     copy = checkout.write("notebooks/tour.ipynb", "edited")
@@ -275,6 +284,34 @@ def test_make_run_serves_before_it_builds_the_rest_and_survives_a_failure_there(
     checkout.write(".venv/bin/ringscope", TOOL)
     calls = checkout.make("setup").calls
     assert sorted(calls) == ["npm run --silent build-saved-page", "ringscope compile"]
+
+
+@pytest.mark.slow
+@with_sh
+def test_make_run_serves_before_it_builds_the_manual_and_survives_a_failure_there(checkout):
+    checkout.write("README.md", "")
+    checkout.write(".venv/bin/ringscope", SERVER.format(sys.executable))
+    with checkout.start("run", FAILING="python docs/tools/build.py") as make:
+        assert make.stdout.readline() == "Serving.\n"
+        assert any("`make setup`" in line for line in make.stderr)
+        make.terminate()
+        assert make.communicate()[0].endswith("Stopped.\n")
+        assert make.returncode == 0
+
+
+@pytest.mark.slow
+@with_sh
+@pytest.mark.parametrize(
+    ("changed", "failing", "mirror"),
+    [
+        ("frontend/package-lock.json", "npm ci", "NPM_CONFIG_REGISTRY"),
+        ("requirements.txt", "python -m pip", "PIP_INDEX_URL"),
+    ],
+)
+def test_an_unreachable_registry_stops_make_with_advice(checkout, changed, failing, mirror):
+    checkout.write(changed, "")
+    done = checkout.make("run", FAILING=failing)
+    assert (done.returncode, done.stderr.count(mirror)) == (2, 1)
 
 
 @pytest.mark.slow

@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 import requests
-from hatchling.build import build_sdist, build_wheel
+from hatchling.build import build_sdist, build_wheel, get_requires_for_build_wheel
 from hatchling.builders.wheel import WheelBuilder
+from tests.installing import copy_sources, in_shell, install
 from tests.server.conftest import PATIENCE, serving
-from uv import find_uv_bin
 
 import ringscope as rs
 from ringscope.kernel import extension
@@ -41,15 +41,6 @@ def python(version: str) -> str:
     if found.returncode:
         pytest.skip(f"there is no python{version} here")
     return found.stdout.strip()
-
-
-def in_shell(folder: Path, *words: object, path: Path | None = None) -> str:
-    """Run a command that must succeed, with another PATH if need be; return what it printed."""
-    command = [str(word) for word in words]
-    environment = os.environ | ({"PATH": str(path)} if path else {})
-    done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
 
 
 def commands(folder: Path, *names: str) -> Path:
@@ -92,15 +83,7 @@ def committed(repository: Path) -> Path:
 
 @pytest.fixture
 def sources(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Go to a copy of the sources, with the page that is built already.
-
-    A wheel that is built from it has machine code, which `make setup` has left in the user's cache.
-    """
-    for name in ("backend", "testcases"):
-        shutil.copytree(ROOT / name, tmp_path / "copy" / name, ignore=lambda *_: ["__pycache__"])
-    for name in ("pyproject.toml", "hatch_build.py", "README.md", "LICENSE", ".gitignore"):
-        shutil.copy(ROOT / name, tmp_path / "copy")
-    monkeypatch.chdir(tmp_path / "copy")
+    monkeypatch.chdir(copy_sources(tmp_path / "copy"))
 
 
 @pytest.fixture
@@ -130,12 +113,10 @@ def test_installed_package_works_in_a_bare_environment(
     request: pytest.FixtureRequest,
     tmp_path: Path,
 ) -> None:
-    uv, bare = find_uv_bin(), tmp_path / "bare"
-    in_shell(tmp_path, uv, "venv", "--python", python(version), bare)
+    bare = tmp_path / "bare"
     # Only the release lane takes the newest dependencies, so a new one cannot fail CI.
-    pins = ["--constraint", ROOT / "requirements.txt"] if package == "compiled_wheel" else []
-    built = request.getfixturevalue(package)
-    in_shell(tmp_path, uv, "pip", "install", "--python", bare, *pins, built)
+    is_pinned = package == "compiled_wheel"
+    install(request.getfixturevalue(package), python(version), bare, is_pinned=is_pinned)
 
     assert "Passed (90 + 90 of" in in_shell(tmp_path, bare / "bin/ringscope", "grade")
     [notes] = bare.glob("lib/*/site-packages/ringscope-*.dist-info/WHEEL")
@@ -153,6 +134,7 @@ def test_installed_package_works_in_a_bare_environment(
     demo = serving(tmp_path / "instance", "--demo", "read", python=str(bare / "bin/python"))
     with demo as server, requests.Session() as client:
         assert "<script" in client.get(server.url, timeout=PATIENCE).text
+        assert "<article" in client.get(f"{server.url}/manual/", timeout=PATIENCE).text
         [run] = client.get(f"{server.url}/api/runs", timeout=PATIENCE).json()
         assert run["name"] == "read"
         assert client.get(f"{server.url}/api/lessons", timeout=PATIENCE).json()
@@ -181,7 +163,16 @@ def fake_npm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeNpm:
     return write
 
 
-def test_an_sdist_contains_the_page_and_needs_no_npm(fake_npm: FakeNpm, tmp_path: Path) -> None:
+def add_manual_build(script: str) -> None:
+    """Give the checkout in the current folder a manual that is built by the Python `script`."""
+    Path("mkdocs.yml").touch()
+    Path("docs/tools").mkdir(parents=True)
+    Path("docs/tools/build.py").write_text(script)
+    shutil.copy(ROOT / "docs/tools/requirements.txt", "docs/tools")
+
+
+def test_an_sdist_contains_the_page_and_the_manual_and_needs_no_npm(fake_npm: FakeNpm) -> None:
+    add_manual_build("import os; os.makedirs('build/manual'); open('build/manual/index.html', 'x')")
     fake_npm(f"mkdir -p ../{Path(PAGE).parent} && echo page > ../{PAGE}")
     sdist = build_sdist("dist")
     fake_npm("exit 1")
@@ -191,6 +182,7 @@ def test_an_sdist_contains_the_page_and_needs_no_npm(fake_npm: FakeNpm, tmp_path
     os.chdir(sdist.removesuffix(".tar.gz"))
     with zipfile.ZipFile(build_wheel(".")) as package:
         assert package.read("ringscope/server/static/index.html") == b"page\n"
+        assert "ringscope/manual/index.html" in package.namelist()
         assert b"int main(" in package.read("ringscope/nodes/cpp/driver/driver.cpp")
         assert package.read("ringscope/testcases/read.conf") == shipped()["read"].read_bytes()
 
@@ -210,7 +202,18 @@ def test_failed_page_build_stops_packaging_with_a_clear_message(
         fake_npm(script)
     with pytest.raises(SystemExit):
         build_wheel("dist")
-    assert capsys.readouterr().err.startswith(reason)
+    message = capsys.readouterr().err
+    assert message.startswith(reason)
+    assert "pip wheel" in message
+
+
+def test_no_package_is_built_without_its_manual(fake_npm, capsys):
+    fake_npm("exit 0")
+    add_manual_build("exit(1)")
+    assert any(name.startswith("mkdocs-material==") for name in get_requires_for_build_wheel())
+    with pytest.raises(SystemExit):
+        build_wheel("dist")
+    assert "MkDocs" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(("skip", "works"), [("", True), ("1", True), ("", False)])
