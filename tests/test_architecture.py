@@ -18,7 +18,7 @@ PACKAGE = Path(ringscope.__file__).parent
 
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
-    "system", "testcases", "compat", "lazy", "yielding", "kernel",
+    "system", "testcases", "_manual", "compat", "lazy", "yielding", "kernel",
     "output", "randomness", "phrasing", "intake",
     "summary", "tracebacks", "user_classes", "time_limit", "parallel", "actions", "events",
     "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",

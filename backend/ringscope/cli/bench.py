@@ -187,7 +187,7 @@ def _list_default_benchmarks(document: Path | None, *, is_comparison: bool) -> S
 
         if not has_marks(document.read_text("utf-8", "replace")):
             raise BadInput(
-                f"{document} has no <!-- figures --> marker; pass docs/performance.md instead"
+                f"{document} has no <!-- figures --> marker; pass performance.md from a clone"
             )
         return NEEDED
     if is_comparison:

@@ -9,8 +9,8 @@ from ringscope.cli.group import main
 def compile_() -> None:
     """Compile the simulation now, so that later commands do not have to.
 
-    `make setup` does this for you. Installing with pip also does it, if you have a C++ compiler.
-    With a C++ compiler, commands also start faster.
+    Installing with pip does this for you, if you have a C++ compiler. So does `make setup` in a
+    checkout. With a C++ compiler, commands also start faster.
     """
     from ringscope.kernel import ahead, uncompiled_notice
     from ringscope.precompile import usual_calls

@@ -37,6 +37,7 @@ COMMANDS = {
     "grade-program": ("grade_program", "Build and run submissions, and write a grade book."),
     "hunt": ("hunt", "Find a run that violates a guarantee, and simplify that run."),
     "lesson": ("grade", "Check lesson files by running them."),
+    "manual": ("_manual", "Show a page of the manual, or list the pages."),
     "new": ("new", "Create starter code for your own node."),
     "run": ("run", "Run scenarios and write their logs."),
     "serve": ("serve", "Start the server for the dashboard and its REST API."),
@@ -61,6 +62,7 @@ EVERYDAY: dict[str, dict[str, tuple[str, ...]]] = {
         "hunt": ("--node", "--seconds", "--faults", "--allow"),
         "debug": ("--node", "--tick", "--peer", "--message"),
     },
+    "Get help": {"manual": ()},
 }
 #: The manual page, relative to `docs`, that each command's help refers to.
 MANUAL_PAGES = {
@@ -199,7 +201,8 @@ class LazyGroup(click.Group):
             import_and_freeze(f"ringscope.cli.{COMMANDS[cmd_name][0]}")
         command = super().get_command(ctx, cmd_name)
         if command:
-            command.epilog = f"Manual: docs/{MANUAL_PAGES.get(cmd_name, 'reference/cli.md')}"
+            page = MANUAL_PAGES.get(cmd_name, "reference/cli.md").removesuffix(".md")
+            command.epilog = f"For more, run: ringscope manual {page}"
         return command
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -296,5 +299,6 @@ def main() -> None:
     zip file with C++ code. It can also be the name of a built-in scenario or example, such as read
     or raft.
 
-    To begin, read docs/tutorials/first-ten-minutes.md.
+    To begin, run `ringscope serve --demo`, and open the address that it prints. That page has the
+    dashboard, and links to the manual and to the REST API.
     """

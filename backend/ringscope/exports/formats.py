@@ -28,7 +28,7 @@ class ExportFormat(NamedTuple):
 def export_events(rerun: Rerun, span: range) -> Iterator[bytes]:
     """Yield the events of the ticks in `span` as lines of JSON, as in the recording events.jsonl.
 
-    See `docs/reference/exports.md` for the format.
+    `ringscope manual exports` describes the format.
     """
     file = BytesIO()
     recorder = EventRecorder(file)

@@ -1,6 +1,6 @@
 """Measures: classes that compute numbers about a run, such as the time to detect a crash.
 
-A sweep runs many seeds and settings, and puts these numbers in a table. docs/tutorials/measure.md
+A sweep runs many seeds and settings, and puts these numbers in a table. `ringscope manual measure`
 shows how to write a measure in a notebook.
 """
 

@@ -387,7 +387,7 @@ class Run:
         """A table of the run's events, with one column for each event field.
 
         Member list changes, attribute changes and per-tick counts are left out, because they are in
-        `members`, `attributes` and `series`. See docs/reference/exports.md for the events.
+        `members`, `attributes` and `series`. `ringscope manual exports` describes the events.
         """
         rows = [
             msgspec.to_builtins(event, enc_hook=to_json_value)

@@ -27,10 +27,10 @@ _UNUSED = shutil.ignore_patterns(
 def copy_ringscope(folder: Path, *without: str) -> None:
     """Copy the `ringscope` package into `folder`, omitting files that match the patterns `without`.
 
-    The dashboard is omitted too, and so are the examples, because they contain solutions.
+    The dashboard is omitted too. So are the examples and the manual, which contain solutions.
     """
     target = folder / "ringscope"
-    left_out = shutil.ignore_patterns("static", "testcases", "kernels", *without)
+    left_out = shutil.ignore_patterns("static", "manual", "testcases", "kernels", *without)
     shutil.copytree(Path(ringscope.__file__).parent, target, ignore=left_out)
     (target / "testcases").mkdir()
     for name in COURSE_SCENARIOS:
