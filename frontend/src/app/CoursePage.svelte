@@ -13,6 +13,7 @@
   import { link } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
   import { ApiError, fetchTopic, readCourseOf, readDeterminism, readScenarios, startRun, stepRun } from "../run/api";
+  import OutcomeLink from "../run/OutcomeLink.svelte";
   import OutcomeWord from "../run/OutcomeWord.svelte";
   import { joinWords, verdict } from "../run/phrasing";
   import { whyCheck } from "../run/results";
@@ -152,7 +153,7 @@
       {#if node && (problem || refusal)}{file} is not graded
       {:else if !outcome}Grading {file ?? "the course's scenarios"}…
       {:else}
-        <span class={OUTCOMES[outcome].tone}>{OUTCOMES[outcome].word}.</span>
+        <span class={OUTCOMES[outcome].tone}><OutcomeLink {outcome}>{OUTCOMES[outcome].word}.</OutcomeLink></span>
         {describePoints()}{#if missesHarm}, but the tests miss a problem{/if}
       {/if}
     </h1>

@@ -11,6 +11,7 @@
   import ChooseFiles from "../ui/ChooseFiles.svelte";
   import Icon from "../ui/Icon.svelte";
   import Header from "../ui/Header.svelte";
+  import ManualLink from "../ui/ManualLink.svelte";
   import NeedsServer from "../ui/NeedsServer.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { Problem, RunInfo, ScenarioInfo } from "../wire";
@@ -75,8 +76,7 @@
     {#if IS_SITE}
       <p>
         Everything runs in your browser. <a {...link({ name: "write", node: null })}>Write your own node</a>, or read
-        the
-        <a href="{ROOT}/manual/index.html">manual</a>.
+        the <ManualLink page="index.html">manual</ManualLink>.
       </p>
     {/if}
     <div class="row ways">
@@ -114,7 +114,11 @@
   {#if IS_SITE}
     <NeedsServer what="Seeing other people's runs" />
   {:else}
-    <p class="quiet small">For programs: the <a href="{ROOT}/openapi/swagger">REST interface</a>.</p>
+    <p class="quiet small">
+      You can also use Ringscope through its <a href="{ROOT}/openapi/swagger">REST interface</a>, in
+      <ManualLink page="how-to/jupyter.html">Jupyter</ManualLink>, or on the
+      <ManualLink page="reference/cli.html">command line</ManualLink>.
+    </p>
   {/if}
 </main>
 

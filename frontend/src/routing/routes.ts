@@ -6,6 +6,8 @@ export const IS_SITE = import.meta.env.MODE === "site";
 const root = globalThis.document?.querySelector<HTMLMetaElement>("meta[name=root]")?.content;
 /** The URL path under which the app is mounted, without a trailing slash. It is "" at the root of the host. */
 export const ROOT = root ? new URL(root, location.href).pathname.replace(/\/$/, "") : "";
+/** Whether the manual is available below `ROOT`. A saved run is a single file, which has no root. */
+export const HAS_MANUAL = Boolean(root);
 
 /** Whether the server runs on the user's own machine. */
 export const IS_LOCALHOST = ["localhost", "127.0.0.1", "[::1]"].includes(globalThis.location?.hostname);

@@ -12,7 +12,7 @@ import type { ActionInfo } from "../wire";
 import { groupBy } from "./attributes";
 import { type Headline, isError, isTrouble } from "./headline";
 import { joinWords, namePeers, plural } from "./phrasing";
-import type { RunResult } from "./runResult";
+import type { Outcome, RunResult } from "./runResult";
 import { atLineOf } from "./undoStep";
 
 export interface BannerSentence {
@@ -22,6 +22,8 @@ export interface BannerSentence {
   readonly isHeading: boolean;
   /** If space is short, the sentence with the highest rank is left out first. One of rank 0 always stays. */
   readonly rank: number;
+  /** The run's outcome, if this sentence states it. */
+  readonly outcome?: Outcome;
 }
 
 export interface Banner {
@@ -79,7 +81,7 @@ function tellResult(result: RunResult): Banner {
   // After a pass nothing has to be done, so the evidence matters more than the advice.
   const adviceRank = result.outcome === "passed" ? RANKS.context : RANKS.advice;
   const sentences = [
-    lead(text),
+    { ...lead(text), outcome: result.outcome },
     ...cause,
     ...body(advice, "advice", adviceRank),
     ...body(tested, "tested", RANKS.context),

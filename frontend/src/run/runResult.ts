@@ -11,11 +11,18 @@ import { type EvidenceLinks, linksToEvidence } from "./survival";
 
 export type Outcome = RunVerdict["outcome"];
 
-/** The word and the tone of each outcome. Nothing else decides the tone of a result. */
-export const OUTCOMES: Readonly<Record<Outcome, { readonly word: string; readonly tone: Headline["tone"] }>> = {
-  passed: { word: "Passed", tone: "good" },
-  failed: { word: "Failed", tone: "bad" },
-  undecided: { word: "Not decided", tone: "doubtful" },
+interface OutcomeStyle {
+  readonly word: string;
+  readonly tone: Headline["tone"];
+  /** The anchor of the section in the manual that explains the outcome. */
+  readonly section: string;
+}
+
+/** How each outcome is shown. Nothing else decides the tone of a result. */
+export const OUTCOMES: Readonly<Record<Outcome, OutcomeStyle>> = {
+  passed: { word: "Passed", tone: "good", section: "passed" },
+  failed: { word: "Failed", tone: "bad", section: "failed" },
+  undecided: { word: "Not decided", tone: "doubtful", section: "not-decided" },
 };
 
 /** The headline of a finished run. Its `text` begins with the result's word, and its `detail` is the cause. */

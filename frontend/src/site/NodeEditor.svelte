@@ -6,11 +6,12 @@
   import FindFailure from "../hunt/FindFailure.svelte";
   import { codeCounts, gapNote } from "../hunt/gapWords";
   import { link, router } from "../routing/router.svelte";
-  import { ROOT, runRoute } from "../routing/routes";
+  import { runRoute } from "../routing/routes";
   import { ApiError, readScenarios, startRun } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { download } from "../ui/download";
+  import ManualLink from "../ui/ManualLink.svelte";
   import Menu from "../ui/Menu.svelte";
   import type { ScenarioInfo, ServedFile } from "../wire";
   import { AUTHOR_KEY, drafts, saveNode, writeDraft } from "./drafts.svelte";
@@ -132,7 +133,7 @@
       </p>
     {/if}
     <div class="row quiet foot">
-      <a href="{ROOT}/manual/docs/reference/nodes.html" target="_blank">Manual</a>
+      <ManualLink page="reference/nodes.html">Manual</ManualLink>
       <a {...link({ name: "write", node: null })}>Your nodes</a>
       <span class="one-line">To leave: press Esc, then Tab.</span>
       <Menu label="More options for {name}.py" upwards>

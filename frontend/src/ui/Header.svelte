@@ -1,9 +1,10 @@
 <script lang="ts">
-  /** The top bar of every page, with the logo, the page's own title and tools, and the help button. */
+  /** The top bar of every page, with the logo, the page's own title and tools, and the links to help. */
   import type { Snippet } from "svelte";
-  import { START } from "../routing/routes";
+  import { HAS_MANUAL, START } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import Help, { type KeyHelp } from "./Help.svelte";
+  import ManualLink from "./ManualLink.svelte";
 
   let {
     home = true,
@@ -37,6 +38,9 @@
   {@render children?.()}
   <div class="tools">
     {@render tools?.()}
+    {#if HAS_MANUAL}
+      <span class="manual" class:optional={Boolean(children)}><ManualLink page="index.html">Manual</ManualLink></span>
+    {/if}
     <Help {keys} />
   </div>
 </header>
@@ -73,6 +77,16 @@
   .tools > :global(button) {
     min-width: 2rem;
     padding: 0.25rem;
+  }
+  .manual {
+    align-self: center;
+    padding-inline: 0.5rem;
+  }
+  /* A page with a title needs the space. Its help links to the manual too. */
+  @media (max-width: 999px) {
+    .optional {
+      display: none;
+    }
   }
   @media (min-width: 761px) and (max-height: 48rem) {
     header {

@@ -89,9 +89,9 @@
 
 <script lang="ts">
   /** The help button and its dialog, which has the theme switch, the keyboard shortcuts and the glossary. */
-  import { IS_SITE, ROOT } from "../routing/routes";
   import Icon from "./Icon.svelte";
   import { isTyping } from "./keyboard";
+  import ManualLink from "./ManualLink.svelte";
   import Modal from "./Modal.svelte";
   import { colours } from "./theme.svelte";
 
@@ -142,9 +142,7 @@
       {/each}
     </dl>
     <p class="quiet small">
-      {#if IS_SITE}The <a href="{ROOT}/manual/docs/reference/dashboard.html" target="_blank">manual</a> describes every part
-        of the dashboard.
-      {:else}The manual describes every part of the dashboard, in <code>docs/reference/dashboard.md</code>.{/if}
+      The <ManualLink page="reference/dashboard.html">manual</ManualLink> describes every part of the dashboard.
     </p>
   </Modal>
 {/if}

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** A note on the static site that a feature needs an installed Ringscope, with a link to the instructions. */
-  import { ROOT } from "../routing/routes";
+  import ManualLink from "./ManualLink.svelte";
 
   /** `what` names the feature. It starts the sentence and must be singular. */
   let { what }: { what: string } = $props();
@@ -8,5 +8,5 @@
 
 <p class="quiet small">
   {what} is only possible if Ringscope is installed. This page runs only in your browser.
-  <a href="{ROOT}/manual/index.html#get-started">Install it with two commands</a>.
+  <ManualLink page="how-to/install.html">Install it</ManualLink>.
 </p>

@@ -1,6 +1,7 @@
 <script lang="ts">
   /** The sentences of a run's banner: a bold line, and the others in smaller type. */
   import type { BannerSentence } from "../run/banner";
+  import OutcomeLink from "../run/OutcomeLink.svelte";
   import WithCode from "../ui/WithCode.svelte";
 
   let { sentences }: { sentences: readonly BannerSentence[] } = $props();
@@ -9,10 +10,10 @@
 </script>
 
 {#snippet list(shown: readonly BannerSentence[])}
-  {#each shown as { text, role, rank }, i (`${i} ${text}`)}
+  {#each shown as { text, role, rank, outcome }, i (`${i} ${text}`)}
     <!-- Each new text gets a new element, for the reason given in Sentence.svelte. -->
     <span translate="yes" data-sentence={role} data-rank={rank}>
-      <WithCode {text} />
+      {#if outcome}<OutcomeLink {outcome}>{text}</OutcomeLink>{:else}<WithCode {text} />{/if}
     </span>{" "}
   {/each}
 {/snippet}
