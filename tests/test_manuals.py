@@ -183,7 +183,27 @@ def test_help_and_sources_name_pages_that_exist() -> None:
     sources = [*ROOT.glob("backend/**/*.py"), *ROOT.glob("frontend/src/**/*.svelte")]
     text = "".join(source.read_text("utf-8") for source in sources)
     named = [f"{page}.md" for page in re.findall(r"\bdocs/([\w/-]+)\.(?:md|html)", text)]
+    named += [f"{page}.md" for page in re.findall(r'\bpage="([\w/-]+)\.html', text)]
+    named = [page.replace("index.md", "README.md") for page in named]
     assert [page for page in {*named, *MANUAL_PAGES.values()} if not (DOCS / page).exists()] == []
+
+
+def test_the_readme_can_be_read_in_two_minutes() -> None:
+    assert len(TEXTS[Path("README.md")].split()) <= 600
+
+
+def test_figures_of_the_readme_agree_with_the_page_on_performance() -> None:
+    figures = TEXTS[Path("README.md")].partition("## Figures")[2].partition("## ")[0]
+    performance = TEXTS[Path("docs/performance.md")]
+    ranges = dict(re.findall(r"^\| (.+) \| \d+ \| (\S+ to \S+) \|$", performance, re.MULTILINE))
+    slowest, fastest = map(float, ranges["9,000 creates"].split(" to "))
+    assert re.findall(r"[\d.]+ to [\d.]+", figures) == [
+        ranges["run of 10 peers"],
+        ranges["run of 160 peers"],
+        f"{1 / fastest:.1f} to {1 / slowest:.1f}",
+    ]
+    [seconds] = re.findall(r"^\| `grade` \|.+?\| ([\d.]+) s", performance, re.MULTILINE)
+    assert float(seconds) < 1
 
 
 def test_pictures_are_small_and_shown() -> None:
