@@ -50,7 +50,11 @@
   });
 </script>
 
-<Header />
+<Header>
+  {#snippet tools()}
+    {#if !IS_SITE}<a class="api" href="{ROOT}/openapi/swagger">REST API</a>{/if}
+  {/snippet}
+</Header>
 <!-- Hidden until the served files are known, so that an early click does not run the built-in store by mistake. -->
 <main class="stack" class:waiting={!IS_SITE && !servedFiles.isKnown}>
   <section class="stack hero">
@@ -128,6 +132,10 @@
     max-width: 64rem;
     margin: 0 auto;
     padding: 2rem 1rem 4rem;
+  }
+  .api {
+    align-self: center;
+    padding-inline: 0.5rem;
   }
   .waiting {
     visibility: hidden;
