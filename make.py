@@ -140,8 +140,10 @@ def on_signal(number: int, frame: object) -> None:
 def together(*steps: "Callable[[], None]") -> None:
     """Run the steps in parallel, at most two at a time, starting them in the given order."""
     with ThreadPoolExecutor(2) as pool:
-        for future in [pool.submit(step) for step in steps]:
-            future.result()
+        futures = [pool.submit(step) for step in steps]
+    # After one step has failed, the others end with code 130. The failed step has the true code.
+    for future in sorted(futures, key=lambda done: getattr(done.exception(), "code", 0) == 130):
+        future.result()
 
 
 @contextmanager

@@ -314,6 +314,13 @@ def test_an_unreachable_registry_stops_make_with_advice(checkout, changed, faili
     assert (done.returncode, done.stderr.count(mirror)) == (2, 1)
 
 
+def test_parallel_steps_exit_with_the_code_of_the_step_that_has_failed():
+    together = runpy.run_path(str(ROOT / "make.py"))["together"]
+    with pytest.raises(SystemExit) as stop:
+        together(lambda: sys.exit(130), lambda: sys.exit(2))
+    assert stop.value.code == 2
+
+
 @pytest.mark.slow
 @with_sh
 def test_make_run_builds_the_dashboard_while_it_installs_packages(checkout):
