@@ -56,3 +56,13 @@ def test_an_ambiguous_or_unknown_page_is_refused(reference):
 def test_the_list_names_every_page():
     listed = set(re.findall(r"^(\S+)  ", manual().stdout, re.MULTILINE))
     assert {f"{page.parent.name}/{page.stem}" for page in DOCS.glob("*/*.md")} < listed
+
+
+@pytest.mark.parametrize("command", ["grade", "run --properties", "run --properties --seeds 1-2"])
+def test_a_result_that_is_not_decided_names_its_page(command, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("late.conf").write_text("MAX_NNB: 10\nCRUD_TEST: CREATE\nAT 699 FAIL 3\n")
+    result = CliRunner().invoke(main, [*command.split(), "late.conf"])
+    assert result.exit_code == 1
+    [page] = re.findall(r"ringscope manual (\S+)", result.stderr)
+    assert "## Not decided" in manual(page).stdout

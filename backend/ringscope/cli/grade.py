@@ -18,7 +18,7 @@ from ringscope.cli.grade_report import (
     print_scenarios,
     print_verdict,
 )
-from ringscope.cli.group import MAX_SEED, BadInput, exit_code_of, jobs_option, main
+from ringscope.cli.group import MAX_SEED, BadInput, _exit_with_result, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor, progress
 from ringscope.cli.scenarios import (
     announce,
@@ -131,7 +131,7 @@ def grade(
         if not is_result_first:
             print_verdict(decided, standings)
     _point_to_ungraded_solution(decided[0], err=as_json)
-    context.exit(exit_code_of(verdict_of(decided)))
+    _exit_with_result(context, verdict_of(decided))
 
 
 def _point_to_ungraded_solution(report: Report, *, err: bool) -> None:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from contextlib import redirect_stdout
 from io import TextIOWrapper
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TextIO
+from typing import TYPE_CHECKING, Any, NoReturn, TextIO
 
 import click
 
@@ -121,6 +121,16 @@ def console_on(stream: TextIO, **options: Any) -> "Console":
 def exit_code_of(outcome: str) -> int:
     """Return exit code 0 if a verdict's outcome is "passed", and 1 if it is failed or undecided."""
     return PASSED if outcome == "passed" else FAILED
+
+
+def _exit_with_result(context: click.Context, outcome: str) -> NoReturn:
+    """Exit with the code for a verdict's outcome.
+
+    Not decided has the exit code of a failure, which surprises new users. So a note explains it.
+    """
+    if outcome == "undecided":
+        click.echo("To learn what Not decided means: ringscope manual fault-tolerance", err=True)
+    context.exit(exit_code_of(outcome))
 
 
 def refuse_options(reason: str, *names: str) -> None:

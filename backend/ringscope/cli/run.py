@@ -24,8 +24,8 @@ from ringscope.cli.group import (
     FAILED,
     PASSED,
     BadInput,
+    _exit_with_result,
     console_on,
-    exit_code_of,
     jobs_option,
     main,
 )
@@ -127,7 +127,7 @@ def run(
             raise BadInput("--seeds only works with --properties; add --properties")
         if names[0].seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
-        context.exit(exit_code_of(judge_seeds(names, _join_seeds(seeds), jobs, in_json)))
+        _exit_with_result(context, judge_seeds(names, _join_seeds(seeds), jobs, in_json))
     with advice_if_unbuilt(is_shown=not in_json):
         scenarios = load(names)
     _check_folders_differ(scenarios, out)
@@ -153,7 +153,7 @@ def run(
     if has_errors:
         context.exit(FAILED)
     if judged:
-        context.exit(exit_code_of(worst_outcome(run.verdict.outcome for run in judged)))
+        _exit_with_result(context, worst_outcome(run.verdict.outcome for run in judged))
 
 
 def _check_folders_differ(scenarios: "Sequence[Scenario]", out: Path) -> None:
