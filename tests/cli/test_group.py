@@ -188,7 +188,7 @@ def test_a_search_stopped_by_ctrl_c_still_counts_its_schedules(tmp_path: Path) -
 def test_the_help_describes_the_everyday_commands_and_names_the_others(invoke: Invoke) -> None:
     described, named = invoke("--help").stdout.split("More commands")
     everyday = re.findall(r"(?m)^  ([a-z-]+)  +[A-Z]", described.partition("Watch")[2])
-    assert everyday == ["serve", "run", "why", "grade", "grade-program", "new", "hunt", "debug"]
+    assert " ".join(everyday) == "serve run why grade grade-program new hunt debug manual"
     assert sorted([*everyday, *named.partition(":")[2].replace(",", " ").split()]) == [*COMMANDS]
 
 
