@@ -92,18 +92,8 @@ ConfOfLogs = (
 def reports(
     address: str, forms: Mapping[str, tuple[str, str]] = REPORTS, **options: Any
 ) -> Callable[[F], F]:
-    """Return a decorator that registers a command like `rest`, once for each report format.
-
-    `forms` maps each format to a file name and a media type. The file name is appended to
-    `address`, and the command receives the format as its argument `form`.
-    """
-
-    def register(command: F) -> F:
-        for form, (file, media) in forms.items():
-            rest(f"{address}/{file}", media=media, given={"form": form}, **options)(command)
-        return command
-
-    return register
+    """Return a decorator that registers a command like `rest`, once for each report format."""
+    return rest(address, forms=forms, **options)
 
 
 # --- scenarios -----------------------------------------------------------------------------------

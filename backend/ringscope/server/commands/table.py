@@ -103,6 +103,7 @@ def rest(
     given: Mapping[str, str] | None = None,
     open_to: OpenTo = "nobody",
     idles: bool = False,
+    forms: Mapping[str, tuple[str, str]] | None = None,
 ) -> Callable[[F], F]:
     """Return a decorator that registers a function as a REST command.
 
@@ -116,14 +117,20 @@ def rest(
         open_to: Who may call the command without the token. A GET is always open to anyone.
         idles: Whether the command mostly waits, as in long polling. It then does not count towards
             the client's limit of unanswered commands.
+        forms: Maps report formats to a file name and a media type. Each format gets a route, whose
+            path ends with the file name. The command receives the format as its argument `form`.
     """
     method, path = address.split()
 
     def register(function: F) -> F:
         command = Command(function, "anyone" if method == "GET" else open_to)
-        ROUTES.append(
-            Route(command, method, path, status, location, media, upload, given or {}, idles)
-        )
+        route = Route(command, method, path, status, location, media, upload, given or {}, idles)
+        if forms is None:
+            ROUTES.append(route)
+            return function
+        for form, (file, media_type) in forms.items():
+            file_path = f"{path}/{file}"
+            ROUTES.append(route._replace(path=file_path, media=media_type, given={"form": form}))
         return function
 
     return register
