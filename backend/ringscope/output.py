@@ -38,6 +38,7 @@ _OUTPUT_PATTERNS: dict[str, bytes] = {
     "github": rb"::notice title=Autograding report::.*\n\Z",
     "gradescope": rb'(?s)"extra_data": \{\s*"path": \[.*?\],\s*"max_score": \d+\s*\}\s*\}\s*\Z',
     "html": rb"<title>[^<]* \xc2\xb7 Ringscope</title>|>\d+ log sets?, graded by Ringscope<",
+    "jenkins": rb'<testsuites name="ringscope ',
     "json": rb'\A\{"path":"(\\.|[^"\\])*","(kind|name)":',
     "jsonl": rb'\A\{"event":"\w+","tick":\d',
     "junit": rb'<testsuites name="ringscope ',

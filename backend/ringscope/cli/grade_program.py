@@ -213,11 +213,15 @@ def _list_given(context: click.Context, names: Iterable[str]) -> list[str]:
             "moodle",
             "html",
             "junit",
+            "jenkins",
             "markdown",
             *_SINGLE_STUDENT_FORMATS,
         ]
     ),
-    help="Choose the output format (default: text).",
+    help=(
+        'Choose the output format (default: text). "jenkins" is JUnit XML for the xUnit plugin of '
+        "Jenkins."
+    ),
 )
 @click.option(
     "--out", type=click.Path(dir_okay=False, path_type=Path), help="Write the output to this file."

@@ -1,6 +1,9 @@
 """Grades as JUnit XML, which CI systems display: one suite per grade, one test case per check.
 
 Lost points and violated properties are failures.  A grade that could not be computed is an error.
+
+The root element has the attribute `verdict`. Jenkins's xUnit plugin rejects a report with an
+attribute that its schema `junit-10.xsd` lacks, so a report `for_jenkins` omits the attribute.
 """
 
 import re
@@ -29,7 +32,7 @@ class Suite(NamedTuple):
     properties: Sequence[tuple[str, str]] = ()
 
 
-def grading_as_junit(reports: Sequence[Report]) -> str:
+def grading_as_junit(reports: Sequence[Report], *, for_jenkins: bool = False) -> str:
     """Return a JUnit XML document with one test suite per report, named after its seed.
 
     If the verdict is undecided, a failing test case is added, so that CI does not show a success.
@@ -46,8 +49,12 @@ def grading_as_junit(reports: Sequence[Report]) -> str:
         for report in reports
     ]
     if verdict == "undecided":  # CI systems treat skipped cases as a success.
-        suites.append(Suite("verdict", [Check("verdict", "", 0, 0, False, result)]))
-    return junit("ringscope", suites, verdict, result)
+        suites.append(_failing_suite(result))
+    return junit("ringscope", suites, verdict, result, for_jenkins=for_jenkins)
+
+
+def _failing_suite(reason: str) -> Suite:
+    return Suite("verdict", [Check("verdict", "", 0, 0, False, reason)])
 
 
 def _list_properties(report: Report) -> Iterator[tuple[str, str]]:
@@ -62,18 +69,30 @@ def _list_properties(report: Report) -> Iterator[tuple[str, str]]:
         yield "replaced_scenario", name
 
 
-def junit(name: str, suites: Iterable[Suite], verdict: str = "", heading: str = "") -> str:
+def junit(
+    name: str,
+    suites: Iterable[Suite],
+    verdict: str = "",
+    heading: str = "",
+    *,
+    for_jenkins: bool = False,
+) -> str:
     """Return a JUnit XML document for `suites`, with `name` and `verdict` on its root element.
 
     An empty `verdict` is computed from the suites. `heading` becomes a comment at the top, because
     strict readers reject unknown elements.
     """
     suites = list(suites)
+    verdict = verdict or _verdict_of_suites(suites)
+    if for_jenkins and verdict != "passed" and not _has_failure(suites):
+        # Without the attribute `verdict`, only a failing test case shows that this is no pass.
+        suites.append(_failing_suite(f"The result is {verdict}, although no check has failed."))
     root = ElementTree.Element("testsuites", name=name)
     root.extend(map(_element, suites))
     for count in ("tests", "failures", "errors"):
         root.set(count, str(sum(int(suite.get(count, 0)) for suite in root)))
-    root.set("verdict", verdict or _verdict_of_suites(suites))
+    if not for_jenkins:
+        root.set("verdict", verdict)
     if heading:  # A comment must not contain two hyphens in a row.
         comment = re.sub("-(?=-)", "- ", escape_unprintable(heading))
         root.insert(0, ElementTree.Comment(f" {comment} "))
@@ -82,10 +101,14 @@ def junit(name: str, suites: Iterable[Suite], verdict: str = "", heading: str = 
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{text}\n'
 
 
+def _has_failure(suites: Sequence[Suite]) -> bool:
+    return any(suite.error or any(map(_has_failed, suite.checks)) for suite in suites)
+
+
 def _verdict_of_suites(suites: Sequence[Suite]) -> GradingVerdict:
-    checks = [check for suite in suites for check in suite.checks]
-    if any(suite.error for suite in suites) or any(map(_has_failed, checks)):
+    if _has_failure(suites):
         return "failed"
+    checks = [check for suite in suites for check in suite.checks]
     is_each_suite_checked = bool(suites) and all(suite.checks for suite in suites)
     if is_each_suite_checked and all(check.passed for check in checks):
         return "passed"

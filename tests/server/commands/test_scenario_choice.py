@@ -26,6 +26,7 @@ TAKERS = {
     "runs": {"paused": True},
     "grade": {"wait": PATIENCE},
     "grade/junit.xml": {},
+    "grade/jenkins.xml": {},
     "experiments": {"vary": {"FANOUT": ["2"]}, "seeds": 1},
     "hunts": {"seconds": 0.01},
 }

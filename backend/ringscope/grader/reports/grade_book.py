@@ -565,6 +565,9 @@ BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "junit": lambda book, out: write_junit(
         book.sets, out, "grade-program", book.problems, book.heading
     ),
+    "jenkins": lambda book, out: write_junit(
+        book.sets, out, "grade-program", book.problems, book.heading, for_jenkins=True
+    ),
     "markdown": lambda book, out: write_markdown(book.sets, out, book.heading),
     "gradescope": lambda book, out: book.write_gradescope(book.rows[0], out),
     "prairielearn": _write_prairielearn,

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from textwrap import shorten
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, get_args
 
 from msgspec import UNSET, Meta, UnsetType
 
@@ -87,6 +87,8 @@ ConfOfLogs = (
     ]
     | None
 )
+_JunitFormat = Literal["junit", "jenkins"]
+_JUNIT_REPORTS = {form: REPORTS[form] for form in get_args(_JunitFormat)}
 
 
 def reports(
@@ -200,7 +202,7 @@ def _scenarios_of_node(
         raise invalid(str(error), "invalid-scenario") from None
 
 
-@rest("POST /api/grade/junit.xml", media="text/xml", upload=CONFS)
+@reports("POST /api/grade", _JUNIT_REPORTS, upload=CONFS)
 def grade_for_ci(
     server: Services,
     scenarios: Scenarios = UNSET,
@@ -212,26 +214,29 @@ def grade_for_ci(
     name: ConfName = None,
     node: NodeName = None,
     membership: Membership = None,
+    form: _JunitFormat = "junit",
 ) -> str:
     """Grade scenarios, wait for the results, and return them as JUnit XML.
 
-    Fails with 409 if the grading has not finished after `wait` seconds.
+    In `junit.xml`, the attribute `verdict` of `<testsuites>` has the result. `jenkins.xml` omits
+    the attribute, because Jenkins's xUnit plugin rejects it. Fails with 409 if the grading has not
+    finished after `wait` seconds.
     """
     named = scenario, text, name, node, membership
-    return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, *named))
+    return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, *named), form)
 
 
-@rest("GET /api/grade/<job>/junit.xml", media="text/xml")
-def read_grading_for_ci(server: Services, job: GradingId) -> str:
+@reports("GET /api/grade/<job>", _JUNIT_REPORTS)
+def read_grading_for_ci(server: Services, job: GradingId, form: _JunitFormat = "junit") -> str:
     """Get the results of a finished grading as JUnit XML."""
-    return _junit(server.gradings.find(job))
+    return _junit(server.gradings.find(job), form)
 
 
-def _junit(grading: Grading) -> str:
+def _junit(grading: Grading, form: _JunitFormat) -> str:
     if grading.state != "done":
         reason = grading.error or f"it has done {grading.done} of {grading.total} runs"
         raise conflict(f"grading {grading.job} is {grading.state}: {reason}", "not-done")
-    return grading_as_junit(grading.reports)
+    return grading_as_junit(grading.reports, for_jenkins=form == "jenkins")
 
 
 @rest("GET /api/grade/<job>")

@@ -12,8 +12,8 @@ from ringscope.server.commands import ROUTES, Route
 from ringscope.server.wire.common import Problem
 
 _SCHEMAS = "#/components/schemas/"
-#: Maps current names of schemas and tags to their names in release 0.6. The document keeps the
-#: released names, because generated clients use them.
+#: Maps current names of schemas, tags and operations to their names in release 0.6. The document
+#: keeps the released names, because generated clients use them.
 _RELEASED_NAMES = {
     "ExplanationStep": "Step",
     "LinkGroup": "Links",
@@ -24,7 +24,9 @@ _RELEASED_NAMES = {
     "QuizQuestion": "Question",
     "ReplicaAnswer": "Answer",
     "Violation": "Broken",
+    "grade_for_ci_junit": "grade_for_ci",
     "inspect": "past",
+    "read_grading_for_ci_junit": "read_grading_for_ci",
 }
 #: The security requirement. The token is optional, because a server may not have one.
 _TOKEN: list[dict[str, list[Any]]] = [{"token": []}, {}]
@@ -61,7 +63,7 @@ def openapi() -> dict[str, Any]:
     for route, fields, answer in zip(ROUTES, arguments, answers, strict=True):
         operation = {
             "summary": fields["description"].splitlines()[0],
-            "operationId": "_".join([route.command.function.__name__, *route.given.values()]),
+            "operationId": _operation_id(route),
             "tags": [_tag(route)],
             "parameters": _parameters(route, fields),
             "responses": _responses(route, answer) | {"4XX": problem},
@@ -109,6 +111,10 @@ def _portable(value: Any) -> Any:
     if isinstance(adjusted.get("title"), str):
         adjusted["title"] = _released_name(adjusted["title"])
     return adjusted
+
+
+def _operation_id(route: Route) -> str:
+    return _released_name("_".join([route.command.function.__name__, *route.given.values()]))
 
 
 def _tag(route: Route) -> str:
@@ -171,7 +177,8 @@ def _body(
         file = {"type": "string", "format": "binary"}
         files = {"type": "array", "items": file, "minItems": 1} if route.upload.many else file
         takes_all = route.upload.query is None
-        names = [name for name in fields["properties"] if takes_all or name in route.upload.texts]
+        accepted = route.in_query if takes_all else route.upload.texts
+        names = [name for name in fields["properties"] if name in accepted]
         texts = {name: _text_schema(fields["properties"][name]) for name in names}
         return {
             "type": "object",
@@ -181,7 +188,8 @@ def _body(
             "additionalProperties": False,
         }
     name = f"{route.command.arguments.__name__}Body"
-    properties = {k: v for k, v in fields["properties"].items() if k not in route.in_path}
+    in_address = route.in_path | route.given.keys()
+    properties = {k: v for k, v in fields["properties"].items() if k not in in_address}
     required = [field for field in fields.get("required", ()) if field in properties]
     schemas[name] = fields | {"title": name, "properties": properties, "required": required}
     return {"$ref": _SCHEMAS + name}
