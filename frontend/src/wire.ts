@@ -87,9 +87,9 @@ export interface Control {
 }
 
 /**
- * Inject one or more actions, such as `FAIL 3`, into the next tick of a run.
+ * Add a fault such as `FAIL 3`, or any other actions, to the next tick of a run.
  *
- * If any action is invalid, none is injected.
+ * If any action is invalid, none is added.
  */
 export interface Act {
   run: string;
@@ -692,13 +692,19 @@ export interface Hunt {
 /**
  * An overview of the REST API.
  *
- * `examples` maps a purpose to a shell command, in which `$api` stands for the URL of this
- * overview.
+ * Attributes:
+ *     examples: Maps a purpose to a shell command, in which `$api` stands for the URL of this
+ *         overview.
+ *     requests: All endpoints, group by group. The main ones come first.
+ *     groups: Maps the name of each group to its description.
+ *     manual: The path of the manual on this server.
  */
 export interface ApiIndex {
   about: string;
   examples: Readonly<Record<string, string>>;
   requests: readonly RequestInfo[];
+  groups: Readonly<Record<string, string>>;
+  manual: string;
 }
 
 /**
@@ -2189,11 +2195,13 @@ export interface CodeCoverage {
  *     request: The HTTP method and the path.
  *     does: What the endpoint does, in one sentence.
  *     fields: The names of its query and body fields, separated by commas.
+ *     group: The name of its group, which is a key of `groups` in the overview.
  */
 export interface RequestInfo {
   request: string;
   does: string;
   fields: string;
+  group: string;
 }
 
 /**
@@ -5078,7 +5086,11 @@ export interface CheckRate {
   reason: string;
 }
 
-/** Upload a .conf and store it, under its file name unless `name` is given. */
+/**
+ * Upload a .conf and store it, under its file name unless `name` is given.
+ *
+ * Pass the `name` of the response as `scenario` to grade the scenario, or to start a run.
+ */
 export interface KeepScenarioBody {
   name?: string | null;
   text?: string | null;
@@ -5138,7 +5150,12 @@ export interface ShareLessonBody {
   name?: string;
 }
 
-/** Start a run of a stored scenario, or of a .conf given as text. */
+/**
+ * Start a run of a stored scenario, or of a .conf given as a file or as text.
+ *
+ * To add a fault, start the run `paused` at some `tick`. The `id` of the response is the `run` of
+ * the next requests. The dashboard shows the run at `/runs/{id}`.
+ */
 export interface StartBody {
   scenario?: string | null;
   text?: string | null;
@@ -5161,7 +5178,11 @@ export interface RelabelBody {
   label: string;
 }
 
-/** Advance a run by a number of ticks, and leave it paused. */
+/**
+ * Advance a run by a number of ticks, and leave it paused.
+ *
+ * The run stops at its last tick, so a large number finishes it. Its `state` is then `finished`.
+ */
 export interface StepBody {
   ticks?: number;
 }
@@ -5172,9 +5193,9 @@ export interface SetSpeedBody {
 }
 
 /**
- * Inject one or more actions, such as `FAIL 3`, into the next tick of a run.
+ * Add a fault such as `FAIL 3`, or any other actions, to the next tick of a run.
  *
- * If any action is invalid, none is injected.
+ * If any action is invalid, none is added.
  */
 export interface ActBody {
   line: string | readonly string[];

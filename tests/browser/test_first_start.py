@@ -18,7 +18,3 @@ def test_the_page_shows_the_progress_of_compiling_and_keeps_its_controls_in_sigh
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
     health.clear()
     expect(banner).to_have_count(0)
-
-
-def test_the_swagger_page_lists_the_routes(open_page):
-    expect(open_page("/openapi/swagger").locator("[data-path='/api/faults']")).to_be_visible()

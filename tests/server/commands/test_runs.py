@@ -400,7 +400,7 @@ def _refs(value: object) -> list[str]:
 def test_swagger_page_needs_no_network(client: FlaskClient) -> None:
     page = client.get("/openapi/swagger").text
     linked = re.findall(r'(?:src=|href=|"url": )"(.*?)"', page)
-    assert {"swagger/js/swagger-ui-bundle.js", "openapi.json"} <= {*linked}
+    assert {"swagger/js/swagger-ui-bundle.js", "page.json"} <= {*linked}
     for file in *linked, "swagger/css/swagger-ui.css", "":
         with client.get(f"/openapi/{file}") as answer:
             assert answer.status_code == 200

@@ -119,6 +119,7 @@ def ask(operation: schemathesis.APIOperation, known: dict[str, str], cases: int)
     def refused(case: Case) -> None:
         if case.media_type == "multipart/form-data" and isinstance(case.body, dict):
             assume([] not in case.body.values())  # in a form, that is a field left out
+            assume("" not in case.body.values())  # Beside a file, an empty field is ignored.
         assume(case.meta.generation.mode.is_negative)  # a request without a body may be valid
         case.call_and_validate(headers=PLAIN)
 
@@ -145,6 +146,14 @@ def test_a_form_with_a_file_may_repeat_a_list_but_no_other_field(server: Server)
 
     assert grade(scenarios=["create", "delete"])["scenarios"] == ["create", "delete", "mine"]
     assert grade(seed=["1", "2"])["detail"] == "The parameter `seed` is given 2 times."
+
+
+def test_no_default_is_both_in_the_query_and_in_the_body() -> None:
+    operations = [each for path in openapi()["paths"].values() for each in path.values()]
+    with_body = [operation for operation in operations if "requestBody" in operation]
+    parameters = [parameter for operation in with_body for parameter in operation["parameters"]]
+    assert "paused" in [parameter["name"] for parameter in parameters]
+    assert [each["name"] for each in parameters if "default" in each.get("schema", {})] == []
 
 
 def test_openapi_operation_ids_are_unique() -> None:

@@ -4,7 +4,7 @@ Werkzeug's parser returns an empty form for a body that it cannot parse. A comma
 its defaults, and grade the shipped scenarios instead of the uploaded scenario.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import ExitStack
 from io import BytesIO
 from string import punctuation
@@ -12,7 +12,7 @@ from typing import IO, Any
 from urllib.parse import quote
 
 from flask import Request, Response, after_this_request
-from werkzeug.datastructures import FileStorage, Headers, MultiDict
+from werkzeug.datastructures import FileStorage, Headers, ImmutableMultiDict, MultiDict
 from werkzeug.exceptions import RequestEntityTooLarge
 from werkzeug.formparser import FormDataParser, MultiPartParser
 from werkzeug.sansio import multipart
@@ -38,6 +38,25 @@ def add_note(note: str) -> None:
     def add_header(response: Response) -> Response:
         response.headers.add("Ringscope-Note", quote(note, f" {punctuation}", errors="replace"))
         return response
+
+
+def note_empty_field(name: str) -> None:
+    """Report in the response that the empty field `name` was ignored."""
+    add_note(f"the parameter `{name}` is empty, so it is ignored")
+
+
+def drop_empty_fields(request: Request, names: Iterable[str]) -> None:
+    """Remove those of the text fields `names` from `request.form` that are empty.
+
+    A browser sends every field of a form, even if the user has filled in only one. The caller must
+    refuse a request that lacks its main input, so that no default takes the place of that input.
+    """
+    form = MultiDict(request.form)
+    for name in names:
+        if name in form and not any(form.getlist(name)):
+            del form[name]
+            note_empty_field(name)
+    request.form = ImmutableMultiDict(form)
 
 
 def _unreadable(cause: str) -> ProblemError:

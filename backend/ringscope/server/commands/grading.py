@@ -114,9 +114,14 @@ def grade_scenarios(
     node: NodeName = None,
     membership: Membership = None,
 ) -> Grading:
-    """Grade the given scenarios, or the course's seven scenarios if none are given.
+    """Grade one or more scenarios, and get the verdict.
 
-    If the grading takes longer than `wait` seconds, it continues as a job that can be polled.
+    Send a .conf as `file`, or the name of a stored scenario as `scenario`. The JSON body `{}`, or
+    no body, grades the course's seven scenarios. In the response, `verdict` is `passed`, `failed`
+    or `undecided`, and `summary` gives the cause.
+
+    If the grading takes longer than `wait` seconds, the status is 202 and `verdict` is null. Then
+    poll `GET /api/grade/{job}`.
     """
     if seed is not None and seeds is not None:
         raise invalid("pass either the parameter `seed` or the parameter `seeds`, not both")
@@ -216,7 +221,7 @@ def grade_for_ci(
     membership: Membership = None,
     form: _JunitFormat = "junit",
 ) -> str:
-    """Grade scenarios, wait for the results, and return them as JUnit XML.
+    """Grade scenarios for CI: wait for the results, and return them as JUnit XML.
 
     In `junit.xml`, the attribute `verdict` of `<testsuites>` has the result. `jenkins.xml` omits
     the attribute, because Jenkins's xUnit plugin rejects it. Fails with 409 if the grading has not
@@ -241,7 +246,10 @@ def _junit(grading: Grading, form: _JunitFormat) -> str:
 
 @rest("GET /api/grade/<job>")
 def read_grading(server: Services, job: GradingId) -> Grading:
-    """Get the progress and results of a grading."""
+    """Get the progress and results of a grading.
+
+    `job` is in the response of `POST /api/grade`. `verdict` is null until `state` is `done`.
+    """
     return server.gradings.find(job)
 
 
@@ -273,7 +281,10 @@ def grade_logs(
     column: Column | None = None,
     attempt: Attempt = "last",
 ) -> Annotated[GzippedGrading, LogGrading]:
-    """Grade uploaded log files, or zip archives of log files."""
+    """Grade uploaded log files, such as a dbg.log, or zip archives of log files.
+
+    The scenario of a log is detected from its name or its content. If that fails, pass `conf`.
+    """
     tables = {"roster": roster, "corrections": corrections}
     kinds = [assignment for assignment in TESTS if kind in (assignment, "both")]
     choices = StaffChoices(kinds, [column] if column else [])

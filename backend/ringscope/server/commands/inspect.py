@@ -169,7 +169,11 @@ def read_plot(
 def read_grade(
     server: Services, run: RunId, tick: LastTick = None, after: TicksPassed = None
 ) -> RunGrade:
-    """Get the grade of a run after a number of ticks, or its current grade."""
+    """Get the result and the grade of a run, now or after a number of ticks.
+
+    `verdict.outcome` is `passed`, `failed` or `undecided`. `verdict` is null until the run has
+    ended, so finish a paused run with `POST /api/runs/{run}/step` first.
+    """
     return server.runs.grade(run, _ticks_passed(tick, after))
 
 

@@ -93,7 +93,11 @@ def start(
     ] = False,
     membership: Membership = None,
 ) -> RunInfo:
-    """Start a run of a stored scenario, or of a .conf given as text."""
+    """Start a run of a stored scenario, or of a .conf given as a file or as text.
+
+    To add a fault, start the run `paused` at some `tick`. The `id` of the response is the `run` of
+    the next requests. The dashboard shows the run at `/runs/{id}`.
+    """
     if (parent is None) != (forked_at is None):
         raise invalid("pass both of the parameters `parent` and `forked_at`, or neither")
     if run_id and text is not None and has_lost_line_ends(text):
@@ -151,7 +155,10 @@ def resume(server: Services, run: RunId) -> RunInfo:
 def step(
     server: Services, run: RunId, ticks: Annotated[int, Meta(ge=1, le=MAX_STEP)] = 1
 ) -> RunInfo:
-    """Advance a run by a number of ticks, and leave it paused."""
+    """Advance a run by a number of ticks, and leave it paused.
+
+    The run stops at its last tick, so a large number finishes it. Its `state` is then `finished`.
+    """
     session = server.runs.find(run)
     server.runs.step(session, ticks)
     return session.info()
@@ -198,9 +205,9 @@ def _whole_ticks(value: float) -> int:
 @event("act", open_to="owner")
 @rest("POST /api/runs/<run>/actions", open_to="owner")
 def act(server: Services, run: RunId, line: ActionLines) -> RunInfo:
-    """Inject one or more actions, such as `FAIL 3`, into the next tick of a run.
+    """Add a fault such as `FAIL 3`, or any other actions, to the next tick of a run.
 
-    If any action is invalid, none is injected.
+    If any action is invalid, none is added.
     """
     session = server.runs.find(run)
     server.runs.act(session, line)

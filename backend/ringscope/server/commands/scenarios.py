@@ -89,7 +89,7 @@ def probe_health(server: Services) -> Health:
 
 @rest("GET /api/scenarios")
 def list_scenarios(server: Services) -> list[ScenarioInfo]:
-    """List scenarios."""
+    """List the built-in and the uploaded scenarios."""
     server.workers.prepare()  # The client will probably start a run next.
     return server.library.all()
 
@@ -104,7 +104,10 @@ def read_scenario(server: Services, name: ScenarioName) -> ScenarioInfo:
 def keep_scenario(
     server: Services, name: ConfName = None, text: ConfText = None, scenario: StoredName = None
 ) -> ScenarioInfo:
-    """Upload a .conf and store it, under its file name unless `name` is given."""
+    """Upload a .conf and store it, under its file name unless `name` is given.
+
+    Pass the `name` of the response as `scenario` to grade the scenario, or to start a run.
+    """
     if name is None and text is not None:
         raise bad_request(
             "the parameter `name` is missing; a scenario that is sent as text needs a name, as in "

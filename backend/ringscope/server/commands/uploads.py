@@ -1,7 +1,7 @@
 """Convert uploaded scenarios, logs and programs into the arguments of commands."""
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Any, NamedTuple, get_args
 
 import msgspec
@@ -12,7 +12,7 @@ from werkzeug.exceptions import RequestEntityTooLarge
 from ringscope.grader import RUBRICS, Rubric
 from ringscope.intake import IntakeError, clean_name, decode
 from ringscope.intake.recognition import file_stem
-from ringscope.server.commands.forms import MULTIPART, add_note
+from ringscope.server.commands.forms import MULTIPART, add_note, drop_empty_fields
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
 from ringscope.server.storage.library import NAME_RULE
@@ -26,6 +26,11 @@ def _number(text: str) -> float:
 
 
 _URL_ENCODED = "application/x-www-form-urlencoded"
+#: The arguments that give a scenario without a file.
+_SOURCES = "scenario", "scenarios", "text"
+#: If an empty `node` were ignored, the built-in store could pass in place of the caller's code.
+#: An empty `allow` replaces the scenario's ALLOW setting with "none".
+_MEANINGFUL_IF_EMPTY = {"node", "allow"}
 _json = msgspec.json.Decoder(float_hook=_number)
 
 
@@ -193,6 +198,25 @@ def text_fields(request: Request) -> MultiDict[str, str]:
     return request.form
 
 
+def drop_unused_fields(request: Request, arguments: Collection[str]) -> None:
+    """Remove the empty fields that a browser leaves in a multipart form for a scenario.
+
+    `arguments` are the names of the route's arguments. Raises `ProblemError` if the form has a
+    field for a file, but gives no scenario.
+    """
+    if request.mimetype != MULTIPART:
+        return
+    has_file_field = "file" in request.files or "file" in request.form
+    if not has_file_field:
+        return
+    if "file" not in request.files and not any(map(request.values.get, ("file", *_SOURCES))):
+        raise bad_request(
+            "the field `file` is empty; choose a .conf file, or give the name of a stored scenario "
+            "in the field `scenario`"
+        )
+    drop_empty_fields(request, sorted({"file", *arguments} - _MEANINGFUL_IF_EMPTY))
+
+
 def _is_form(request: Request) -> bool:
     return bool(re.fullmatch(rb"[a-z_]+=[^\r\n]*", content(request)))
 
@@ -235,7 +259,7 @@ def _without_body(request: Request) -> dict[str, Any]:
     It does if the query string names nothing to run and there is a Content-Type. JSON is exempt,
     because many clients set that type on every request.
     """
-    is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
+    is_chosen = not request.args.keys().isdisjoint(_SOURCES)
     is_chosen |= any(map(request.args.get, ("node", "membership")))
     if request.mimetype not in ("", "application/json") and not is_chosen:
         raise invalid(
@@ -285,6 +309,7 @@ def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
         raise _unsupported(
             "Send logs or zip files of logs as multipart/form-data, each in a field named `log`."
         )
+    drop_empty_fields(request, (*_LOG_OPTIONS, *_TABLES))
     logs = [
         (file.filename or "", file.save)
         for file in _files_in_form(request, "log", *_LOG_OPTIONS, optional=_TABLES)
@@ -323,6 +348,7 @@ def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
         )
     request.max_content_length = limits.program_upload
     request.max_form_parts = limits.log_files + len(_PROGRAM_OPTIONS)
+    drop_empty_fields(request, (*_PROGRAM_OPTIONS, *PROGRAMS.optional))
     fields = PROGRAMS.files, *PROGRAMS.optional
     has_unknown_field = request.form.keys() - _PROGRAM_OPTIONS or request.files.keys() - fields
     if has_unknown_field or PROGRAMS.files not in request.files:
@@ -357,6 +383,7 @@ def _read_submissions(request: Request, limits: ServerLimits) -> dict[str, Any]:
     request.max_form_parts = limits.log_files + 1
     if request.mimetype != MULTIPART:
         raise _unsupported("Send the files as multipart/form-data, each in a field named `file`.")
+    drop_empty_fields(request, ("roster",))
     _files_in_form(request, "file", optional=("roster",))
     return _files_by_field(request, ("file", "roster"))
 

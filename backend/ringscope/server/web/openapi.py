@@ -2,13 +2,15 @@
 
 from collections.abc import Iterable
 from functools import cache
+from inspect import cleandoc
 from typing import Any
 
 import msgspec
 
 from ringscope import __version__
 from ringscope.actions.action import Action
-from ringscope.server.commands import ROUTES, Route
+from ringscope.server.commands import Route
+from ringscope.server.commands._guide import INTRODUCTION, get_path, list_routes
 from ringscope.server.wire.common import Problem
 
 _SCHEMAS = "#/components/schemas/"
@@ -30,6 +32,12 @@ _RELEASED_NAMES = {
 }
 #: The security requirement. The token is optional, because a server may not have one.
 _TOKEN: list[dict[str, list[Any]]] = [{"token": []}, {}]
+#: The links are relative to `/openapi/`, because a proxy may add a prefix.
+_DESCRIPTION = f"""{INTRODUCTION}
+
+The [manual](../manual/index.html) has [examples for curl and CI](../manual/docs/how-to/rest.html),
+and explains [the three results](../manual/docs/reference/fault-tolerance.html).
+To generate a client, use [openapi.json](openapi.json)."""
 
 
 def _action_schema(kind: type) -> dict[str, Any]:
@@ -49,8 +57,9 @@ def _schemas(kinds: Iterable[Any]) -> tuple[list[dict[str, Any]], dict[str, Any]
 @cache
 def openapi() -> dict[str, Any]:
     """Return the OpenAPI 3.1 document that describes all REST routes."""
-    requests, request_schemas = _schemas(route.command.arguments for route in ROUTES)
-    answers, schemas = _schemas([*(route.command.return_type for route in ROUTES), Problem])
+    routes = list_routes()
+    requests, request_schemas = _schemas(route.command.arguments for route in routes)
+    answers, schemas = _schemas([*(route.command.return_type for route in routes), Problem])
     arguments = [request_schemas[_name(request)] for request in requests]
     for request in requests:
         # A request body has only some of the arguments, so `_body` creates a separate schema.
@@ -60,26 +69,28 @@ def openapi() -> dict[str, Any]:
         "content": {"application/problem+json": {"schema": answers.pop()}},
     }
     paths: dict[str, dict[str, Any]] = {}
-    for route, fields, answer in zip(ROUTES, arguments, answers, strict=True):
-        operation = {
-            "summary": fields["description"].splitlines()[0],
+    for route, fields, answer in zip(routes, arguments, answers, strict=True):
+        summary, _, details = cleandoc(fields["description"]).partition("\n")
+        operation: dict[str, Any] = {
+            "summary": summary,
             "operationId": _operation_id(route),
             "tags": [_tag(route)],
             "parameters": _parameters(route, fields),
             "responses": _responses(route, answer) | {"4XX": problem},
         }
+        if details:
+            operation["description"] = details.strip()
         if content := _content(route, fields, request_schemas):
             required = set(fields.get("required", ())) - route.in_path - route.in_query != set()
             operation["requestBody"] = {"content": content, "required": required}
         if route.method != "GET":
             operation["security"] = _TOKEN
             operation["responses"]["507"] = problem  # Status 507 means that the disk is full.
-        path = route.path.replace("<", "{").replace(">", "}")
-        paths.setdefault(path, {})[route.method.lower()] = operation
+        paths.setdefault(get_path(route), {})[route.method.lower()] = operation
     document: dict[str, Any] = {
         "openapi": "3.1.0",
-        "info": {"title": "Ringscope", "version": __version__},
-        "tags": [{"name": name} for name in dict.fromkeys(map(_tag, ROUTES))],
+        "info": {"title": "Ringscope", "version": __version__, "description": _DESCRIPTION},
+        "tags": [{"name": name} for name in dict.fromkeys(map(_tag, routes))],
         "paths": paths,
         "components": {
             "schemas": {
@@ -144,11 +155,21 @@ def _parameters(route: Route, fields: dict[str, Any]) -> list[dict[str, Any]]:
 
 
 def _parameter(route: Route, name: str, schema: dict[str, Any], required: bool) -> dict[str, Any]:
-    if name in route.in_path:
-        return {"name": name, "in": "path", "required": True, "schema": schema}
-    parameter = {"name": name, "in": "query", "required": required}
+    location = "path" if name in route.in_path else "query"
+    parameter = {"name": name, "in": location, "required": required or location == "path"}
+    # Swagger UI shows the description of a parameter, but not that of its schema.
+    notes = [schema["description"]] if "description" in schema else []
     if required and route.upload and "application/json" in route.upload.media:
-        parameter |= {"required": False, "description": "Required, either here or in the body."}
+        parameter["required"] = False
+        notes.append("required, either here or in the body")
+    if route.upload and "default" in schema:
+        # The body has this field too, and a client that sent both defaults would be refused.
+        schema = dict(schema)
+        default = schema.pop("default")
+        if default not in (None, "", (), []):
+            notes.append(f"default: {msgspec.json.encode(default).decode()}")
+    if notes:
+        parameter["description"] = "; ".join(notes)
     # With a plain `schema`, clients would send each key of an object as a separate parameter.
     if schema.get("type") == "object":
         return parameter | {"content": {"application/json": {"schema": schema}}}

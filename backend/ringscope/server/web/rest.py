@@ -17,10 +17,11 @@ from flask import Flask, Response, request
 from werkzeug.exceptions import HTTPException
 from werkzeug.routing import Rule
 
+from ringscope.runs.engine import RunGrade
 from ringscope.server.access import Caller
 from ringscope.server.commands import ROUTES, Route, execute
-from ringscope.server.commands.forms import StrictRequest, add_note
-from ringscope.server.commands.uploads import content, json_body, text_fields
+from ringscope.server.commands.forms import StrictRequest, note_empty_field
+from ringscope.server.commands.uploads import content, drop_unused_fields, json_body, text_fields
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
 from ringscope.server.services import INTERNAL_CALLER, Services
 from ringscope.server.storage.database import DISK_FULL_ERRNOS, StorageFullError
@@ -37,6 +38,7 @@ from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload, parse_texts
 from ringscope.server.web.proxies import SCRIPT_SOURCE
 from ringscope.server.wire.common import Problem
+from ringscope.server.wire.gradings import Grading
 
 _log = logging.getLogger(__name__)
 
@@ -50,6 +52,7 @@ _POLICY = (
 
 #: An empty value of these often comes from an unset variable, so the response has a note.
 _IGNORED_IF_EMPTY = ("node", "membership", "conf", "column", "columns", "faults")
+_FIRST_FIELDS = ("job", "run", "state", "final", "verdict", "summary")
 _json = msgspec.json.Encoder().encode
 
 
@@ -92,18 +95,26 @@ def _handler(
             payload = {**_query(route), **path, **route.given}
             for name, value in _body(route, server).items():
                 if name in payload:
-                    raise invalid(
-                        f"the parameter `{name[:40]}` is given twice, in the URL and in the body"
-                    )
+                    raise invalid(_describe_conflict(name))
                 payload[name] = value
             arguments = parse_payload(payload, route.command.arguments)
             answer = execute(route.command, arguments, server, caller)
             for name in _IGNORED_IF_EMPTY:
                 if payload.get(name) in ("", [""]):
-                    add_note(f"the parameter `{name}` is empty, so it is ignored")
+                    note_empty_field(name)
             return _reply(route, answer)
 
     return handle
+
+
+def _describe_conflict(name: str) -> str:
+    """Say what is wrong with a request that has two values for the argument `name`."""
+    if name in ("text", "scenarios") and (file := request.files.get("file")) is not None:
+        return (
+            f"the request has both the file {(file.filename or '')[:80]!r} and the parameter "
+            f"`{name}`; send only one of them"
+        )
+    return f"the parameter `{name[:40]}` is given twice, in the URL and in the body"
 
 
 def _caller(guests: bool) -> Caller:
@@ -125,6 +136,7 @@ def _query(route: Route) -> dict[str, Any]:
     except UnicodeDecodeError:
         raise bad_request("the query is not UTF-8; send its values as UTF-8") from None
     if route.upload is not None and route.upload.query is None:
+        drop_unused_fields(request, route.in_query)
         texts.update(text_fields(request))
         if texts.poplist("file"):
             raise bad_request(
@@ -187,6 +199,10 @@ class _Fields:
 
 
 def _plain(route: Route, answer: Any) -> Response:
+    if isinstance(answer, Grading | RunGrade):
+        # A person who reads the response should find the result before the long list of checks.
+        fields = msgspec.structs.asdict(answer)
+        answer = {name: fields[name] for name in _FIRST_FIELDS if name in fields} | fields
     if isinstance(answer, Iterator):
         first = next(answer, b"")  # Raise any early error before the status is sent.
         response = Response(chain([first], answer))
