@@ -40,6 +40,13 @@ from ringscope.history.properties import PROPERTIES
 from ringscope.history.properties.property import LivenessProperty
 from ringscope.runs import saved
 from ringscope.server.commands import EVENTS
+from ringscope.server.commands._guide import (
+    MAIN_GROUP,
+    OTHER_GROUPS,
+    get_group,
+    get_request,
+    list_routes,
+)
 from ringscope.server.commands.inspect import MAX_MESSAGES
 from ringscope.server.jobs.task_kinds import _MAX_QUEUED_GRADINGS
 from ringscope.server.limits import MAX_LOCAL_PEERS, MAX_STEP, ServerLimits
@@ -129,6 +136,22 @@ def commands() -> str:
 
 #: The types that the reports of the command line have, too; only the server describes the others.
 TYPES = ("Check", "LostPoints", "Cause", "Subject")
+
+
+def main_requests() -> str:
+    """Return a table of the requests that a newcomer needs first."""
+    rows = (
+        (f"`{get_request(route)}`", first_sentence(getdoc(route.command.function) or ""))
+        for route in list_routes()
+        if get_group(route) == MAIN_GROUP
+    )
+    return table("request", "what it does", rows=rows)
+
+
+def request_groups() -> str:
+    """Return a table of the groups of all other requests."""
+    rows = ((group.name, group.description) for group in OTHER_GROUPS)
+    return table("group", "what its requests do", rows=rows)
 
 
 def errors() -> str:
@@ -387,10 +410,12 @@ PARTS: Mapping[str, Callable[..., str]] = {
     "errors": errors,
     "faults": faults,
     "limits": limits,
+    "main-requests": main_requests,
     "measures": list_measures,
     "official": official,
     "operations": operations,
     "properties": properties,
+    "request-groups": request_groups,
     "sockets": sockets,
     "strict": strict_rules,
     "types": types,
