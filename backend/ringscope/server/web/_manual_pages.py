@@ -1,11 +1,11 @@
-"""Serve the built manual below `/manual/`, at the same addresses as on the static site."""
+"""Send the files of the built manual, which has the same addresses as on the static site."""
 
-from pathlib import Path, PurePosixPath
+from pathlib import PurePosixPath
 
-from flask import Blueprint, Response, send_from_directory
+from flask import Response, send_from_directory
 from werkzeug.exceptions import NotFound
 
-from ringscope.server.web.pages import plotly
+from ringscope._manual import MANUAL_DIR
 
 _PAGE = """<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Ringscope</title>
@@ -35,29 +35,15 @@ _TYPES = {
 }
 
 
-def manual_pages(folder: Path) -> Blueprint:
-    """Return a blueprint that serves the manual in `folder`, which may be built later."""
-    blueprint = Blueprint("manual", __name__)
-    # The notebooks' figures need plotly.js, which the plotly package has already.
-    blueprint.add_url_rule("/manual/docs/plotly.min.js", view_func=plotly)
-
-    @blueprint.get("/manual")
-    def add_slash() -> Response:
-        # The address is relative, because a proxy may have removed a prefix that we do not know.
-        return Response(status=308, headers={"Location": "manual/"})
-
-    @blueprint.get("/manual/")
-    @blueprint.get("/manual/<path:name>")
-    def file(name: str = "") -> Response:
-        if not (folder / "index.html").is_file():
-            return Response(_PAGE + _NOT_BUILT, 503, mimetype="text/html")
-        if not name or name.endswith("/"):
-            name += "index.html"
-        media_type = _TYPES.get(PurePosixPath(name).suffix, "text/plain")
-        try:
-            return send_from_directory(folder, name, mimetype=media_type)
-        except NotFound:
-            text = _NOT_FOUND.format(root="../" * name.count("/"))
-            return Response(_PAGE + text, 404, mimetype="text/html")
-
-    return blueprint
+def send_manual_file(name: str) -> Response:
+    """Return the file `name` of the manual, or a page that says why it is missing."""
+    if not (MANUAL_DIR / "index.html").is_file():
+        return Response(_PAGE + _NOT_BUILT, 503, mimetype="text/html")
+    if not name or name.endswith("/"):
+        name += "index.html"
+    media_type = _TYPES.get(PurePosixPath(name).suffix, "text/plain")
+    try:
+        return send_from_directory(MANUAL_DIR, name, mimetype=media_type)
+    except NotFound:
+        text = _NOT_FOUND.format(root="../" * name.count("/"))
+        return Response(_PAGE + text, 404, mimetype="text/html")

@@ -4,13 +4,11 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ringscope._manual import MANUAL_DIR
 from ringscope.runs.saved import STATIC_DIR
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runtime import Runtime
 from ringscope.server.services import create_services
 from ringscope.server.storage.served_files import FileOffer
-from ringscope.server.web._manual_pages import manual_pages
 from ringscope.server.web.auth import AuthMiddleware, Site, is_loopback
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.metrics import Metrics
@@ -92,7 +90,6 @@ def create_app(config: Config) -> DocumentedApp:
     serve_rest(app, services, auth, clients)
     app.register_blueprint(pages(config.static, "".join(config.public or ())))
     app.register_blueprint(vendor)
-    app.register_blueprint(manual_pages(MANUAL_DIR))
     SocketApi(services, auth, clients).register(socketio)
     socketio.init_app(app)
     guarded = auth.wrap(tune_websockets(app.wsgi_app))

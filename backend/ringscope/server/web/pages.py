@@ -1,4 +1,4 @@
-"""Serve the dashboard's files and plotly.js, or build instructions if the files are missing."""
+"""Serve the dashboard, the manual and plotly.js, or build instructions if files are missing."""
 
 import gzip
 import importlib.util
@@ -24,7 +24,7 @@ _TYPES = {".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml"}
 
 
 def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
-    """Return a blueprint that serves the dashboard.
+    """Return a blueprint that serves the dashboard and the manual.
 
     Args:
         static: The folder with the built dashboard.
@@ -72,6 +72,17 @@ def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
         response.headers["Cache-Control"] = "public, max-age=31536000, immutable"
         return response
 
+    @blueprint.get("/manual")
+    def add_slash() -> Response:
+        return Response(status=308, headers={"Location": "manual/"})
+
+    @blueprint.get("/manual/")
+    @blueprint.get("/manual/<path:name>")
+    def manual(name: str = "") -> Response:
+        from ringscope.server.web._manual_pages import send_manual_file
+
+        return send_manual_file(name)
+
     @blueprint.get("/<name>")
     def beside_index(name: str) -> Response:
         wants_page = "text/html" in request.accept_mimetypes.values()
@@ -89,8 +100,9 @@ vendor = Blueprint("vendor", __name__)
 
 
 @vendor.get("/vendor/plotly.min.js")
+@vendor.get("/manual/docs/plotly.min.js")
 def plotly() -> Response:
-    """Return plotly.js, for clients that draw the figures that the REST API returns."""
+    """Return plotly.js, for the manual's figures and for those that the REST API returns."""
     response = _send_compressed(_plotly_folder(), "plotly.min.js")
     response.headers["Cache-Control"] = "public, max-age=86400"
     return response
