@@ -187,6 +187,11 @@ def test_receiving_reorders_the_next_peers_messages_from_rules_10_on(
     assert "".join(event.text for event in sorted(printed, key=lambda event: event.peer)) == order
 
 
+def test_a_peer_can_crash_in_the_tick_of_its_leave() -> None:
+    scenario = scenario_of(SOLUTION, "AT 70 LEAVE 4\nAT 70 FAIL 4")
+    assert events_of(scenario, PeerFailed, PeerLeft, NodeFailed) == [PeerFailed(70, 4, False)]
+
+
 def test_peers_can_restart_with_their_keys_pause_leave_and_join() -> None:
     timeline = (
         "AT 58 FAIL 2\nAT 59 RESTART 2 KEEP\nAT 60 PAUSE 3 UNTIL 65\nAT 70 LEAVE 4\nAT 71 JOIN 6"

@@ -14,7 +14,23 @@ TEN = "MAX_NNB: 10\n"
             "AT 90 FAIL 3\nAT 100 PAUSE 3",
             "line 3: peer 3 failed at tick 90 (line 2) and is still down",
         ),
-        ("AT 90 LEAVE 3\nAT 100 SLOW 3 EVERY 2", "line 3: peer 3 left at tick 90 (line 2)"),
+        (
+            "AT 90 LEAVE 3\nAT 91 LEAVE 3",
+            "line 3: peer 3 began to leave at tick 90 (line 2), so it cannot leave again",
+        ),
+        (
+            "AT 90 LEAVE 3\nAT 91 READ a VIA 3",
+            "line 3: peer 3 began to leave at tick 90 (line 2), so it cannot coordinate",
+        ),
+        (
+            "AT 90 LEAVE 3\nAT 91 FAIL 3\nAT 92 PAUSE 3",
+            "line 4: peer 3 failed or left by tick 91 (line 3) and is still down at tick 92",
+        ),
+        ("AT 90 LEAVE 3\nAT 91 RESUME 3", "line 3: peer 3 is neither paused nor slow"),
+        (
+            "AT 90 LEAVE 3\nAT 91 FORGET 3",
+            "line 3: peer 3 has not failed by tick 91, so it cannot be forgotten; remove this line",
+        ),
         ("AT 1 PAUSE 9", "line 2: peer 9 only starts at tick 2; choose that tick or a later one"),
         ("AT 90 PAUSE 11\nAT 100 JOIN 11", "line 2: PAUSE needs a peer from 1 to 10, found '11'"),
         ("AT 90 CUT FROM 1 TO 11", "line 2: CUT needs peers from 1 to 10, ALL or OTHERS after TO"),
@@ -46,7 +62,7 @@ TEN = "MAX_NNB: 10\n"
         ("AT 100 RESTART 3 KEEP", "line 2: peer 3 has not failed by tick 100, so it cannot"),
         (
             "AT 90 LEAVE 3\nAT 100 RESTART 3 KEEP",
-            "line 3: peer 3 cannot restart, because it left the group and did not fail; write",
+            "line 3: peer 3 cannot restart, because it began to leave at tick 90 (line 2) and did",
         ),
         (
             "AT 90 DROP 0.1 UNTIL 150\nAT 100 DROP 0.2",

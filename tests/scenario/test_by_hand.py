@@ -27,7 +27,7 @@ def test_an_injected_line_gets_the_current_tick() -> None:
 def test_an_injected_action_is_checked_against_earlier_scenario_and_injected_actions() -> None:
     assert "failed at tick 50 (line 3)" in refusal("FAIL 3", 100, "AT 50 FAIL 3")
     assert "failed at tick 50 (by hand)" in refusal("FAIL 3", 100, "", Fail(50, 3))
-    assert "left the group and did not fail; write AT 100 JOIN 3" in refusal(
+    assert "began to leave at tick 5 (by hand) and did not fail" in refusal(
         "RESTART 3", 100, "", Leave(5, 3)
     )
     assert act("JOIN 3", 100, "", Leave(50, 3)) == Join(100, 3)

@@ -250,11 +250,11 @@ def test_invalid_text_gets_a_single_line_error_with_location_and_advice(
         ("AT 100 FAIL 0", 2, "a peer from 1 to 10, found '0'"),
         ("AT 100 FAIL 3 4", 2, "FAIL has unexpected extra text, starting at '4'"),
         ("AT 100 FAIL 3\nAT 200 FAIL 3", 3, "peer 3 failed at tick 100 (line 2)"),
-        ("AT 100 LEAVE 3\nAT 200 FAIL 3", 3, "add AT <tick> JOIN 3 before"),
+        ("AT 100 LEAVE 3\nAT 200 LEAVE 3", 3, "add AT <tick> JOIN 3 after"),
         ("AT 100 FAIL 3\nAT 200 LEAVE 3", 3, "add AT <tick> RESTART 3 before"),
         ("AT 100 FAIL 3\nAT 200 READ key VIA 3", 3, "is still down at tick 200"),
         ("AT 100 RESTART 3", 2, "has not failed by tick 100"),
-        ("AT 100 LEAVE 3\nAT 200 RESTART 3", 3, "write AT 200 JOIN 3"),
+        ("AT 100 LEAVE 3\nAT 200 RESTART 3", 3, "write AT <tick> JOIN 3"),
         ("AT 100 FAIL 3\nAT 200 JOIN 3", 3, "write AT 200 RESTART 3"),
         (
             "AT 100 JOIN 3",

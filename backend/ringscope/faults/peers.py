@@ -1,6 +1,6 @@
 """Faults of peers: crashes, pauses, slowness, wrong clocks, joining and leaving."""
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from typing import Annotated
 
 from ringscope.actions.action import Action
@@ -412,3 +412,26 @@ class Churn(LastingFault):
             victim = live[draw_below(len(live), key, cluster.tick, 0, 0)]
             cluster.fail(victim)
             cluster.active_faults.schedule_restart(victim, cluster.tick + self.every)
+
+
+def disturbs_leaving_peer(timeline: Iterable[Action]) -> bool:
+    """Return whether a line needs a peer to run, or to have crashed, after the peer's `LEAVE`.
+
+    `timeline` must be in order of time.
+    """
+    leaving: set[int] = set()
+    rejoined: set[int] = set()
+    for action in timeline:
+        match action:
+            case Leave(peer=peer):
+                leaving.add(peer)
+            case Join(peer=peer) if peer in leaving:
+                leaving.remove(peer)
+                rejoined.add(peer)
+            case Join(peer=peer) if peer in rejoined:  # The first JOIN may have come too early.
+                return True
+            case Fail() | Restart() | Resume() | SpeedFault() if action.peer in leaving:
+                return True
+            case StepCrash() if action.sender in leaving:
+                return True
+    return False

@@ -117,7 +117,8 @@ def validate(timeline: TimelineValidator, action: Action, line: int) -> None:
         timeline.accept(action, line, action.validate)
     elif isinstance(action, ClientOperation) and action.via is not None:
         via = action.via
-        timeline.accept(action, line, lambda timeline: timeline.require_running(via))
+        deed = "coordinate an operation"
+        timeline.accept(action, line, lambda timeline: timeline.require_member(via, deed))
 
 
 def split_tick(line: str) -> tuple[int, list[Token]]:

@@ -21,6 +21,7 @@ from ringscope.actions.action import Action
 from ringscope.faults.fault import Fault
 from ringscope.faults.messages import DelayMessage, DropMessage
 from ringscope.faults.network import Cut, Delay
+from ringscope.faults.peers import disturbs_leaving_peer
 from ringscope.hunting.attempts import LIVENESS, Violated, attempt, find_violation
 from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import Reached
@@ -162,7 +163,9 @@ def _rerun_with_weaker_faults(
     allows_any_delay = assumed.reordering and assumed.delay is None
     if allows_any_delay and not assumed.loss:
         actions = tuple(_delay_instead_of_loss(action, bare.ticks) for action in actions)
-    return find_violation(bare.with_actions(confinement.confine(actions)), found.seed, promise)
+    while_leaving = disturbs_leaving_peer(actions)
+    trial = bare.with_actions(confinement.confine(actions), while_leaving=while_leaving)
+    return find_violation(trial, found.seed, promise)
 
 
 def _delay_instead_of_loss(action: Action, ticks: int) -> Action:

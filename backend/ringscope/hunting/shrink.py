@@ -31,7 +31,7 @@ from ringscope.events import (
 from ringscope.faults.fault import Fault, NetworkFault
 from ringscope.faults.messages import MessageFault, single_message_faults
 from ringscope.faults.network import Cut
-from ringscope.faults.peers import Fail, Join, Kill, Leave, Restart
+from ringscope.faults.peers import Fail, Join, Kill, Leave, Restart, disturbs_leaving_peer
 from ringscope.faults.steps import StepCrash
 from ringscope.history.incidents import IncidentTracker
 from ringscope.hunting.guarantees import violation_kind
@@ -182,7 +182,8 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
     lines |= dict(old.constants)
     text = "".join(f"{name}: {word_of(value)}\n" for name, value in lines.items() if name != "SEED")
     return parse_scenario(text, old.name).with_actions(
-        sorted(actions, key=lambda action: action.tick)
+        sorted(actions, key=lambda action: action.tick),
+        while_leaving=disturbs_leaving_peer(old.timeline),
     )
 
 

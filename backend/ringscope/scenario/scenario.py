@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.param_types import MAX_TICKS
+from ringscope.faults.peers import disturbs_leaving_peer
 from ringscope.faults.registry import validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.intake import IntakeError, read_file
@@ -190,18 +191,22 @@ class Scenario(ScenarioSettings):
         """
         return self._with_attributes(supposed=assumptions)
 
-    def with_actions(self, actions: Iterable[Action]) -> Scenario:
+    def with_actions(self, actions: Iterable[Action], *, while_leaving: bool = False) -> Scenario:
         """Return a copy with `actions` added to the timeline and appended to the text.
 
         Actions that contradict earlier ones, such as the restart of a running peer, are left out.
         For speed, the text is not parsed again. So each action must be valid as a line of this
         scenario.
+
+        Faults of a peer after its `LEAVE` are left out too, unless `while_leaving` is true or this
+        scenario has such a fault. The failure search draws them, and most would have no effect.
         """
         text = with_final_newline(normalize_text(self.text))
         first = text.count("\n") + 1
         placed = list(zip(self.timeline, self.lines, strict=True))
         placed += ((action, line) for line, action in enumerate(actions, first))
         cluster = self.validator()
+        cluster.leaves_at_once = not (while_leaving or disturbs_leaving_peer(self.timeline))
         fitting = []
         for action, line in sorted(placed, key=lambda pair: pair[0].tick):
             try:
@@ -313,6 +318,7 @@ class Scenario(ScenarioSettings):
         """Return a new validator for this scenario's actions, in the state before the first one."""
         fails = self.single_failure is not None or self.crud_test in ("READ", "UPDATE")
         validator = TimelineValidator(self.peers, self.start_tick, fails or self.node is not None)
+        validator.may_crash = self.node is not None
         if not self._node_failed_to_load:  # A failure to load the node has already been reported.
             validator.message_kinds = self.message_kinds
             validator.has_steps = self.capabilities.has_steps
