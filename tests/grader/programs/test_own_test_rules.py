@@ -65,6 +65,25 @@ def test_failed_test_has_every_reason_once_and_the_evidence_of_its_first_loss():
     assert (shown.expected, shown.seen) == ("40 of 40", f"20. {check.reason}")
 
 
+def test_test_without_a_rubric_is_explained_as_all_or_nothing(read):
+    own = read(WITHOUT_RUBRIC, "nodes = true")
+    report = NodeReport(properties=[], succeeded=[20])
+    [check] = program_test(WITHOUT_RUBRIC, own).grade(BytesIO(msgspec.json.encode(report))).checks
+    shown = check.explanation
+    assert (check.points, check.max) == (0, 7)
+    assert "full points or 0" in shown.rule
+    assert "rubric" not in shown.rule
+    assert shown.expected.endswith("consistency holds; each operation at ticks 20 and 35 succeeds")
+    assert shown.seen == check.reason
+
+
+@pytest.mark.parametrize(("points", "is_all_or_nothing"), [(1, True), (2, False)])
+def test_test_with_a_rubric_offers_partial_points_only_if_it_has_several(points, is_all_or_nothing):
+    check = OwnTest("big.conf", points).check(Section.of([check_of(5)]))
+    assert (check.points == 0) == is_all_or_nothing
+    assert ("full points or 0" in check.explanation.rule) == is_all_or_nothing
+
+
 @pytest.mark.parametrize(("passed", "is_explained"), [(False, True), (None, False)])
 def test_failed_check_without_a_known_cause_is_still_explained(passed, is_explained):
     check = TEST.check(Section.of([replace(check_of(4), passed=passed)]))

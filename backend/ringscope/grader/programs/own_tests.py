@@ -21,7 +21,7 @@ from ringscope.grader.programs.submissions import Language
 from ringscope.history.properties import NODE_LIVENESS, PROPERTIES
 from ringscope.intake import IntakeError, NotedText, read_file, unwrap
 from ringscope.intake.values import UnreadableError, read_choice, shown, suggest
-from ringscope.phrasing import join_words
+from ringscope.phrasing import join_words, verb
 from ringscope.scenario import COURSE_SCENARIOS, MAX_FILE, Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.settings import ScenarioSettings
 from ringscope.teaching.lessons.toml_spelling import read_toml, split_lines
@@ -82,10 +82,11 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         """The name of the scenario: the stem of `conf`, with unsafe characters replaced by "_"."""
         return re.sub(r"[^A-Za-z0-9_-]", "_", Path(self.conf).stem)
 
-    def check(self, section: Section) -> Check:
+    def check(self, section: Section, *, has_rubric: bool = True) -> Check:
         """Combine the checks in `section` into the single check of this test.
 
-        The points of `section` are scaled to the points of the test, and rounded down.
+        The points of `section` are scaled to the points of the test, and rounded down. Without a
+        rubric, `section` has a single check of one point, which stands for all of `demands`.
         """
         share = min(int(section.total), section.max) * self.points // section.max
         prefix = HIDDEN if self.hidden else "own."
@@ -96,28 +97,55 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             return Check(name, title, share, self.points, True, "All checks passed.")
         first = lost[0]
         reason = " ".join(dict.fromkeys(check.reason for check in lost))
-        why = self._explain(section, first, reason)
+        why = self._explain(section, first, reason, has_rubric=has_rubric)
         return Check(
             name, title, share, self.points, False, reason, first.evidence, first.tick, why
         )
 
-    def _explain(self, section: Section, first_lost: Check, reason: str) -> LostPoints | None:
+    def _explain(
+        self, section: Section, first_lost: Check, reason: str, *, has_rubric: bool
+    ) -> LostPoints | None:
         known = first_lost.explanation
         if known is None:
             known = with_unknown_cause(first_lost, first_lost.title).explanation
         if known is None:
             return None
+        if has_rubric:
+            rule = self._describe_scaling()
+            expected = f"{section.max} of {section.max}"
+            seen = f"{section.total}. {reason}"
+        else:
+            rule = "This test gives full points or 0. The run must meet all of its requirements."
+            expected = self._describe_demands()
+            seen = reason
         return LostPoints(
-            rule=(
-                f"The run is graded with the {self.rubric} rubric. If the run earns, for example, "
-                "half of the rubric's points, it earns half of this test's points, rounded down."
-            ),
-            expected=f"{section.max} of {section.max}",
-            seen=f"{section.total}. {reason}",
+            rule,
+            expected,
+            seen,
             causes=known.causes,
             specific=known.specific,
             defects=known.defects,
         )
+
+    def _describe_scaling(self) -> str:
+        rubric = f"The run is graded with the {self.rubric} rubric."
+        if self.points == 1:  # Any share of one point is rounded down to 0.
+            return f"{rubric} This test gives full points or 0: the run must pass every check."
+        return (
+            f"{rubric} If the run earns, for example, half of the rubric's points, it earns half "
+            "of this test's points, rounded down."
+        )
+
+    def _describe_demands(self) -> str:
+        demands = self.demands
+        clauses = ["no exception", "no violated property"]
+        if demands.properties:
+            holds = verb(len(demands.properties), "holds", "hold")
+            clauses.append(f"{join_words(demands.properties)} {holds}")
+        if demands.succeed:
+            ticks = verb(len(demands.succeed), "tick", "ticks")
+            clauses.append(f"each operation at {ticks} {join_words(demands.succeed, 10)} succeeds")
+        return "; ".join(clauses)
 
 
 class OwnTests(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -59,7 +59,9 @@ class ProgramTest(NamedTuple):
                     section = self._of_lines(text.lines, text.printed)
             except (IntakeError, msgspec.DecodeError) as error:
                 return self.without_points(defects.A_READABLE_LOG, str(error))
-        return section if self.own is None else Section.of([self.own.check(section)])
+        if self.own is None:
+            return section
+        return Section.of([self.own.check(section, has_rubric=self.demands is None)])
 
     def without_points(self, need: defects.Need, seen: str, causes: Sequence[str] = ()) -> Section:
         """Return this test's checks with zero points, for a run that cannot be graded.
