@@ -70,6 +70,11 @@ it("the feed distinguishes the user's crash from the scenario's crash", () => {
   ]);
 });
 
+it("a line that merges the user's crashes of different ticks has the first and the last tick", () => {
+  const crashes = [crash(145, 8), crash(148, 10)].map((event) => ({ ...event, injected: true }));
+  expect(lines(crashes, [])).toEqual(["145–148 fault: You crash peers 8 and 10"]);
+});
+
 it("the feed names peers that crash together, or counts them if there are many", () => {
   const half = Array.from({ length: 500 }, (_, n) => crash(100, n + 20));
   expect(lines([crash(5, 10), crash(5, 2), ...half], [])).toEqual([
