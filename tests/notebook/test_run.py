@@ -272,3 +272,12 @@ def test_history_grade_and_attributes_come_from_a_single_simulation(
 
 def test_a_group_too_large_for_a_live_grade_is_graded() -> None:
     assert rs.run("singlefailure", peers=65).grade.points.sum() == 30
+
+
+def test_save_replaces_a_conf_only_with_the_same_scenario(tmp_path: Path) -> None:
+    file = tmp_path / "run.conf"
+    for seed in (1, 2):
+        rs.run("MAX_NNB: 3\nTICKS: 9", seed=seed).save(file)
+    with pytest.raises(FileExistsError):
+        rs.run("MAX_NNB: 4\nTICKS: 9").save(file)
+    assert {"MAX_NNB: 3", "SEED: 2"} <= set(file.read_text().splitlines())
