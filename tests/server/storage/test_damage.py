@@ -27,6 +27,7 @@ FILE = "ringscope.sqlite"
 WAL = "ringscope.sqlite-wal"
 PAGE_BYTES = 4096
 MANUAL = Path(__file__).parents[3] / "docs/how-to/server.md"
+UPGRADE = MANUAL.with_name("upgrade.md")
 
 needs_sqlite3 = pytest.mark.skipif(not shutil.which("sqlite3"), reason="needs the program sqlite3")
 
@@ -374,7 +375,8 @@ def test_a_first_start_without_space_does_not_block_the_next(tmp_path: Path) -> 
 
 def run_manual(folder: Path, start: str, file: str = FILE) -> str:
     """Run the manual's block of commands that begins with `start`, and return its output."""
-    [commands] = re.findall(f"```sh\n({start}.*?)```", MANUAL.read_text("utf-8"), re.DOTALL)
+    pages = MANUAL.read_text("utf-8") + UPGRADE.read_text("utf-8")
+    [commands] = re.findall(f"```sh\n({start}.*?)```", pages, re.DOTALL)
     commands = commands.replace(f"file=data/{FILE}", f"file=data/{file}")
     return subprocess.check_output(["sh", "-ec", commands], cwd=folder, text=True)
 
