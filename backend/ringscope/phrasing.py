@@ -22,7 +22,7 @@ def join_words(things: Iterable[object], most: int | None = None, last: str = "a
     """
     named = list(things)
     if most is not None and len(named) > most:
-        named[most - 1 :] = [f"{len(named) - most + 1} more"]
+        named[most - 1 :] = [f"{len(named) - most + 1:,} more"]
     texts = list(map(str, named))
     parts = [", ".join(texts[:-1]), *texts[-1:]]
     return f" {last} ".join(filter(None, parts))
@@ -61,8 +61,8 @@ def count(n: int, noun: str, many: str = "") -> str:
 
 
 def pluralize(n: float, noun: str) -> str:
-    """Return `n` in digits with `noun` in singular or plural, such as `1 line` or `3 lines`."""
-    return f"{n} {noun}" if n == 1 else f"{n} {noun}s"
+    """Return `n` in digits with `noun` in singular or plural, as in `1 line` or `1,200 lines`."""
+    return f"{n} {noun}" if n == 1 else f"{n:,} {noun}s"
 
 
 def verb(n: int, singular: str = "has", plural: str = "have") -> str:

@@ -141,3 +141,10 @@ it("explains why a key has no copy", () => {
     "This key is not shown at tick 41. The page shows only 1 of 900 keys.",
   );
 });
+
+it("all counts in a sentence have separators, but ticks have none", () => {
+  const keys = Array(1200).fill(snapshot(1).keys![0]);
+  expect(describeAbsence("milk", snapshot(1042, { keys, key_count: 5000 }), [])).toBe(
+    "This key is not shown at tick 1041. The page shows only 1,200 of 5,000 keys.",
+  );
+});

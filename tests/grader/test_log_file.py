@@ -115,7 +115,7 @@ def test_discarded_lines_are_counted_and_the_first_few_are_shown() -> None:
     assert len(text.lines) == 3
     assert text.total == 1204
     assert text.notes == (
-        "has 1200 lines that the grading rules ignore, such as 1.0.0.0:0 [0] gossip 0; "
+        "has 1,200 lines that the grading rules ignore, such as 1.0.0.0:0 [0] gossip 0; "
         "1.0.0.0:0 [1] gossip 1; 1.0.0.0:0 [2] gossip 2",
     )
 

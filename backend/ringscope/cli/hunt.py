@@ -318,12 +318,11 @@ def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
 def _describe_progress(tried: "SearchProgress") -> str:
     count = tried.schedules.total()
     broken = sum(len(numbers) for numbers in tried.broken.values())
-    rate = f", {count / tried.seconds:.0f} a second" if tried.seconds else ""
+    rate = f", {count / tried.seconds:,.0f} a second" if tried.seconds else ""
     text = f"{count:,} schedules tried{rate}, {broken:,} violated a guarantee"
     if tried.shrinking:
-        text += (
-            f"; simplifying a finding: {tried.variants:,} variants tried, {tried.lines} lines left"
-        )
+        text += f"; simplifying a finding: {tried.variants:,} variants tried"
+        text += f", {tried.lines:,} lines left"
     return text
 
 

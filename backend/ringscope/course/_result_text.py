@@ -166,7 +166,7 @@ def _name_outcome(result: Result, reports: Sequence[Report]) -> str:
     text = WORDS[result.outcome]
     if len(reports) > 1:
         alike = sum(verdict_of([report]) == result.outcome for report in reports)
-        text += f" with {alike} of {pluralize(len(reports), 'seed')}"
+        text += f" with {alike:,} of {pluralize(len(reports), 'seed')}"
         if result.outcome != "passed":
             text += f", for example seed {result.report.seed}"
     if result.cause == "missed-harm":
@@ -187,8 +187,11 @@ def _with_points(headline: str, result: Result) -> str:
 def _count_passed_checks(checks: Sequence[Check]) -> str:
     passed = sum(check.passed is True for check in checks)
     if passed == len(checks):
-        return "Passed the check" if passed == 1 else f"Passed all {passed} checks"
-    clauses = [f"{passed} of {pluralize(len(checks), 'check')} passed", *count_lost_checks(checks)]
+        return "Passed the check" if passed == 1 else f"Passed all {passed:,} checks"
+    clauses = [
+        f"{passed:,} of {pluralize(len(checks), 'check')} passed",
+        *count_lost_checks(checks),
+    ]
     return ", ".join(clauses)
 
 

@@ -97,24 +97,24 @@ def _join(
     expected = peers * peers
     if len(pairs) == expected:
         reason = (
-            f"Each of the {peers} peers logged a join for every peer: {expected} different "
+            f"Each of the {peers:,} peers logged a join for every peer: {expected:,} different "
             f"pairs{ticks_of(joins)}."
         )
         return official_result(f"{test}.join", True, reason, joins[-1:], decided=decided)
     if edition.needs_own_join:
-        lost = f"exactly {expected} joins, including each peer's own join", str(len(pairs))
+        lost = f"exactly {expected:,} joins, including each peer's own join", f"{len(pairs):,}"
         return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
     others = _others_by_logger(joins, peers)
     complete = sum(1 for seen in others.values() if seen == peers - 1)
     if complete == peers:
-        reason = f"Each of the {peers} peers logged that the {peers - 1} others joined."
+        reason = f"Each of the {peers:,} peers logged that the {peers - 1:,} others joined."
         return official_result(f"{test}.join", True, reason, joins[-1:], decided=decided)
-    lacking = [f"{logger} logged {seen}" for logger, seen in others.items() if seen != peers - 1]
+    lacking = [f"{logger} logged {seen:,}" for logger, seen in others.items() if seen != peers - 1]
     detail = f"; {', '.join(lacking[:3])}" if lacking else ""
     lost = (
-        f"{expected} different (peer, joined member) pairs, or {peers} peers that each logged "
-        f"exactly {peers - 1} other members",
-        f"{len(pairs)} pairs, and {pluralize(complete, 'peer')} with the right number of "
+        f"{expected:,} different (peer, joined member) pairs, or {peers:,} peers that each logged "
+        f"exactly {peers - 1:,} other members",
+        f"{len(pairs):,} pairs, and {pluralize(complete, 'peer')} with the right number of "
         f"members{detail}",
     )
     return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
@@ -218,7 +218,7 @@ def _multi_completeness(
         for victim, seen in counts.items()
         if seen < survivors
     ]
-    found = f"enough lines for {good} of them"
+    found = f"enough lines for {good:,} of them"
     if lacking:
         found += f"; removed in too few lines: {', '.join(lacking[:5])}"
     if not failed:
@@ -259,7 +259,7 @@ def _multi_accuracy(
         if is_capped and good == expected:
             break
     false_removals = _unrelated_lines(split_words(failed), removals, peers)
-    found = f"the expected number for {good} of {expected} failed peers"
+    found = f"the expected number for {good:,} of {expected:,} failed peers"
     if wrong:
         found += f"; {', '.join(wrong[:5])}"
     if false_removals:

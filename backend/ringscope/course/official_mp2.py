@@ -110,7 +110,7 @@ def _success_per_key(
         )
     elif passed:
         reason = (
-            f"Each of the {expected} {verb} operations has {RESULT_LINES} success "
+            f"Each of the {expected:,} {verb} operations has {RESULT_LINES} success "
             f"lines{ticks_of(successes)}: three from replicas and one from the coordinator."
         )
     elif not operations:
@@ -119,11 +119,11 @@ def _success_per_key(
             f"{pluralize(len(successes), f'{verb} success line')}."
         )
     else:
-        found = f"{len(successes)}{ticks_of(successes)}"
+        found = f"{len(successes):,}{ticks_of(successes)}"
         if wrong:
-            found += f"; key {wrong.key} has {wrong.lines}"
+            found += f"; key {wrong.key} has {wrong.lines:,}"
         reason = (
-            f"{total} {verb} success lines, {RESULT_LINES} for each of "
+            f"{total:,} {verb} success lines, {RESULT_LINES} for each of "
             f"{pluralize(expected, f'{verb} operation')}",
             found,
         )

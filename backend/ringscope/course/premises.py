@@ -78,7 +78,7 @@ def premises_of(plan: CheckPlan, scenario: Scenario) -> dict[ActionKind, str]:
         expected["crash"] = "no crash while peers join"
     elif plan.is_membership:
         crashes = scenario.peers // 2 if plan.id.startswith("multi.") else 1
-        expected["crash"] = "exactly one crash" if crashes == 1 else f"exactly {crashes} crashes"
+        expected["crash"] = "exactly one crash" if crashes == 1 else f"exactly {crashes:,} crashes"
         if not plan.id.startswith("multi."):
             del expected["join"]  # One more peer that removes the crashed peer does no harm.
     else:

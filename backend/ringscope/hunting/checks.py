@@ -287,7 +287,7 @@ def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> I
         if counts.has_deadline:
             ticks = recovery_ticks(scenario)
             yield (
-                f"This property is checked only after {ticks} ticks without a fault; a larger "
+                f"This property is checked only after {ticks:,} ticks without a fault; a larger "
                 "value of TICKS may help."
             )
         if advice := profile.advise_on_unchecked(name):

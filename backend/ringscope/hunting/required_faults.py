@@ -88,7 +88,7 @@ def _describe_assumptions(
     delays = (min(lateness(fault), max(1, tick - fault.tick)) for fault in faults)
     late = int(max(delays, default=0))
     skew = max((abs(fault.by) for fault in faults if isinstance(fault, Skew)), default=0)
-    crashes = "a crash" if down == 1 else f"{down} peers that are down at the same time"
+    crashes = "a crash" if down == 1 else f"{down:,} peers that are down at the same time"
     reordering = "two messages from one peer to another that arrive in the wrong order"
     return {
         "loss": (False, "a lost message"),

@@ -99,7 +99,7 @@ class Assumptions:
                     return f"the group has at least {pluralize(least, 'peer')}"
                 if most == least:
                     return f"the group has {pluralize(least, 'peer')}"
-                return f"the group has {least} to {most} peers"
+                return f"the group has {least:,} to {most:,} peers"
         return _NEVER[name]
 
     @property

@@ -297,15 +297,15 @@ def _summarize_problems(snapshot: Snapshot, damage: Damage) -> str:
         "crashed": sum(peer.state == "failed" for peer in peers),
         "suspected": sum(peer.state != "failed" and peer.suspected_by > 0 for peer in peers),
     }
-    problems = [f"{count} {problem}" for problem, count in counts.items() if count]
+    problems = [f"{count:,} {problem}" for problem, count in counts.items() if count]
     keys = snapshot.keys or ()
     if lacking := sum(_lacks_copies(key) and key.key not in damage.keys for key in keys):
         if len(keys) < snapshot.key_count:
-            counted = f"{lacking} of the first {len(keys)} keys"
+            counted = f"{lacking:,} of the first {len(keys):,} keys"
         elif damage.keys:
             counted = pluralize(lacking, "other key")
         else:
-            counted = f"{lacking} of {pluralize(len(keys), 'key')}"
+            counted = f"{lacking:,} of {pluralize(len(keys), 'key')}"
         problems.append(f"{counted} {verb(lacking, 'lacks', 'lack')} a copy")
     return ", ".join(problems)
 

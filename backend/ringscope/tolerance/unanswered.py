@@ -152,10 +152,10 @@ class _Causes(NamedTuple):
         if faults.too_many_down() and any(map(self._was_down, faults.presence.down)):
             most = scenario.capabilities.recovery.may_be_down(len(faults.presence.lives))
             down = len(faults.presence.down)
-            clause = f"{down} {verb(down, 'peer was', 'peers were')} down"
-            return Limit("too-many-down", f"{clause}, and the node tolerates {most}")
+            clause = f"{down:,} {verb(down, 'peer was', 'peers were')} down"
+            return Limit("too-many-down", f"{clause}, and the node tolerates {most:,}")
         ticks = recovery_ticks(scenario)
-        clause = f"the node has to answer only after {ticks} ticks without a fault"
+        clause = f"the node has to answer only after {ticks:,} ticks without a fault"
         return Limit("recovery-time", clause) if self._has_recent_fault(ticks) else None
 
     def _was_down(self, peer: int) -> bool:

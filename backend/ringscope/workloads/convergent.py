@@ -183,9 +183,9 @@ class Converges(Checker):
         sent = Counter(element for write in writes for element in self._effect(write, read))
         for element, times in Counter(map(_element, answer)).items():
             if times > max(1, sent[element]):
-                only = "once" if sent[element] < 2 else f"{sent[element]} times"
+                only = "once" if sent[element] < 2 else f"{sent[element]:,} times"
                 return Mistake(
-                    f"The answer contains {_names({element})} {times} times, but clients sent it "
+                    f"The answer contains {_names({element})} {times:,} times, but clients sent it "
                     f"only {only}."
                 )
         return None

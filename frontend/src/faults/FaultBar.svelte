@@ -1,7 +1,7 @@
 <script lang="ts">
   /** Buttons that inject the most common faults with one click, and a button that opens the menu of all faults. */
   import { onDestroy } from "svelte";
-  import { plural } from "../run/phrasing";
+  import { formatCount, plural } from "../run/phrasing";
   import { splitOf } from "../run/split";
   import type { Run } from "../run/run.svelte";
   import Icon from "../ui/Icon.svelte";
@@ -48,7 +48,7 @@
   const findObstacle = (fewest: number): string | null =>
     run.disabledReason ??
     (memberCount < fewest
-      ? `This fault needs at least ${plural(fewest, "live member")}, but the group has ${memberCount}.`
+      ? `This fault needs at least ${plural(fewest, "live member")}, but the group has ${formatCount(memberCount)}.`
       : null);
 
   async function toggle(index: number) {

@@ -3,7 +3,7 @@
   import type { GradeRoute } from "../routing/routes";
   import { router } from "../routing/router.svelte";
   import { assignmentsIn, type Rubric, RUBRICS, sectionOf, type Submission } from "../run/submissions";
-  import { plural } from "../run/phrasing";
+  import { formatCount, plural } from "../run/phrasing";
   import type { LogGrading } from "../wire";
   import Account from "./Account.svelte";
   import Assignment from "./Assignment.svelte";
@@ -40,7 +40,9 @@
   <div>
     <h1 class="headline">{plural(submissions.length, "submission")}</h1>
     {#if rules}<p class="quiet">{rules}</p>{/if}
-    {#if ungradedCount}<p class="quiet">{ungradedCount} of them could not be graded. Their rows say why.</p>{/if}
+    {#if ungradedCount}<p class="quiet">
+        {formatCount(ungradedCount)} of them could not be graded. Their rows say why.
+      </p>{/if}
   </div>
   <ChooseLogs />
 </div>

@@ -2,6 +2,7 @@
   /** Shows the lines of a log around a given line. The user can load earlier and later lines. */
   import { untrack } from "svelte";
   import { readLines, ApiError } from "../run/api";
+  import { formatCount } from "../run/phrasing";
   import type { LogLines } from "../wire";
 
   let {
@@ -60,7 +61,9 @@
 <div class="log box">
   <div class="row bar small">
     <span class="quiet">
-      {shown ? `Lines ${shown.first} to ${end} of ${shown.total.toLocaleString("en")}` : "Loading the log…"}
+      {shown
+        ? `Lines ${formatCount(shown.first)} to ${formatCount(end)} of ${formatCount(shown.total)}`
+        : "Loading the log…"}
     </span>
     <button class="small" disabled={start <= 1} onclick={loadEarlier}>Earlier</button>
     <button class="small" disabled={!shown || end >= shown.total} onclick={loadLater}>Later</button>

@@ -2,7 +2,7 @@
   /** A class's statistics for one assignment and rubric: a histogram of points, and the checks failed most often. */
   import { ASSIGNMENTS, type Assignment, type Rubric, sectionOf, type Submission } from "../run/submissions";
   import Table, { type Column } from "../ui/Table.svelte";
-  import { plural } from "../run/phrasing";
+  import { formatCount, plural } from "../run/phrasing";
   import { type Bin, distribution, type FailingCheck, failingChecks } from "./classStats";
 
   let {
@@ -59,7 +59,8 @@
     <div class="apart">
       <p class="small">
         {#if totals.length}
-          <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {median}
+          <strong>{formatCount(bins.at(-1)!.count)} of {plural(totals.length, "submission")}</strong> with full marks,
+          median {median}
           of {max}
         {:else}
           No submission has a grade for this assignment.

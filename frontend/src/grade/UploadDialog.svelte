@@ -1,6 +1,6 @@
 <script lang="ts">
   /** A dialog that shows the settings or progress of an upload, or the reason why it failed. */
-  import { plural } from "../run/phrasing";
+  import { formatCount, plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
   import SettingsForm from "./SettingsForm.svelte";
   import { upload } from "./upload.svelte";
@@ -37,7 +37,8 @@
       ></progress>
       <p class="quiet small" aria-live="polite">
         {#if phase.name === "packing"}{phase.done} of {phase.of} files
-        {:else if phase.name === "building"}{phase.done} of {plural(phase.of, "program")} graded. Each takes about ten seconds
+        {:else if phase.name === "building"}{formatCount(phase.done)} of {plural(phase.of, "program")} graded. Each takes
+          about ten seconds
         {:else if phase.name === "sending"}{Math.round(phase.share * 100)} % sent
         {:else}Upload complete; {phase.name}…{/if}
       </p>

@@ -4,7 +4,7 @@ import type { Detection } from "../run/detection";
 import type { FollowedKey } from "../run/followedKey";
 import { failureReason, quorumSoFar, votes } from "../run/history";
 import { AFTERGLOW_TICKS, answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
-import { namePeers, plural } from "../run/phrasing";
+import { formatCount, namePeers, plural } from "../run/phrasing";
 import { neededReplies, peersWith } from "../run/replies";
 import type { Judged } from "../run/results";
 import type { OperationView } from "../wire";
@@ -83,11 +83,15 @@ export function detectionCaption({ crashed, observers, suspecting, removed, isRe
   // If several peers crashed, a member may have removed some of them and only suspect the others.
   const noticed = isOne ? "suspect it" : isRemoving ? "have noticed all" : "suspect them";
   const [count, ...details] = removed
-    ? [removed, `have removed ${isOne ? "it" : "them"}`, ...(suspecting ? [`${suspecting} more ${noticed}`] : [])]
+    ? [
+        removed,
+        `have removed ${isOne ? "it" : "them"}`,
+        ...(suspecting ? [`${formatCount(suspecting)} more ${noticed}`] : []),
+      ]
     : [suspecting, suspecting ? noticed : isOne ? "have noticed" : "have noticed all"];
   return {
     subject: `${namePeers(crashed, 2)} crashed`,
-    main: `${count} of ${observers}`,
+    main: `${formatCount(count)} of ${formatCount(observers)}`,
     details,
     tone: removed === observers ? "plain" : "doubtful",
     seats: [],

@@ -21,7 +21,7 @@ import { leadersOf, peersByValue, termOf } from "./attributes";
 import { propertiesAt, type PropertyRow } from "./history";
 import { conceptsOf } from "./node";
 import { ageOf, blockSizeOf, isUp, others } from "./peers";
-import { capitalize, joinWords, plural } from "./phrasing";
+import { capitalize, formatCount, joinWords, plural } from "./phrasing";
 import { whyViolated } from "./questions";
 
 /** The data from which the headlines of one snapshot are computed. */
@@ -423,7 +423,8 @@ function describeCrashed(peers: readonly PeerView[], stalled: string | undefined
   if (!crashed.length) return [];
   const members = others(crashed[0]!, peers);
   const aware = crashed.map(({ known_by, suspected_by }) => members - known_by + suspected_by);
-  const part = crashed.length > 1 ? "some have noticed" : `${aware[0]} of ${members} have noticed`;
+  const part =
+    crashed.length > 1 ? "some have noticed" : `${formatCount(aware[0]!)} of ${formatCount(members)} have noticed`;
   const noticed =
     Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
   const tick = Math.max(...crashed.map(({ since }) => since));

@@ -17,9 +17,12 @@ import { CUT, HELD, LOST } from "./messages";
 import { conceptsOf } from "./node";
 import { address, type DetectorLimits, FULL_PACE, others, PAUSED_PACE } from "./peers";
 
+/** Write a count with separators, such as "1,200". Ticks and the numbers of peers have none. */
+export const formatCount = (n: number): string => n.toLocaleString("en");
+
 /** Return a count with its noun, such as "1 peer" or "1,200 peers". */
 export const plural = (n: number, singular: string, many = `${singular}s`): string =>
-  `${n.toLocaleString("en")} ${n === 1 ? singular : many}`;
+  `${formatCount(n)} ${n === 1 ? singular : many}`;
 
 /** Join items as in "1, 2 and 3". `last` is the word before the last item. */
 export const joinWords = (items: readonly (string | number)[], last = "and"): string =>
@@ -71,8 +74,10 @@ export function describePeer(
 ): string {
   const has = conceptsOf(node);
   const observers = Math.max(others(peer, peers), peer.suspected_by, peer.known_by);
-  const suspects = unknown.has("ages") ? "" : `, ${peer.suspected_by} suspect it`;
-  const listed = has.lists ? ` ${peer.known_by} of ${plural(observers, "live peer")} list it${suspects}.` : "";
+  const suspects = unknown.has("ages") ? "" : `, ${formatCount(peer.suspected_by)} suspect it`;
+  const listed = has.lists
+    ? ` ${formatCount(peer.known_by)} of ${plural(observers, "live peer")} list it${suspects}.`
+    : "";
   const stores = has.clients
     ? `, stores ${has.ring ? plural(peer.copies, "copy", "copies") : plural(peer.copies, "key")}`
     : "";
@@ -171,7 +176,7 @@ export function describeAbsence(name: string, shown: Snapshot, operations: reado
   const at = `at tick ${lastTickOf(shown.tick)}`;
   const listed = shown.keys?.length ?? 0;
   if (listed < shown.key_count)
-    return `This key is not shown ${at}. The page shows only ${listed} of ${plural(shown.key_count, "key")}.`;
+    return `This key is not shown ${at}. The page shows only ${formatCount(listed)} of ${plural(shown.key_count, "key")}.`;
   if (shown.unknown.includes("keys")) return `No peer had confirmed this key ${at}.`;
   if (confirmedKeys(operations).has(name))
     return `Missing: no running peer has a copy ${at}, although a client was told that the key was stored.`;

@@ -318,7 +318,7 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
         delay = slowest.tick - failed[slowest.member].tick
         yield LossCause(
             defects.REMOVED_LATE,
-            f"Peer {slowest.peer} did not remove peer {slowest.member} until {delay} ticks after "
+            f"Peer {slowest.peer} did not remove peer {slowest.member} until {delay:,} ticks after "
             f"peer {slowest.member} failed{at_lines([slowest])} "
             f"({pluralize(len(late), 'late removal')} in total).",
             [
@@ -576,7 +576,7 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.REMARK,
             "The grader does one check for each failed peer. In each check, it counts the "
-            f"removals of all the other failed peers, and expects exactly {wanted}. So each "
+            f"removals of all the other failed peers, and expects exactly {wanted:,}. So each "
             f"failed peer must be removed by {pluralize(len(survivors), 'surviving peer')}. In "
             f"this run, {join_words(phrases, 6)}.",
             (),

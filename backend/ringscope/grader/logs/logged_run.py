@@ -239,7 +239,7 @@ def _assumption_notes(peers: "_Peers", store: "_Store", size: int) -> Iterator[s
     known = peers.joined_pairs + peers.assumed_pairs
     if known < pairs:
         yield (
-            f"mentions only {known} of the {pairs} possible entries in the member lists; the "
+            f"mentions only {known:,} of the {pairs:,} possible entries in the member lists; the "
             "replay shows only these entries"
         )
     if store.unanswered:

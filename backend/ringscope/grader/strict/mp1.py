@@ -46,7 +46,7 @@ def join(log: CourseLog) -> RuleResult:
         seen += f" (not correct: {peer_set(incomplete)})"
     return RuleResult(
         (good, group.peers),
-        f"{pluralize(group.peers, 'peer')} that logged the joins of the {group.peers - 1} others "
+        f"{pluralize(group.peers, 'peer')} that logged the joins of the {group.peers - 1:,} others "
         f"by tick {first}, and no join of any other address",
         seen,
         unknown or log.records.of(JoinedRecord)[-5:],
@@ -93,7 +93,7 @@ def completeness(log: CourseLog) -> RuleResult:
     expected = (
         f"each survivor to remove each failed peer after its failure ({pluralize(wanted, 'pair')})"
     )
-    seen = f"{len(found)} of {wanted}"
+    seen = f"{len(found):,} of {wanted:,}"
     if not group.failed:
         expected = f"{pluralize(failures, 'failed peer')} to be removed"
         seen = "no failure in the log"

@@ -222,7 +222,7 @@ class AnswerTracker:
         ticks = self._conditions.patience
         other = " at another peer" if len(run.presence.running) > 1 else ""
         return (
-            f"A read is required to show a write only after a delay: at least {ticks} fault-free "
+            f"A read is required to show a write only after a delay: at least {ticks:,} fault-free "
             f"ticks must pass after the write was confirmed{other}."
         )
 

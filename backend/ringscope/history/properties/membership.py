@@ -60,8 +60,8 @@ class Completeness(_ListProperty):
         if self.context.lists_are_idle:
             return unchecked(IDLE)
         if count > 1:
-            lists = f"lists exactly the other {count - 1}"
-            return holds(count, f"Each of the {count} live members {lists}.")
+            lists = f"lists exactly the other {count - 1:,}"
+            return holds(count, f"Each of the {count:,} live members {lists}.")
         if count and self.context.presence.down:
             return holds(1, "The only live member lists no other peer.")
         return unchecked("There is only one peer." if count else "The group has no members.")
@@ -84,7 +84,7 @@ class Completeness(_ListProperty):
         else:
             state = "is leaving" if membership.leaving[member] else "has not joined yet"
             text = f"lists peer {member + 1}, which {state}"
-        others = f" ({len(wrong)} lists are wrong)" if len(wrong) > 1 else ""
+        others = f" ({len(wrong):,} lists are wrong)" if len(wrong) > 1 else ""
         text = f"Peer {observer + 1} {text}{others}."
         peers = observer + 1, member + 1
         return Verdict("open", text, None, "unlisted" if live[member] else "still-listed", peers)
@@ -96,7 +96,7 @@ class Completeness(_ListProperty):
         if count < 2 or count == len(rings.members):
             return None
         if not rings.members:
-            text = f"{count} peers are running, but they have formed no group."
+            text = f"{count:,} peers are running, but they have formed no group."
             return Verdict("open", text, kind="no-group")
         outsider = int(np.argmax(running & ~membership.live_members()))
         text = f"Peer {outsider + 1} is running, but has not joined the group."
@@ -114,7 +114,7 @@ class Agreement(_ListProperty):
             )
         if self.context.lists_are_idle:
             return unchecked(IDLE)
-        return holds(count, f"All {count} live members have the same {self._noun}.")
+        return holds(count, f"All {count:,} live members have the same {self._noun}.")
 
     @property
     def _noun(self) -> str:
@@ -129,9 +129,9 @@ class Agreement(_ListProperty):
         listed = self.context.membership.listed
         size, other_size = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
         text = (
-            f"There are {len(different)} different {self._noun}s among {len(members)} live "
-            f"members. Peer {pair[0] + 1}'s {self._noun} has {size} members, and peer "
-            f"{pair[1] + 1}'s {self._noun} has {other_size}."
+            f"There are {len(different):,} different {self._noun}s among {len(members):,} live "
+            f"members. Peer {pair[0] + 1}'s {self._noun} has {size:,} members, and peer "
+            f"{pair[1] + 1}'s {self._noun} has {other_size:,}."
         )
         return Verdict("open", text, None, "different-lists", (int(pair[0]) + 1, int(pair[1]) + 1))
 
@@ -178,7 +178,7 @@ class Accuracy(Property):
             return unchecked(IDLE)
         return holds(
             self._lists,
-            f"No live member was ever removed from any of the {self._lists} member lists.",
+            f"No live member was ever removed from any of the {self._lists:,} member lists.",
         )
 
     def cases(self, now: int) -> int:
@@ -198,7 +198,9 @@ class Accuracy(Property):
                 f"Peer {observer} removed peer {member} at tick {event.tick}, although peer "
                 f"{member} was alive"
             )
-            more = f" There were {len(pairs)} such removals in that tick." if len(pairs) > 1 else ""
+            more = (
+                f" There were {len(pairs):,} such removals in that tick." if len(pairs) > 1 else ""
+            )
             why = self._reason(observer, member, event.tick)
             self._violation = Verdict(
                 "violated", f"{text}{why}.{more}", None, "removed-alive", pairs[0]

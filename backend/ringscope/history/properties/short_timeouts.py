@@ -76,8 +76,8 @@ class ShortTimeouts:
         timeout = self._context.scenario.operation_timeout
         more = ", and leave more time between writes to the same key" if self._has_rivals else ""
         return (
-            f"{pluralize(self._count, 'operation')} may need {self.needed} ticks to exchange all "
-            f"messages, but the timeout is only {timeout}. Set OPERATION_TIMEOUT: "
+            f"{pluralize(self._count, 'operation')} may need {self.needed:,} ticks to exchange all "
+            f"messages, but the timeout is only {timeout:,}. Set OPERATION_TIMEOUT: "
             f"{self.needed}{more}."
         )
 

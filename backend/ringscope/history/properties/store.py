@@ -96,7 +96,7 @@ class Replicas(LivenessProperty):
         if not self._misplaced:
             return None
         key = min(self._misplaced, key=self._misplaced.__getitem__)
-        others = f" ({len(self._misplaced)} keys are misplaced)"
+        others = f" ({len(self._misplaced):,} keys are misplaced)"
         text = f"{self._misplacement(key)}{others if len(self._misplaced) > 1 else ''}."
         return Verdict("open", text, key, "misplaced")
 
@@ -195,7 +195,7 @@ class Durability(Property):
         text = (
             f"{_describe_write(lost)}, but it is lost. No peer has had it since tick {lost.gone}."
         )
-        more = f" In total, {keys} keys have lost a write." if keys > 1 else ""
+        more = f" In total, {keys:,} keys have lost a write." if keys > 1 else ""
         return Verdict("violated", f"{text}{more}", lost.key, "lost-write")
 
     def _judge_in_doubt(self, missing: MissingWrite) -> Verdict:
@@ -217,7 +217,7 @@ class Durability(Property):
         disks = phrasing.verb(len(peers), "disk", "disks")
         owners = phrasing.peer_list(peers, _MAX_LISTED)
         brief = f"Only the {disks} of crashed {owners} can bring back the "
-        brief += f"{_name(missing)}{f' ({keys} keys are missing a write)' if keys > 1 else ''}."
+        brief += f"{_name(missing)}{f' ({keys:,} keys are missing a write)' if keys > 1 else ''}."
         whom = phrasing.verb(len(peers), "that peer", "one of them")
         advice = f"Restart {whom} with its disk ({self.cures[0].line})."
         text = f"{brief} {advice}"

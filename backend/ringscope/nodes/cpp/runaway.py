@@ -128,7 +128,7 @@ class RunawayWatch:
             took = f"have allocated {megabytes:,} MB of memory, and " if has_taken_memory else ""
             text = (
                 f"The peers {took}have used up their processor time. Ringscope checked regularly "
-                f"which line was running. In {count} of the last {len(stacks)} checks, it was "
+                f"which line was running. In {count:,} of the last {len(stacks):,} checks, it was "
                 f"{line}. On a faster machine, the run may continue for more ticks."
             )
         return NodeFailed(now, call[1], *where, "", text, places[1:], limit=limit)

@@ -317,7 +317,7 @@ class Headline(NamedTuple):
             case NoTimeLeft():
                 return f"{asked} had no time left for its last round of messages"
             case OperationSlow():
-                return f"{asked} took {fact.took} ticks rather than {fact.usual}"
+                return f"{asked} took {fact.took:,} ticks rather than {fact.usual:,}"
             case PeerAnswered():
                 did = {"success": "answered", "failure": "refused"}.get(
                     fact.outcome, "stopped working on"

@@ -1,6 +1,6 @@
 /** Builds the texts of the message view, and finds the periods in which peers were down, paused or slow. */
 import { fateOf, isCopy, sentIn, type MessageRole } from "../../run/messages";
-import { plural } from "../../run/phrasing";
+import { formatCount, plural } from "../../run/phrasing";
 import type { Mark, MessageWindow, RunInfo } from "../../wire";
 import type { TickRange } from "./messageLayout";
 
@@ -137,6 +137,6 @@ export function describeAmount(messages: MessageWindow, span: TickRange): string
   const total = counts.slice(ticks[0] - first, ticks[1] + 1 - first).reduce((sum, count) => sum + count, 0);
   const where = `in ticks ${ticks.join(" to ")}`;
   if (every > 1)
-    return `${plural(total, "message")} ${where}. Only 1 in ${every} is shown. Zoom in or filter to see more.`;
+    return `${plural(total, "message")} ${where}. Only 1 in ${formatCount(every)} is shown. Zoom in or filter to see more.`;
   return `${plural(total, "message")} ${where}`;
 }
