@@ -73,7 +73,7 @@ def test_report_has_one_line_per_scenario_and_the_verdict_last(invoke: Invoke) -
 
 
 def test_lost_check_is_explained_once(invoke: Invoke, losing: Path) -> None:
-    output = invoke("grade", str(losing)).output
+    output = invoke("grade", str(losing)).stdout
     result, _, details = output.partition("\n\n")
     scenario, *_, reason = details.splitlines()
     assert result.startswith("Not decided. ")

@@ -79,7 +79,7 @@ def test_the_search_adds_no_fault_of_a_leaving_peer() -> None:
     drawn = [Leave(100, 3), Pause(101, 3), Fail(102, 3), Join(150, 3)]
     bare = parse_scenario("MAX_NNB: 6\nTICKS: 200\n", "my")
     assert list(bare.with_actions(drawn).timeline) == [Leave(100, 3), Join(150, 3)]
-    assert list(bare.with_actions(drawn, while_leaving=True).timeline) == drawn
+    assert list(bare.with_actions(drawn, _while_leaving=True).timeline) == drawn
 
 
 def test_the_search_keeps_the_users_crash_of_a_leaving_peer() -> None:

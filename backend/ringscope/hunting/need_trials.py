@@ -164,7 +164,7 @@ def _rerun_with_weaker_faults(
     if allows_any_delay and not assumed.loss:
         actions = tuple(_delay_instead_of_loss(action, bare.ticks) for action in actions)
     while_leaving = disturbs_leaving_peer(actions)
-    trial = bare.with_actions(confinement.confine(actions), while_leaving=while_leaving)
+    trial = bare.with_actions(confinement.confine(actions), _while_leaving=while_leaving)
     return find_violation(trial, found.seed, promise)
 
 

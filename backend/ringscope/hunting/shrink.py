@@ -183,7 +183,7 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
     text = "".join(f"{name}: {word_of(value)}\n" for name, value in lines.items() if name != "SEED")
     return parse_scenario(text, old.name).with_actions(
         sorted(actions, key=lambda action: action.tick),
-        while_leaving=disturbs_leaving_peer(old.timeline),
+        _while_leaving=disturbs_leaving_peer(old.timeline),
     )
 
 

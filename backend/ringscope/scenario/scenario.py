@@ -191,14 +191,14 @@ class Scenario(ScenarioSettings):
         """
         return self._with_attributes(supposed=assumptions)
 
-    def with_actions(self, actions: Iterable[Action], *, while_leaving: bool = False) -> Scenario:
+    def with_actions(self, actions: Iterable[Action], *, _while_leaving: bool = False) -> Scenario:
         """Return a copy with `actions` added to the timeline and appended to the text.
 
         Actions that contradict earlier ones, such as the restart of a running peer, are left out.
         For speed, the text is not parsed again. So each action must be valid as a line of this
         scenario.
 
-        Faults of a peer after its `LEAVE` are left out too, unless `while_leaving` is true or this
+        Faults of a peer after its `LEAVE` are left out too, unless `_while_leaving` is true or this
         scenario has such a fault. The failure search draws them, and most would have no effect.
         """
         text = with_final_newline(normalize_text(self.text))
@@ -206,7 +206,7 @@ class Scenario(ScenarioSettings):
         placed = list(zip(self.timeline, self.lines, strict=True))
         placed += ((action, line) for line, action in enumerate(actions, first))
         cluster = self.validator()
-        cluster.leaves_at_once = not (while_leaving or disturbs_leaving_peer(self.timeline))
+        cluster.leaves_at_once = not (_while_leaving or disturbs_leaving_peer(self.timeline))
         fitting = []
         for action, line in sorted(placed, key=lambda pair: pair[0].tick):
             try:
