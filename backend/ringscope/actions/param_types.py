@@ -134,7 +134,15 @@ class PeerType(ParamType):
         self.keyword = keyword
 
     def parse(self, line: LineParser) -> int:
-        return line.take_int(1, line.peers, self.expected)
+        found = line.words[0].text if line.words else ""
+        try:
+            return line.take_int(1, line.peers, self.expected)
+        except ScenarioError:
+            # Faults of links take lists and ranges, so users expect that here too.
+            if re.fullmatch(r"\d+([-,]\d+)+|ALL", found, re.IGNORECASE):
+                expected = f"one peer from 1 to {line.peers}"
+                raise line.error(expected, found, "write one line for each peer") from None
+            raise
 
     def peers_in(self, value: int) -> Iterable[int]:
         return (value,)
