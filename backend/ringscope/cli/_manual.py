@@ -18,8 +18,8 @@ _MARKUP = re.compile(r'^<!--.*-->\n|<a id="[\w-]+"></a>', re.MULTILINE)
 def manual(page: str | None) -> None:
     """Show a page of the manual as text. Without PAGE, list the pages.
 
-    PAGE is a name such as how-to/rest, or the target of a link in another page. For pictures and
-    search, start `ringscope serve`, open its address and click Manual.
+    PAGE is a name such as how-to/rest, or the target of a link to another .md page. For pictures,
+    search, notebooks and example files, start `ringscope serve` and click Manual.
     """
     pages = list_pages()
     if not pages:
@@ -29,7 +29,10 @@ def manual(page: str | None) -> None:
         return
     names = match_pages(page)
     if not names:
-        raise BadInput(f"the manual has no page {page}; `ringscope manual` lists the pages")
+        raise BadInput(
+            f"the manual has no text page {page}; `ringscope manual` lists the pages. For "
+            "notebooks and example files, start `ringscope serve` and click Manual."
+        )
     if len(names) > 1:
         raise BadInput(f"{page} can mean several pages; choose {' or '.join(names)}")
     text = _MARKUP.sub("", pages[names[0]].read_text("utf-8")).strip()

@@ -309,6 +309,6 @@ def main() -> None:
     zip file with C++ code. It can also be the name of a built-in scenario or example, such as read
     or raft.
 
-    To begin, run `ringscope serve --demo`, and open the address that it prints. That page has the
-    dashboard, and links to the manual and to the REST API.
+    To begin, run `ringscope serve --demo`, and open the address that it prints. The same server has
+    the manual at /manual, and the REST API at /openapi/swagger.
     """

@@ -89,6 +89,7 @@
 
 <script lang="ts">
   /** The help button and its dialog, which has the theme switch, the keyboard shortcuts and the glossary. */
+  import { HAS_MANUAL, IS_SITE, ROOT } from "../routing/routes";
   import Icon from "./Icon.svelte";
   import { isTyping } from "./keyboard";
   import ManualLink from "./ManualLink.svelte";
@@ -143,6 +144,9 @@
     </dl>
     <p class="quiet small">
       The <ManualLink page="reference/dashboard.html">manual</ManualLink> describes every part of the dashboard.
+      {#if HAS_MANUAL && !IS_SITE}Programs can use the <a href="{ROOT}/openapi/swagger" target="_blank">
+          REST API
+        </a>.{/if}
     </p>
   </Modal>
 {/if}
