@@ -8,6 +8,7 @@ from pathlib import Path
 
 _CHECKOUT = Path(__file__).parents[2]
 _IN_PACKAGE = Path(__file__).with_name("manual")
+_TOP_PAGES = ("README", "CHANGELOG", "CONTRIBUTING", "SECURITY")
 #: The folder of the built manual. In a checkout, it is missing until `make` has built it.
 MANUAL_DIR = _IN_PACKAGE if _IN_PACKAGE.is_dir() else _CHECKOUT / "build/manual"
 
@@ -16,7 +17,8 @@ def list_pages() -> dict[str, Path]:
     """Return the Markdown file of each page by name, such as "how-to/server" or "changelog"."""
     is_checkout = MANUAL_DIR != _IN_PACKAGE and (_CHECKOUT / "mkdocs.yml").is_file()
     root = _CHECKOUT if is_checkout else MANUAL_DIR
-    pages = {file.stem.lower(): file for file in root.glob("*.md")}
+    files = (root / f"{name}.md" for name in _TOP_PAGES)
+    pages = {file.stem.lower(): file for file in files if file.is_file()}
     for file in root.glob("docs/**/*.md"):
         name = file.relative_to(root / "docs").with_suffix("").as_posix()
         pages["index" if name == "README" else name] = file

@@ -21,8 +21,7 @@ from notebook_pages import format_page
 ROOT = Path(__file__).absolute().parents[2]
 TARGET = ROOT / "build/manual"
 _FILES = ("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "LICENSE")
-_FOLDERS = ("docs", "testcases")
-_SOURCE_LINK = re.compile(r"\]\((?:\.\./)+((?:backend|frontend|tests)/[^)#]+)")
+_SOURCE_LINK = re.compile(r"\]\((?:\.\./)+((?:backend|frontend|testcases|tests)/[^)#]+)")
 
 
 def build(*, is_standalone: bool) -> None:
@@ -48,10 +47,12 @@ def build(*, is_standalone: bool) -> None:
 
 
 def _copy_sources(folder: Path) -> None:
-    """Copy the pages and every file that they link to. MkDocs publishes only one folder."""
+    """Copy the pages and every file that they link to, because MkDocs publishes one folder.
+
+    The manual is public, and staff may keep hidden tests in `testcases`. So we copy no more.
+    """
     ignored = shutil.ignore_patterns("__pycache__", ".*", "tools")
-    for name in _FOLDERS:
-        shutil.copytree(ROOT / name, folder / name, ignore=ignored)
+    shutil.copytree(ROOT / "docs", folder / "docs", ignore=ignored)
     for name in _FILES:
         shutil.copyfile(ROOT / name, folder / name)
     for page in [*folder.rglob("*.md"), *folder.rglob("*.ipynb")]:

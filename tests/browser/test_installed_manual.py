@@ -5,6 +5,7 @@ import re
 import sys
 from contextlib import chdir
 from html.parser import HTMLParser
+from pathlib import Path
 from urllib.parse import urldefrag, urljoin
 
 import pytest
@@ -155,7 +156,16 @@ def test_files_that_the_manual_names_are_in_the_package(documents, package):
         for path in REPOSITORY_PATH.findall(" ".join(document.code))
     }
     assert named
-    assert [path for path in named if not (package / "manual" / path).exists()] == []
+    homes = package, package / "manual"
+    assert [path for path in named if not any((home / path).exists() for home in homes)] == []
+
+
+def test_manual_publishes_only_the_scenarios_and_examples_that_it_links_to(documents, package):
+    linked = {link.lstrip("./") for document in documents.values() for link in document.links}
+    files = filter(Path.is_file, (package / "manual/testcases").rglob("*"))
+    published = {file.relative_to(package / "manual").as_posix() for file in files}
+    assert "testcases/read.conf" in published
+    assert published <= linked
 
 
 def test_help_and_messages_name_only_pages_that_the_command_can_show(environment, package):

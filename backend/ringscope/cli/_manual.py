@@ -42,7 +42,7 @@ def manual(page: str | None) -> None:
 def _print_titles(pages: dict[str, Path]) -> None:
     width = max(map(len, pages))
     for name, file in pages.items():
-        title = re.findall("^# (.+)$", file.read_text("utf-8"), re.MULTILINE)[0]
+        title = file.read_text("utf-8").partition("\n")[0].removeprefix("# ")
         click.echo(f"{name:{width}}  {title}")
     click.echo("\nTo begin, run `ringscope manual first-ten-minutes`.")
     click.echo(_IN_BROWSER)
