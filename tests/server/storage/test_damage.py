@@ -163,7 +163,7 @@ def test_the_command_refuses_with_one_message(tmp_path: Path) -> None:
     [message] = done.stderr.splitlines()
     assert done.returncode == 2
     assert message.startswith(f"ringscope: {tmp_path / FILE} is damaged")
-    assert message.endswith('see "Repair a damaged database" in docs/how-to/server.md')
+    assert message.endswith('see "Repair a damaged database" in `ringscope manual how-to/server`')
     assert "## Repair a damaged database\n" in MANUAL.read_text("utf-8")
 
 
