@@ -62,7 +62,7 @@ import importlib, pathlib, ringscope
 top = pathlib.Path(ringscope.__file__).parent
 for file in sorted(top.rglob("[!_]*.py")):
     name = ".".join(file.relative_to(top).with_suffix("").parts)
-    if not name.startswith(("testcases.", *{NOT_ON_WINDOWS})):
+    if not name.startswith(("testcases.", "manual.", *{NOT_ON_WINDOWS})):
         importlib.import_module("ringscope." + name)
         print(name)
 """
