@@ -20,11 +20,11 @@ import subprocess
 import sys
 import sysconfig
 import venv
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from importlib.util import find_spec
 from pathlib import Path
-from threading import Event
+from threading import Event, current_thread, main_thread
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -62,6 +62,8 @@ LANES = {"quick": "not slow and not release", "slow": "slow and not release", "r
 MAX_WORKERS = 8
 #: A build in the background leaves the processors to the starting server for this long.
 SERVER_START_SECONDS = 2
+#: The main thread is given this long to handle a signal that may have ended a command.
+SIGNAL_HANDLING_SECONDS = 1
 #: For each platform, the minor versions of Python 3 for which the pinned packages have wheels. With
 #: another version, pip would fail with a compiler error.
 WHEELS = {
@@ -109,6 +111,10 @@ def attempt(program: object, *words: object, **options: Any) -> "tuple[int, str]
         running.add(process)
         output = process.communicate()[0]
     running.remove(process)
+    if process.returncode and current_thread() is not main_thread():
+        # Only the main thread runs `on_signal`, so this thread may see the effect of Ctrl-C first.
+        # The exit code is no help: pip exits with 1 after Ctrl-C, as it does without a connection.
+        stopping.wait(SIGNAL_HANDLING_SECONDS)
     return process.returncode, output
 
 
@@ -141,6 +147,9 @@ def together(*steps: "Callable[[], None]") -> None:
     """Run the steps in parallel, at most two at a time, starting them in the given order."""
     with ThreadPoolExecutor(2) as pool:
         futures = [pool.submit(step) for step in steps]
+        # On Windows, Ctrl-C does not interrupt a wait for threads, so we wake up for `on_signal`.
+        while wait(futures, timeout=SIGNAL_HANDLING_SECONDS / 10).not_done:
+            pass
     # After one step has failed, the others end with code 130. The failed step has the true code.
     for future in sorted(futures, key=lambda done: getattr(done.exception(), "code", 0) == 130):
         future.result()

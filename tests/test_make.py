@@ -314,6 +314,29 @@ def test_an_unreachable_registry_stops_make_with_advice(checkout, changed, faili
     assert (done.returncode, done.stderr.count(mirror)) == (2, 1)
 
 
+@pytest.mark.slow
+@with_sh
+@pytest.mark.parametrize(
+    ("changed", "tool"),
+    [
+        ("requirements.txt", ".venv/bin/python"),
+        ("requirements.txt", "tools/uv"),
+        ("frontend/package-lock.json", ".venv/bin/npm"),
+    ],
+)
+def test_ctrl_c_that_ends_an_installer_before_it_reaches_make_gets_no_advice(
+    checkout, changed, tool
+):
+    checkout.write(changed, "")
+    checkout.write("pyproject.toml", "")
+    # The signal is sent as soon as make has collected the exit code of the tool.
+    late_ctrl_c = "(while kill -0 $$; do :; done; kill -INT $PPID) 2>/dev/null & exit 1"
+    checkout.write(tool, TOOL + late_ctrl_c).chmod(0o755)
+    done = checkout.make("run")
+    assert done.returncode != 0
+    assert (done.stderr, "failed" in done.stdout) == ("", False)
+
+
 def test_parallel_steps_exit_with_the_code_of_the_step_that_has_failed():
     together = runpy.run_path(str(ROOT / "make.py"))["together"]
     with pytest.raises(SystemExit) as stop:
