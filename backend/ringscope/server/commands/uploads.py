@@ -27,7 +27,7 @@ def _number(text: str) -> float:
 
 _URL_ENCODED = "application/x-www-form-urlencoded"
 #: The arguments that give a scenario without a file.
-_SOURCES = "scenario", "scenarios", "text"
+SCENARIO_FIELDS = "scenario", "scenarios", "text"
 #: If an empty `node` were ignored, the built-in store could pass in place of the caller's code.
 #: An empty `allow` replaces the scenario's ALLOW setting with "none".
 _MEANINGFUL_IF_EMPTY = {"node", "allow"}
@@ -209,7 +209,8 @@ def drop_unused_fields(request: Request, arguments: Collection[str]) -> None:
     has_file_field = "file" in request.files or "file" in request.form
     if not has_file_field:
         return
-    if "file" not in request.files and not any(map(request.values.get, ("file", *_SOURCES))):
+    has_name_or_text = any(map(request.values.get, ("file", *SCENARIO_FIELDS)))
+    if "file" not in request.files and not has_name_or_text:
         raise bad_request(
             "the field `file` is empty; choose a .conf file, or give the name of a stored scenario "
             "in the field `scenario`"
@@ -259,7 +260,7 @@ def _without_body(request: Request) -> dict[str, Any]:
     It does if the query string names nothing to run and there is a Content-Type. JSON is exempt,
     because many clients set that type on every request.
     """
-    is_chosen = not request.args.keys().isdisjoint(_SOURCES)
+    is_chosen = not request.args.keys().isdisjoint(SCENARIO_FIELDS)
     is_chosen |= any(map(request.args.get, ("node", "membership")))
     if request.mimetype not in ("", "application/json") and not is_chosen:
         raise invalid(

@@ -16,11 +16,9 @@ from typing import Any
 from ringscope.server.commands._guide import GROUPS, get_group, get_path, get_request, list_routes
 from ringscope.server.commands.forms import MULTIPART
 from ringscope.server.commands.table import Route
-from ringscope.server.commands.uploads import Upload
+from ringscope.server.commands.uploads import SCENARIO_FIELDS, Upload
 
 _JSON = "application/json"
-#: The arguments that select the scenario. They belong in the body, in place of a file.
-_SOURCES = ("scenario", "scenarios", "text")
 #: The JSON body of each request that takes a scenario and is not in `_BODY_EXAMPLES`.
 _STORED_SCENARIO = {"scenario": "read"}
 _BODY_EXAMPLES: dict[str, dict[str, Any]] = {
@@ -56,7 +54,9 @@ def adapt_for_swagger(document: dict[str, Any]) -> dict[str, Any]:
 
 def _adapt_upload(operation: dict[str, Any], route: Route, upload: Upload) -> None:
     examples = _QUERY_EXAMPLES.get(get_request(route), {})
-    options = [option for option in operation["parameters"] if option["name"] not in _SOURCES]
+    options = [
+        option for option in operation["parameters"] if option["name"] not in SCENARIO_FIELDS
+    ]
     for option in options:
         if option["name"] in examples:
             # A parameter whose value is JSON has its example in its `content`.
