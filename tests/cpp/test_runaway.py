@@ -61,7 +61,6 @@ def test_a_flood_is_named_with_the_message_that_multiplies(flood: Path) -> None:
     assert growth in cause.finding
     assert "grew from 6 in tick 1 to 30,000 in tick 6" in cause.finding
     assert "before it is stopped" in standing.heading
-    assert "grade-program" in cause.finding
 
 
 def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:

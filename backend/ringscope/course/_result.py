@@ -40,7 +40,7 @@ from ringscope.tolerance._ending import Ending, FinalDoubt, FinalHarm
 #: - "points": A check of the course that applies has failed.
 #: - "guarantee": A guarantee is violated. If the faults explain this, the user has asked for it.
 #: The causes of an undecided result:
-#: - "unconfirmed": The course may give other points for the C++.
+#: - "unconfirmed": The course may give other points for the C++, or our limits have stopped it.
 #: - "too-early": A fault is still active, or the peers still have time to recover.
 #: - "no-evidence": Other evidence is missing.
 ResultCause = Literal[
@@ -209,16 +209,23 @@ def _list_harmed_runs(report: Report, check: Check) -> list[Result]:
 
 
 def _explain_doubt(report: Report) -> Result:
+    # These come first, because they are the reason why other checks are undecided.
+    for other in list_applying_checks(report):
+        if other.kind == "hand-in" or _is_missing_run(other):
+            return Result("undecided", "unconfirmed", report, other)
     check = deciding_check(report)
     if check is None:  # The report has no checks at all.
         return Result("undecided", "no-evidence", report)
-    if check.kind == "hand-in":
-        return Result("undecided", "unconfirmed", report, check)
     facts = _find_facts(report, check)
     doubt = next(iter(facts.ending.doubts), None) if facts else None
     is_early = doubt is not None and doubt.kind in ("active-fault", "too-early")
     cause: ResultCause = "too-early" if is_early else "no-evidence"
     return Result("undecided", cause, report, check, facts, doubt=doubt)
+
+
+def _is_missing_run(check: Check) -> bool:
+    """Return whether `check` says that Ringscope has stopped or refused a run of C++."""
+    return check.kind == "code" and check.passed is None and check.explanation is not None
 
 
 def _find_facts(report: Report, check: Check) -> RunFacts | None:

@@ -20,7 +20,8 @@ from ringscope.course.official import (
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Check, Report, Section
-from ringscope.course.run_verdict import RunJudge, counts_properties, run_report
+from ringscope.course.run_verdict import RunJudge, _as_incomplete, counts_properties, run_report
+from ringscope.course.stopped_run import _explain_refusal
 from ringscope.course.verdict import unexercised_invariants
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
@@ -225,6 +226,17 @@ def needs_confirmation(scenario: Scenario) -> bool:
     return scenario.capabilities.is_remote and has_test(scenario)
 
 
+def _find_refusal(scenario: Scenario) -> str:
+    """Return why only the course's driver can run the course test `scenario`, or else "".
+
+    The course's driver runs no other scenarios. For those, the refusal stays an error of the run.
+    """
+    code = scenario.code
+    if code is None or not needs_confirmation(scenario) or scenario.membership != "NODE":
+        return ""
+    return "" if counts_properties(RunInputs.of(scenario)) else code._find_refusal()
+
+
 def has_test(scenario: Scenario) -> bool:
     """Return whether one of the course's tests applies to `scenario`."""
     return course_test(scenario) is not None
@@ -235,6 +247,9 @@ def _play_and_report(
 ) -> Report:
     run = RunInputs.of(scenario, seed)
     errors = NodeErrors()
+    if refusal := _find_refusal(scenario):
+        report = run_report(run, grade_run(scenario, []), [], errors)
+        return _as_incomplete(report, run, _explain_refusal(refusal))
     with deferred_gc():
         if counts_properties(run):
             return _check_run(run)

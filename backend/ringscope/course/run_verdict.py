@@ -10,7 +10,13 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course._result import Result, ResultCause, apply_ending, list_failing_harm
+from ringscope.course._result import (
+    Result,
+    ResultCause,
+    _is_missing_run,
+    apply_ending,
+    list_failing_harm,
+)
 from ringscope.course._result_text import ResultLine, list_answers, summary_of
 from ringscope.course._subject import Subject, is_changed_test, subject_of
 from ringscope.course.counted_mp1 import CountedLog
@@ -23,9 +29,9 @@ from ringscope.course.official import (
     void_if_not_repeatable,
 )
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.course.report import Check, Report, RunFacts, Section
+from ringscope.course.report import Check, LostPoints, Report, RunFacts, Section
 from ringscope.course.rubric import OfficialResult
-from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
+from ringscope.course.stopped_run import POINTS_SO_FAR, _with_undecided_losses, explain_stop
 from ringscope.course.verdict import GradingVerdict, deciding_check, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
@@ -37,6 +43,7 @@ from ringscope.tolerance.report import FaultTolerance, ToleranceReport
 
 if TYPE_CHECKING:
     from ringscope.course.live_checks import LiveChecks
+    from ringscope.events import NodeFailed
     from ringscope.history.properties import PropertyChange, PropertySummary
     from ringscope.nodes.cpp.review import Review
     from ringscope.summary import Summary
@@ -46,8 +53,8 @@ PROVISIONAL = (
     "These points are not confirmed with the course's driver. To confirm them, run `ringscope "
     "grade` on the folder."
 )
-
-
+#: The note on a run of C++ that Ringscope has stopped at one of its limits.
+_HOW_TO_DECIDE = "To get the course's grade, run `ringscope grade` on the folder."
 _NO_LOSS = "The test has lost no message, because MSG_DROP_PROB is 0. Set it, for example to 0.1."
 
 
@@ -68,7 +75,8 @@ class RunVerdict(msgspec.Struct, frozen=True):
             cannot be repeated.
         cause: Why the run has this outcome. It is null in a grade that an older release stored.
         inapplicable: The names of the guarantees that do not apply, because the faults have removed
-            what they assume. It is null in a grade that an older release stored.
+            what they assume, or a limit has stopped C++. It is null in a grade that an older
+            release stored.
     """
 
     outcome: GradingVerdict
@@ -95,6 +103,8 @@ class RunVerdict(msgspec.Struct, frozen=True):
 
         Without `tolerance`, which `RunJudge` computes, the fault tolerance is "unchecked".
         """
+        if _find_cpp_stop(run, errors):
+            tolerance = None
         report = run_report(run, points, properties, errors, tolerance)
         return cls._of_report(run, report, properties, tolerance)
 
@@ -110,22 +120,27 @@ class RunVerdict(msgspec.Struct, frozen=True):
         summary = summary_of([report])
         first, *details = list_answers([report])
         is_cpp_test = run.scenario.capabilities.is_remote and course_test(run.scenario)
-        if is_cpp_test and result.outcome == "passed":
-            summary += f" {PROVISIONAL}"
-            first = replace(first, parts=(*first.parts, PROVISIONAL))
+        is_stopped = any(map(_is_missing_run, report.properties))
+        if is_stopped or (is_cpp_test and result.outcome == "passed"):
+            note = _HOW_TO_DECIDE if is_stopped else PROVISIONAL
+            summary += f" {note}"
+            first = replace(first, parts=(*first.parts, note))
         facts = _collect_facts(run, tolerance, requires_all=True)
         alone = _with_guarantees(Report(run.seed, EMPTY, EMPTY), run, properties, facts)
+        inapplicable = _list_inapplicable(result, properties, tolerance)
+        if is_stopped:  # The stop itself violates them, because it crashes all peers.
+            inapplicable = tuple(sorted(found.name for found in properties if not found.passed))
         return cls(
             result.outcome,
             summary,
             deciding_check(report),
-            verdict_of([alone]),
+            "undecided" if is_stopped else verdict_of([alone]),
             tolerance.result if tolerance else "unchecked",
             tolerance,
             (first, *details),
             report.subjects[0],
             result.cause,
-            _list_inapplicable(result, properties, tolerance),
+            inapplicable,
         )
 
     @property
@@ -214,6 +229,7 @@ def run_report(
 
     It has the `points` for (MP1, MP2), and a check for any obstacle to submitting C++. For a
     plain course test, `errors` add a failed check. For other runs, each property adds a check.
+    If a limit has stopped C++, the run is undecided instead.
 
     Args:
         tolerance: The answer on faults at the end of the run, if it was computed.
@@ -228,6 +244,8 @@ def run_report(
     report = Report(
         run.seed, *points, checks, subjects=[subject_of(scenario)], changed_scenarios=changed
     )
+    if stop := _find_cpp_stop(run, errors):
+        return _as_incomplete(report, run, explain_stop(stop, is_cpp=True))
     is_plain = not (requires_all or counts_properties(run))
     if is_plain and not (tolerance or errors.events or _loses_no_message(scenario)):
         return report
@@ -240,6 +258,28 @@ def run_report(
     if tolerance and _is_worth_reporting(tolerance, run, report):
         report = replace(report, tolerance={run.name: tolerance})
     return report
+
+
+def _find_cpp_stop(run: RunInputs, errors: NodeErrors) -> "NodeFailed | None":
+    """Return the event with which a limit has stopped C++, unless the code had crashed before."""
+    is_first_error = errors.stop is not None and errors.stop is errors.events[0]
+    return errors.stop if is_first_error and run.scenario.capabilities.kind == "C++" else None
+
+
+def _as_incomplete(report: Report, run: RunInputs, explanation: LostPoints) -> Report:
+    """Return the `report` on a `run` that Ringscope has stopped or refused. It is undecided."""
+    [cause] = explanation.defects
+    check = Check(
+        f"{run.name}.code", f"Live run of {run.name}", 0, 0, None, cause.finding, tick=cause.tick,
+        explanation=explanation, kind="code", guarantee="code", owner=run.run_id,
+    )  # fmt: skip
+    return replace(
+        report,
+        mp1=_with_undecided_losses(report.mp1),
+        mp2=_with_undecided_losses(report.mp2),
+        properties=[*report.properties, check],
+        facts=[_collect_facts(run, None, requires_all=False)],
+    )
 
 
 def _loses_no_message(scenario: Scenario) -> bool:

@@ -22,12 +22,12 @@ from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.course._subject import Subject, subject_of
-from ringscope.course.campaign import grade_seed, needs_confirmation
+from ringscope.course.campaign import _find_refusal, grade_seed, needs_confirmation
 from ringscope.course.editions import NEWEST_EDITION
-from ringscope.course.official import course_test
+from ringscope.course.official import course_test, evaluate_rules
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause, Check, Report, Section
-from ringscope.course.stopped_run import cause_of_stop
+from ringscope.course.stopped_run import _CALL_TIMER, _REFUSED, _explain_refusal, cause_of_stop
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import find_crash_text, with_crash_note
@@ -96,6 +96,24 @@ class Standing(msgspec.Struct, frozen=True):
     confirmation: Confirmation | None = None
     subject: Subject | None = None
 
+    @classmethod
+    def _without_runs(cls, code: NodeCode, reason: str) -> "Standing":
+        """Return a provisional grade without points, for C++ whose live runs are missing."""
+        scenarios = course_scenarios(code)
+        points = []
+        for scenario in scenarios:
+            maximum = sum(result.check.max for result in evaluate_rules(scenario, []))
+            points.append(ScenarioPoints(scenario.name, 0, maximum, scenario.text))
+        first = scenarios[0]
+        return cls(
+            first.capabilities.words.source,
+            first.seed,
+            points,
+            next=_explain_refusal(reason).defects[0],
+            confirmation=Confirmation("pending"),
+            subject=subject_of(first),
+        )
+
     @property
     def _reference(self) -> str:
         """Identifies the code. Unlike `source`, it differs for two files with the same name."""
@@ -123,6 +141,8 @@ class Standing(msgspec.Struct, frozen=True):
             return f"{self.source} earns {total} in Ringscope ({details})."
         if cause.kind == "build":
             return f"{self.source} would earn {total} without this problem ({details})."
+        if cause.id == _REFUSED:
+            return f"{self.source} has no points from live runs."
         if cause.kind == "stop":
             return f"{self.source} earns {total} before it is stopped ({details})."
         return f"{self.source} earns {total} ({details})."
@@ -140,6 +160,9 @@ class Standing(msgspec.Struct, frozen=True):
         if cause is None:
             return
         label = "First step" if cause.kind == "start" else "Fix next"
+        # Only the official runs can show that such code has to change.
+        if cause.kind == "stop" and self.confirmation and self.confirmation.state != "failed":
+            label = "No complete live run"
         where = f"In {self.scenario}: " if self.scenario else ""
         yield f"{label}: {cause.heading}"
         yield f"  {where}{cause.finding}"
@@ -179,7 +202,8 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
     scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
     first = scenarios[0]
     if needs_confirmation(first):
-        code.prepare()
+        if _find_refusal(first):
+            remembers = False  # The cache needs a program.
         # The review takes as long as the runs, so it is computed and cached at the same time.
         with ThreadPoolExecutor(1) as compiler:
             compiler.submit(_review, code)
@@ -293,7 +317,8 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
     advice = _choose_advice(scenarios, losing, report)
     if advice is None:
         return standing
-    return replace(standing, next=advice.cause, scenario=advice.scenario.name)
+    shown = "" if advice.cause.id == _REFUSED else advice.scenario.name
+    return replace(standing, next=advice.cause, scenario=shown)
 
 
 class _Advice(NamedTuple):
@@ -316,10 +341,10 @@ def _choose_advice(
 
 
 def _find_code_check(scenario: Scenario, report: Report) -> Check | None:
-    """Return the failed check which says that the code crashed or was stopped in `scenario`."""
+    """Return the check which says that the code crashed or was stopped in `scenario`."""
     errors = [check for check in report.properties if check.kind == "code"]
     for check in errors:
-        if check.passed is False and check.owner == run_id(scenario, report.seed):
+        if not check.passed and check.owner == run_id(scenario, report.seed):
             return check
     return None
 
@@ -402,7 +427,7 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     If the code crashed, the one cause is the crash, or an earlier defect that may explain it.
     """
     if run.errors:
-        error = _cause_of_error(run.errors[0])
+        error = _cause_of_error(run.errors[0], is_cpp=run.names.is_cpp)
         is_cpp_crash = run.names.is_cpp and error.id == defects.CRASHES.id
         return [explain_crash(error, run, _checks(run) if is_cpp_crash else ())]
     if missing := _find_missing_handler(run.inputs.scenario):
@@ -465,12 +490,13 @@ def _build_cause(defect: defects.Defect, error: "Diagnostic") -> Cause:
     return defect.cause(error.text, place=place, kind="build")
 
 
-def _cause_of_error(error: NodeFailed | InvariantViolated) -> Cause:
+def _cause_of_error(error: NodeFailed | InvariantViolated, *, is_cpp: bool) -> Cause:
     if isinstance(error, InvariantViolated):
         return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
     if error.limit:
-        return cause_of_stop(error)
+        return cause_of_stop(error, is_cpp=is_cpp)
     place = f"{error.file}:{error.line}" if error.line else ""
+    detector = _CALL_TIMER if error.is_endless else ""
     return defects.CRASHES.cause(
-        error.text, place=place, tick=error.tick, peer=error.peer, kind="crash"
+        error.text, place=place, tick=error.tick, peer=error.peer, kind="crash", detector=detector
     )

@@ -35,6 +35,8 @@ _GLUE_FILES = ("glue.cpp", "seam.h")
 _LINE_INFO_FLAGS = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
 #: Matches the error about a precompiled header that is older than the system's headers.
 _STALE_HEADER = re.compile(r"error: .*(precompiled header|PCH file|AST file)")
+#: Matches the signs that a compiler error involves something that `prelude.h` declares.
+_NAMES_PRELUDE = re.compile(r"prelude\.h|ringscope_|\bq_elt\b")
 
 
 class Built(NamedTuple):
@@ -71,7 +73,9 @@ def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
             return _Build(compiler, sources, root, precompiles=home is None, home=home).result()
         return _Build(compiler, sources, spare_root(), precompiles=False, home=home).result()
     except CompilerError as error:
-        raise build_error(name, str(error), sources) from None
+        failure = build_error(name, str(error), sources)
+        failure._may_be_prelude = bool(_NAMES_PRELUDE.search(str(error)))
+        raise failure from None
     except OSError as error:
         raise ScenarioError(
             f"this machine cannot build {name} now: {error.strerror or error}; try again, free "

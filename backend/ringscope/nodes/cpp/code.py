@@ -11,12 +11,13 @@ from typing import Any
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.build import Built, build
+from ringscope.nodes.cpp.compiler_errors import BuildError, _refuse
 from ringscope.nodes.cpp.layouts import Layout, message_layouts
 from ringscope.nodes.cpp.lines import Lines, Place
 from ringscope.nodes.cpp.missing_returns import missing_returns
 from ringscope.nodes.cpp.positions import SolutionPositions
 from ringscope.nodes.cpp.process import ask
-from ringscope.nodes.cpp.review import Review, review
+from ringscope.nodes.cpp.review import Review, _compiles_without_prelude, review
 from ringscope.nodes.cpp.text import enums, without_comments
 from ringscope.nodes.cpp.wire import CAN_TAKE_MEMBERS, KINDS, WITHOUT_MP1
 from ringscope.nodes.inspection.feature_use import FeatureUse
@@ -68,7 +69,8 @@ class CppCode(NodeCode):
         self._sources = sources
         self.has_mp1 = "MP1Node.cpp" in texts
         self._built: Built | None = None
-        self._review = once(lambda: review(sources, self.built()))
+        self._refused: BuildError | None = None
+        self._review = once(lambda: review(sources, None if self._find_refusal() else self.built()))
         question = CAN_TAKE_MEMBERS, 1, 0, ()
         self._takes_members = once(lambda: ask(self.program(), [question], WITHOUT_MP1))
         self._layouts: dict[int, list[Layout]] = {}
@@ -126,9 +128,38 @@ class CppCode(NodeCode):
 
     def built(self) -> Built:
         """Build the solution if necessary. Raises `ScenarioError` with any compiler errors."""
+        if self._refused:
+            raise self._refused.with_traceback(None)
         if self._built is None or not self._built.program.is_file():
-            self._built = build(self.name, self._sources)
+            try:
+                self._built = build(self.name, self._sources)
+            except BuildError as error:
+                self._refused = self._as_refusal(error)
+                raise self._refused or error from None
         return self._built
+
+    def _as_refusal(self, error: BuildError) -> BuildError | None:
+        """Return the error to report if Ringscope's driver causes `error`, and otherwise None."""
+        if error._refusal:
+            return error
+        is_suspect = error._may_be_prelude and bool(error.errors)
+        if is_suspect and _compiles_without_prelude(self._sources, error.errors):
+            reason = f"It conflicts with the headers of Ringscope's driver: {error.errors[0]}"
+            return _refuse(self.name, reason)
+        return None
+
+    def _find_refusal(self) -> str:
+        """Build the solution. Return why it does not fit Ringscope's driver, or "" if it does.
+
+        Raises `ScenarioError` if the build fails for another reason.
+        """
+        try:
+            self.built()
+        except BuildError as error:
+            if not error._refusal:
+                raise
+            return error._refusal
+        return ""
 
     def program(self) -> Path:
         """Return the path of the executable, and build it first if necessary."""

@@ -18,7 +18,8 @@ _UNDEFINED = lazy_pattern(
     re.MULTILINE,
 )
 _TWICE = lazy_pattern(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '?)([^'\n]+)", re.M)
-_REPLACED_CLASS = lazy_pattern(r"(Application|EmulNet|Log)::")
+#: Matches the symbols that the course defines in the files which Ringscope's driver replaces.
+_REPLACED_SYMBOL = lazy_pattern(r"(Application|EmulNet|Log)::|_?nodeCount$")
 #: Matches the g++ and clang errors for a function that the driver defines but `Log.h` lacks.
 _OTHER_LOG = lazy_pattern(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
 #: Suggested fixes that the compiler does not give itself, by the start of the error message.
@@ -54,10 +55,17 @@ class BuildError(ScenarioError):
     """Raised when a C++ solution fails to compile or link.
 
     `errors` lists the errors that have a source line. The message includes the first 20 of them.
+
+    Attributes:
+        _refusal: If only Ringscope's driver may be the cause, sentences that say why. The solution
+            may then still build with the course's driver. Otherwise it is "".
+        _may_be_prelude: Whether the errors involve the header that Ringscope adds to each file.
     """
 
     name = ""
     errors: Sequence[Diagnostic] = ()
+    _refusal = ""
+    _may_be_prelude = False
 
 
 def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
@@ -94,16 +102,20 @@ def _advice(message: str, notes: str) -> str:
 def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     """Return a `BuildError` that explains the compiler or linker output `printed`."""
     student_output, glue_output = _split_glue_output(printed)
-    errors = errors_in(student_output, sources) or _outdated_log_errors(glue_output, sources)
-    if not errors:
-        if first := _ERROR.search(student_output):
-            return BuildError(f"{name}: {_quote(first[3])}")
-        if first := _ERROR.search(glue_output):
-            return BuildError(_changed_framework_message(name, first[3]))
-        where, text = _explain_linker(name, printed, sources)
-        if where is None:
-            return BuildError(text)
-        errors = [_error_at(where, text, sources)]
+    if errors := errors_in(student_output, sources):
+        return _list_errors(name, errors)
+    if errors := _outdated_log_errors(glue_output, sources):
+        error = _list_errors(name, errors)
+        error._refusal = str(errors[0])
+        return error
+    if first := _ERROR.search(student_output):
+        return BuildError(f"{name}: {_quote(first[3])}")
+    if first := _ERROR.search(glue_output):
+        return _refuse(name, f"It has changed the course's framework ({_quote(first[3])}).")
+    return _explain_linker(name, printed, sources)
+
+
+def _list_errors(name: str, errors: Sequence[Diagnostic]) -> BuildError:
     lines = [str(diagnostic) for diagnostic in errors[:_MAX_ERRORS]]
     if len(errors) > _MAX_ERRORS:
         lines.append(f"… and {len(errors) - _MAX_ERRORS} more")
@@ -149,15 +161,11 @@ def _error_at(where: _Place, text: str, sources: NodeSources) -> Diagnostic:
     return Diagnostic(file, line, "error", f"{text}{quoted}.")
 
 
-def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Place | None, str]:
-    """Return the source location of a linker error, and an explanation.
-
-    If the location is None, the explanation is a complete message that names the solution.
-    """
+def _explain_linker(name: str, printed: str, sources: NodeSources) -> BuildError:
     if missing := _UNDEFINED.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
-        if _REPLACED_CLASS.match(symbol):
-            return None, _changed_framework_message(name, f"it adds {symbol}")
+        if _REPLACED_SYMBOL.match(symbol):
+            return _refuse(name, f"It uses {_quote(symbol)}, which Ringscope's driver lacks.")
         near = missing[1] or ""
         mistake = "is declared, but never defined; write its body"
     elif twice := _TWICE.search(printed):
@@ -165,20 +173,24 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
         near = twice[1]
         mistake = "is defined in two files; define it in only one .cpp file"
     else:
-        return None, f"{name} cannot be built: {_quote(printed)}"
+        return BuildError(f"{name} cannot be built: {_quote(printed)}")
     files = {basename(path): path for path in sources.modules}
     where = _place(near, files) or _find_mention(symbol, sources)
     text = f"{_quote(symbol)} {mistake}"
-    return where, text if where else f"{name}: {text}"
+    if where is None:
+        return BuildError(f"{name}: {text}")
+    return _list_errors(name, [_error_at(where, text, sources)])
 
 
-def _changed_framework_message(name: str, sign: str) -> str:
-    return (
-        f"{name} has changed the course's framework ({_quote(sign)}), so Ringscope cannot "
-        "simulate its peers, and your MP1Node and MP2Node files may not build once you submit "
-        "them; copy them into a fresh template, or, if your course takes the whole folder, use "
-        "`ringscope grade-program` to grade the solution with its own Application.cpp"
+def _refuse(name: str, reason: str) -> BuildError:
+    """Return the error for a solution that does not fit Ringscope's driver, for this `reason`."""
+    error = BuildError(
+        f"Ringscope cannot simulate the peers of {name}. {reason} To get the grade of your MP1Node "
+        "and MP2Node files, run `ringscope grade` on the folder. If your course takes the whole "
+        "folder, use `ringscope grade-program`"
     )
+    error._refusal = reason
+    return error
 
 
 def _place(text: str, files: Mapping[str, str]) -> _Place | None:

@@ -78,11 +78,16 @@ class Review(NamedTuple):
         return [f"Your code runs in Ringscope, but {problem}" for problem in problems]
 
 
-def review(sources: NodeSources, built: Built) -> Review:
-    """Check a solution for build and hand-in problems. Files that compiled before are skipped."""
+def review(sources: NodeSources, built: Built | None) -> Review:
+    """Check a solution for build and hand-in problems. Files that compiled before are skipped.
+
+    `built` is None if the solution does not fit Ringscope's driver. There are no warnings then.
+    """
     result = _review_build(sources)
+    result = result._replace(errors=[*result.errors, *_unbuilt_store(sources)])
+    if built is None:
+        return result
     return result._replace(
-        errors=[*result.errors, *_unbuilt_store(sources)],
         warnings=built.warnings,
         suspects=suspects([*built.warnings, *built.slips], sources.modules),
     )
@@ -172,6 +177,13 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
                 "the MP2 template."
             )
             yield Diagnostic(path, 1, "error", advice)
+
+
+def _compiles_without_prelude(sources: NodeSources, errors: Sequence[Diagnostic]) -> bool:
+    """Return whether the `errors` of Ringscope's build are absent from the student's own build."""
+    # `_compile` also finds no errors in the files that it skips.
+    is_checked = not forces_headers(sources) and basename(errors[0].file) in SUBMITTED_FILES
+    return is_checked and not _compile(sources, has_stdint=True)
 
 
 def _compile(sources: NodeSources, *, has_stdint: bool = False) -> list[Diagnostic]:

@@ -315,6 +315,13 @@ class NodeCode:
         This does nothing for Python. A subclass may raise `ScenarioError`.
         """
 
+    def _find_refusal(self) -> str:
+        """Return why Ringscope cannot simulate this code, although the course may accept it.
+
+        The result is "" if there is no such reason, which is always so for Python.
+        """
+        return ""
+
     def describe_build(self) -> str:
         """Return a sentence on how the code was built, or "" if it needs no build step."""
         return ""
