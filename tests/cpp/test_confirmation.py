@@ -226,25 +226,6 @@ def test_verdict_gives_the_reason_if_no_official_run_is_possible(
     assert f"Not confirmed with the course's driver: {reason}" in lines[-1]
 
 
-@pytest.mark.usefixtures("few_seeds")
-def test_solution_that_is_too_slow_for_a_live_run_can_pass(invoke: Invoke, mp1: Path) -> None:
-    # Only Ringscope's driver sets this variable, so the official runs stay quick.
-    spin = 'if (getenv("RINGSCOPE_FROM")) for (volatile int i = 0; i < 9000000; i++);'
-    edited(mp1, "MP1Node.cpp", "  auto &list", f"  {spin}\n  auto &list")
-    code, lines = grade(invoke, "singlefailure")
-    assert lines[0].startswith("Fix next: The code takes too long")
-    assert (code, lines[-1].startswith("Passed (30 of 30 points).")) == (0, True)
-    assert lines[-1].endswith("(8 seeds). To look for rarer failures, grade with --seeds 1-29.")
-
-
-def test_solution_with_an_endless_loop_gets_no_official_run(
-    invoke: Invoke, mp1: Path, monkeypatch
-) -> None:
-    monkeypatch.delattr(SeededProgram, "build")
-    edited(mp1, "MP1Node.cpp", "  auto &list", "  while (member->addr.id() == 3);\n  auto &list")
-    assert grade(invoke, "singlefailure")[0] == 1
-
-
 @pytest.mark.parametrize(("method", "code"), [("build", 0), ("find_crash", 1)])
 def test_machine_failure_during_confirmation_keeps_the_known_result(
     invoke, store, monkeypatch, method, code

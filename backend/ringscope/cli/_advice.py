@@ -57,6 +57,9 @@ class AdvicePrinter:
         """Return the lines of the `final` advice for a reader who has seen the `earlier` one."""
         before = earlier.next
         after = final.next
+        # Advice that has become a warning has been read already.
+        warnings = [warning for warning in final.warnings if warning != before]
+        final = msgspec.structs.replace(final, warnings=warnings)
         if before is None or after is None:
             return self._list_lines(final)
         if after.heading != before.heading or not after.finding.startswith(before.finding):

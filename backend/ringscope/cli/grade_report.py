@@ -10,6 +10,7 @@ import click
 
 from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
+from ringscope.course._result import _is_missing_run
 from ringscope.course._result_text import WORDS, describe_result
 from ringscope.course.report import Check, Report, Section, wilson_interval
 from ringscope.course.verdict import all_checks, list_applying_checks, verdict_of, worst_of
@@ -49,10 +50,12 @@ def confirmation_progress(
             elif not step.total:
                 on_provisional(standing)
                 points = sum(scenario.points for scenario in standing.scenarios)
+                purpose = f"Provisional points: {points}. To confirm the points"
+                if standing.next and standing.next.kind == "stop":
+                    purpose = "To get the points"
                 click.echo(
-                    f"Provisional points: {points}. To confirm the points with the course's "
-                    f"driver, Ringscope is building {escape_unprintable(standing.source)} with "
-                    "make ...",
+                    f"{purpose} with the course's driver, Ringscope is building "
+                    f"{escape_unprintable(standing.source)} with make ...",
                     err=True,
                 )
                 total = 0
@@ -104,9 +107,12 @@ def print_scenarios(
         points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
         if len(scenario_reports) > 1:
             ending = _describe_seeds(scenario_reports, worst)
+        elif any(_is_missing_run(check) and check.applies for check in worst.properties):
+            ending = "no complete run"
         elif scenario_reports[0].mp1 != live_sections[index]:
-            live_points = live_sections[index].total
-            ending = f"with the course's driver; {live_points} with Ringscope's driver"
+            ending = "with the course's driver"
+            if not any(map(_is_missing_run, worst.properties)):
+                ending += f"; {live_sections[index].total} with Ringscope's driver"
         else:
             ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
         outcome = verdict_of(scenario_reports)
@@ -132,6 +138,8 @@ def _describe_lost_checks(
     `printed` has the (owner, reason) of the checks that were shown before. These are left out.
     """
     lost = [check for check in list_applying_checks(report) if not check.passed]
+    if any(map(_is_missing_run, report.properties)):  # The advice and the result give the reason.
+        lost = [check for check in lost if check.passed is False]
     if any(check.passed is False for check in lost):
         lost = [check for check in lost if check.passed is False or check.kind != "guarantee"]
     if any(check.kind in ("code", "build") for check in lost):

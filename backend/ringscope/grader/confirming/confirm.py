@@ -1,8 +1,8 @@
 """Run a C++ solution with the course's own driver, to get its final points and verdict.
 
-Official runs are skipped for an empty template, and for code that does not build, never returns or
-floods the network. Code that is too slow for a live run still gets official runs. When the runs are
-slow, the remaining runs may be skipped after one run has lost points.
+Official runs are skipped for an empty template, and for code that does not build. Code whose live
+run Ringscope has stopped or refused still gets them. When the runs are slow, the remaining runs may
+be skipped after one run has lost points.
 
 Each scenario first runs with 8 seeds. If all runs pass, a scenario of MP1 goes on to 29 seeds,
 unless the solution is slow. A scenario that lost points in the live run needs at least 24
@@ -12,7 +12,7 @@ we look for a seed that repeats the failure.
 
 import os
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from posixpath import basename
@@ -20,15 +20,17 @@ from typing import NamedTuple, cast
 
 from msgspec.structs import replace
 
-from ringscope.course.campaign import sections_by_scenario, with_sections
 from ringscope.course.official import TESTS, course_test
-from ringscope.course.report import Check, Report, Section
+from ringscope.course.report import Check, Report
 from ringscope.course.run_verdict import _check_hand_in, check_submission
+from ringscope.course.stopped_run import _REFUSED, _is_our_limit
+from ringscope.events import NodeFailed
 from ringscope.grader.causes import defects
+from ringscope.grader.confirming._limits import remove_limited_runs
+from ringscope.grader.confirming._reports import with_official_points as with_official_points
 from ringscope.grader.confirming.explanation import (
     describe_driver_differences,
     explain_official_runs,
-    is_only_slow,
 )
 from ringscope.grader.confirming.official_runs import (
     _THOROUGH_RUNS,
@@ -46,7 +48,7 @@ from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.programs.submissions import MAKEFILES, Files
 from ringscope.grader.programs.workspace import source_text
-from ringscope.grader.standing import Standing, with_named_branch, with_obstacle
+from ringscope.grader.standing import Standing, _cause_of_error, with_named_branch, with_obstacle
 from ringscope.intake import IntakeError
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
@@ -116,60 +118,6 @@ def confirm(
     return Confirmer(live, scenarios, seeds, explains=explains, jobs=jobs).run(folder)
 
 
-def with_official_points(
-    reports: Sequence[Report], scenarios: Sequence[Scenario], code: object, official: OfficialRuns
-) -> list[Report]:
-    """Return `reports` with the points that the C++ solution `code` got in its `official` runs.
-
-    Official runs use the course's own main program. Each report gets the result for its own seed.
-    The last report also covers any higher seeds, and gets the worst of those results.
-    """
-    later_seeds = [seed for seed in _list_seeds(official) if seed > reports[-1].seed]
-    tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
-    decided = []
-    for report in reports:
-        seeds = [report.seed]
-        if report is reports[-1]:
-            seeds += later_seeds
-        decisive = official.worst_sections(seeds)
-        pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
-        sections = [_choose_section(live, decisive.get(test or "")) for test, live in pairs]
-        report = with_sections(scenarios, report, sections)
-        if not official.failures:
-            own = (scenario for scenario in scenarios if scenario.code is code)
-            report = _without_crashes(report, {run_id(scenario, report.seed) for scenario in own})
-        decided.append(report)
-    return decided
-
-
-def _without_crashes(report: Report, runs: Collection[str]) -> Report:
-    """Drop the crashes of `runs` in the simulator. They do not count if all official runs pass."""
-    errors = [check for check in report.properties if check.kind == "code" and check.owner in runs]
-    crashed = {check.owner for check in errors if not check.passed}
-    return replace(
-        report,
-        properties=[check for check in report.properties if check not in errors],
-        facts=[replace(run, tolerance=None) if run.run in crashed else run for run in report.facts],
-    )
-
-
-def _list_seeds(official: OfficialRuns) -> list[int]:
-    return sorted({seed for runs in official.runs.values() for seed in runs})
-
-
-def _choose_section(live: Section, official: Section | None) -> Section:
-    """Choose between a scenario's results in the simulator and with the course's main program.
-
-    The latter (`official`) count if they differ. Otherwise the simulator's (`live`) are kept,
-    because the user can watch that run in the dashboard.
-    """
-    if official is None:
-        return live
-    live_results = [(check.points, check.passed) for check in live.checks]
-    official_results = [(check.points, check.passed) for check in official.checks]
-    return live if live_results == official_results else official
-
-
 def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | None) -> Files:
     if any(scenario.membership != "NODE" for scenario in scenarios):
         raise _ImpossibleError(
@@ -214,6 +162,10 @@ class Confirmer:
         self._evidence = Evidence(self._code.review)
         losing = {points.name for points in live.scenarios if points.points < points.max}
         losing.add(live.scenario)
+        if _is_our_limit(live.next):
+            self._evidence._live_limit = live.next
+        if live.next and live.next.kind == "stop":
+            losing.clear()  # The points that a stop has cost are no reason for doubt.
         self._doubted = [
             test for test, scenario in self._scenarios.items() if scenario.name in losing
         ]
@@ -238,12 +190,9 @@ class Confirmer:
         yield self._conclude()
 
     def _is_advice_enough(self) -> bool:
-        """Return whether official runs would add nothing. A runaway program would take minutes."""
-        live = self._standing
-        kind = live.next.kind if live.next else None
-        if self._evidence.review.errors or kind == "start":
-            return True
-        return (self._code.has_run_away or kind == "stop") and not is_only_slow(live)
+        """Return whether official runs would add nothing."""
+        cause = self._standing.next
+        return bool(self._evidence.review.errors or (cause and cause.kind == "start"))
 
     def with_obstacle_check(self, report: Report) -> Report:
         """Return the live `report` with the check for any obstacle that `run` has found."""
@@ -269,6 +218,12 @@ class Confirmer:
             if restored is None:
                 return
             yield from self._run_scenarios(program, self._evidence.official)
+            self._evidence._limited, endless = remove_limited_runs(
+                self._evidence.official, self._scenarios, program, self._standing.seed
+            )
+            if endless:  # Further runs would each take until the time limit.
+                self._advise_on_endless_loop(*endless)
+                return
             with suppress(*_MACHINE_ERRORS):  # The verdict is valid without an explanation.
                 if program.has_real_time and self._evidence.official.failures:
                     yield from self._find_repeatable_failure(program)
@@ -278,6 +233,21 @@ class Confirmer:
                     self._standing = explain_official_runs(
                         self._standing, self._scenarios, self._evidence.official, program
                     )
+
+    def _advise_on_endless_loop(self, scenario: Scenario, error: NodeFailed) -> None:
+        """Make the endless loop `error` the advice, in place of a limit of the live runs."""
+        live = self._standing
+        limit = self._evidence._live_limit
+        if limit is None:  # The live advice is about the loop, or about an earlier mistake.
+            return
+        cause = _cause_of_error(error, is_cpp=True)
+        if limit.kind == "crash":
+            self._evidence._live_limit = None
+            self._standing = replace(live, next=cause, scenario=scenario.name)
+        else:
+            # A live run cannot show the loop, because it is stopped earlier.
+            warnings = (*live.warnings, limit)
+            self._standing = replace(live, next=cause, scenario="", warnings=warnings)
 
     def _build(self, program: SeededProgram, restored: Restored) -> Restored | None:
         """Build the submitted files with the course's framework, or else the student's folder.
@@ -359,7 +329,7 @@ class Confirmer:
                 thorough.clear()
             if not official.failures:
                 yield from add_runs(thorough, _THOROUGH_RUNS)
-            if not (official.failures or is_only_slow(self._standing)):
+            if not official.failures:
                 yield from add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
         except _MACHINE_ERRORS:
             if not official.failures:  # Otherwise the verdict is certain already.
@@ -385,7 +355,8 @@ class Confirmer:
     def _describe_differences(self, files: Files, restored: Restored) -> Iterator[str]:
         """Yield notes on why the official runs may differ from those that the student has seen."""
         failed = {failure.scenario for failure in self._evidence.official.failures}
-        if self._doubted and not (failed or self._evidence.review.main_obstacle):
+        is_pass = not (failed or self._evidence.review.main_obstacle or self._evidence._limited)
+        if self._doubted and is_pass:
             yield (
                 f"With Ringscope's driver and seed {self._standing.seed}, "
                 f"{join_words(self._doubted)} {verb(len(self._doubted), 'fails', 'fail')}. The "
@@ -420,11 +391,20 @@ class Confirmer:
     def _conclude(self) -> Confirmed:
         official = self._evidence.official
         confirmation = decide_verdict(self._evidence)
-        standing = with_obstacle(self._standing, self._evidence.review)
+        standing = self._standing
+        limit = self._evidence._live_limit
+        has_obstacle = self._evidence.review.errors or self._evidence.review.main_obstacle
+        if limit and limit == standing.next and (confirmation.state == "passed" or has_obstacle):
+            warnings = (*standing.warnings, limit)
+            standing = replace(standing, next=None, scenario="", warnings=warnings)
+        if official:  # The summary already says why the code cannot be simulated.
+            others = [warning for warning in standing.warnings if warning.id != _REFUSED]
+            standing = replace(standing, warnings=tuple(others))
+        standing = with_obstacle(standing, self._evidence.review)
         standing = replace(standing, confirmation=confirmation)
         if confirmation.state == "unconfirmed" or not official:
             return Confirmed(standing)
-        sections = official.worst_sections(_list_seeds(official))
+        sections = official.worst_sections(official._list_seeds())
         tests = {scenario.name: test for test, scenario in self._scenarios.items()}
         points = []
         for live in standing.scenarios:

@@ -17,9 +17,11 @@ from posixpath import basename
 
 from msgspec.structs import replace
 
-from ringscope.course.campaign import grade_seed
+from ringscope.course._result import _is_missing_run
+from ringscope.course.campaign import _find_refusal, grade_seed
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause
+from ringscope.course.stopped_run import _FLOOD, _is_our_limit
 from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import HOW_TO_ERASE, with_crash_note
@@ -61,6 +63,12 @@ def explain_official_runs(
     name, seed, run = failure
     report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
     known = live.next if live.next and live.next.kind != "build" else None
+    if known and known.id == _FLOOD and run.full_tick is not None:
+        finding = (
+            f"{known.finding} But with the course's driver, the network is full at about tick "
+            f"{run.full_tick} of {name}, and then refuses new messages."
+        )
+        return replace(live, next=replace(known, finding=finding))
     if known and _fail_in_same_scenario(live, official, scenarios) and not is_only_slow(live):
         if report:
             live = _with_crash_report(live, known, report, scenarios[name])
@@ -107,11 +115,11 @@ def _with_new_cause(
 
 
 def is_only_slow(live: Standing) -> bool:
-    """Return whether the defect reported in the grade `live` is merely that the code is slow.
+    """Return whether the grade `live` only reports that Ringscope has stopped or refused a run.
 
-    Only Ringscope has this time limit, so the course may still give full points.
+    Only Ringscope has these limits, so the course may still give full points.
     """
-    return live.next is not None and live.next.id == "too-slow"
+    return _is_our_limit(live.next)
 
 
 def describe_driver_differences(
@@ -255,6 +263,8 @@ def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
     Otherwise the result is None.
     """
     measured = _find_measured_network_cause(failure)
+    if _find_refusal(scenario):
+        return measured
     counted = find_full_network(RunInputs.of(scenario, failure.seed))
     if counted is None:
         return measured
@@ -278,6 +288,8 @@ def _find_measured_network_cause(failure: FailedRun) -> Cause | None:
 def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:
     for seed in range(first_seed, first_seed + _LIVE_SEEDS):
         report = grade_seed([scenario], seed)
+        if any(map(_is_missing_run, report.properties)):
+            return None
         if verdict_of([report]) == "failed":
             standing = standing_in([scenario], report)
             return None if is_only_slow(standing) else with_named_branch(standing, [scenario])

@@ -64,7 +64,8 @@ def decide_grading(
         worst = worst_of([_restrict_report(tests, scenarios, report) for report in reports])
         standing = standing_in(tests, worst)
         if needs_confirmation(tests[0]):
-            from ringscope.grader.confirming.confirm import Confirmer, with_official_points
+            from ringscope.grader.confirming._reports import as_undecided, with_official_points
+            from ringscope.grader.confirming.confirm import Confirmer
 
             seeds = [report.seed for report in reports]
             official = None
@@ -75,6 +76,8 @@ def decide_grading(
             decided = [confirmer.with_obstacle_check(report) for report in decided]
             if official is not None:
                 decided = with_official_points(decided, scenarios, code, official)
+            elif standing.confirmation and standing.confirmation.limit:
+                decided = [as_undecided(report, scenarios, code) for report in decided]
         standings.append(standing)
     return DecidedGrading(decided, standings)
 

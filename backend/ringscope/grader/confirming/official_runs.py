@@ -51,6 +51,10 @@ class OfficialRuns:
     def __len__(self) -> int:
         return sum(map(len, self.runs.values()))
 
+    def _remove(self, scenario: str, seed: int) -> None:
+        """Remove a run that has no result."""
+        del self.runs[scenario][seed]
+
     @property
     def failures(self) -> list[FailedRun]:
         """The runs that have lost points, in the order of scenarios and seeds."""
@@ -60,6 +64,9 @@ class OfficialRuns:
             for seed, run in by_seed.items()
             if not has_passed(run.section)
         ]
+
+    def _list_seeds(self) -> list[int]:
+        return sorted({seed for runs in self.runs.values() for seed in runs})
 
     def is_unreliable(self, scenario: str) -> bool:
         """Return whether a scenario passes with some seeds and fails with others."""

@@ -6,6 +6,8 @@ from typing import Literal
 import msgspec
 
 ConfirmationState = Literal["pending", "passed", "failed", "unconfirmed"]
+#: The resources of an official run that the sandbox limits, although the course does not.
+SandboxLimit = Literal["time", "output", "memory"]
 
 
 class Confirmation(msgspec.Struct, frozen=True):
@@ -21,6 +23,8 @@ class Confirmation(msgspec.Struct, frozen=True):
         notes: Further hints, for example that the student has changed a scenario file.
         live_runs_decide: Whether the live runs give the verdict. They do if the state is
             "unconfirmed" only because there were no official runs.
+        limit: The limit of the sandbox that has prevented the official runs, if any. The result is
+            then "Not decided", whatever the live runs show.
     """
 
     state: ConfirmationState
@@ -29,3 +33,4 @@ class Confirmation(msgspec.Struct, frozen=True):
     total: int = 0
     notes: Sequence[str] = ()
     live_runs_decide: bool = False
+    limit: SandboxLimit | None = None

@@ -2,7 +2,8 @@
 
 1. A proven obstacle to submission fails.
 2. An official run that loses points fails.
-3. A suspected obstacle, or a save during the grading, gives "Not confirmed", which is no pass.
+3. A suspected obstacle, a save during the grading, or an official run that has reached a limit of
+   the sandbox gives "Not confirmed", which is no pass.
 4. If official runs are impossible, the live runs decide, and the verdict says so.
 5. Otherwise the solution has passed.
 """
@@ -10,6 +11,9 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from ringscope.course.report import Cause
+from ringscope.course.stopped_run import _REFUSED
+from ringscope.grader.confirming._limits import LimitedRun
 from ringscope.grader.confirming.official_runs import OfficialRuns
 from ringscope.grader.confirming.result import Confirmation, ConfirmationState
 from ringscope.nodes.cpp.review import Review
@@ -26,6 +30,8 @@ class Evidence:
         why_not_run: Why official runs were impossible, or "".
         notes: Hints for the student, which do not affect the verdict.
         _was_saved: Whether the student has changed the folder between the live and official runs.
+        _live_limit: Why Ringscope has stopped or refused a live run, or None if it has not.
+        _limited: The official run that has reached a limit of the sandbox, if any.
     """
 
     review: Review
@@ -33,6 +39,8 @@ class Evidence:
     why_not_run: str = ""
     notes: Sequence[str] = ()
     _was_saved: bool = False
+    _live_limit: Cause | None = None
+    _limited: LimitedRun | None = None
 
 
 def decide_verdict(evidence: Evidence) -> Confirmation:
@@ -40,8 +48,26 @@ def decide_verdict(evidence: Evidence) -> Confirmation:
     state, summary = _decide(evidence)
     count = len(evidence.official)
     is_in_doubt = evidence._was_saved or evidence.review.main_obstacle is not None
-    live_runs_decide = state == "unconfirmed" and not is_in_doubt
-    return Confirmation(state, summary, count, count, evidence.notes, live_runs_decide)
+    limit = evidence._limited.limit if evidence._limited and state == "unconfirmed" else None
+    live_runs_decide = state == "unconfirmed" and not (is_in_doubt or limit)
+    if evidence._live_limit and (count or limit):
+        summary = f"{_describe_missing_live_run(evidence._live_limit)} {summary}"
+    return Confirmation(state, summary, count, count, evidence.notes, live_runs_decide, limit)
+
+
+def _describe_missing_live_run(cause: Cause) -> str:
+    if cause.id == _REFUSED:
+        return f"There is no live run, because Ringscope cannot simulate this code. {cause.finding}"
+    reason = "a call did not return in time" if cause.kind == "crash" else cause.title.lower()
+    return f"There is no complete live run, because {reason}."
+
+
+def _describe_limit(run: LimitedRun) -> str:
+    return (
+        f"With the course's driver, {run.scenario} has reached Ringscope's limit on {run.limit}, "
+        "which the course does not have. To grade with a higher limit, run `ringscope "
+        f"grade-program` on the folder, with the option --{run.limit}."
+    )
 
 
 def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
@@ -55,6 +81,8 @@ def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
         return "failed", f"With the course's driver, {official.describe_failures()}."
     if evidence._was_saved:
         return "unconfirmed", _SAVED_MESSAGE
+    if evidence._limited:
+        return "unconfirmed", _describe_limit(evidence._limited)
     if obstacle:
         return "unconfirmed", "The course may give fewer points than your folder earns here."
     if evidence.why_not_run:

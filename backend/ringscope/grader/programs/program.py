@@ -212,6 +212,7 @@ class ProgramRun(NamedTuple):
         crashed: Whether it ended by a signal or an exit code above 128, as in the course's tester.
         last_tick: The last tick in the log, or -1 if there is none.
         ended_well: Whether the program exited by itself with code 0.
+        full_tick: If points were lost, the tick in which the course's network became full, if any.
     """
 
     ended: str
@@ -223,6 +224,7 @@ class ProgramRun(NamedTuple):
     crashed: bool = False
     last_tick: int = -1
     ended_well: bool = False
+    full_tick: int | None = None
 
 
 def run_scenario(
@@ -248,6 +250,7 @@ def run_scenario(
     outcome = run([*_QUIET, *command], sandbox, limits, printed)
     output = last_lines(printed)
     printed.unlink(missing_ok=True)
+    full_tick = None
     with log_of(sandbox) as log:
         digest = hashlib.file_digest(log, "sha256").hexdigest()
         size = log.tell()
@@ -272,7 +275,10 @@ def run_scenario(
         else:
             section = test.grade(log)
             if section.total < section.max and test.own is None:
-                section = _with_full_network(section, test, sandbox)
+                with log_of(sandbox, "msgcount.log") as counts:
+                    full_tick = find_full_tick(counts)
+    if full_tick is not None:
+        section = _with_full_network(section, test, sandbox, full_tick)
     return ProgramRun(
         ended=ended,
         stopped=bool(stopped),
@@ -283,14 +289,13 @@ def run_scenario(
         crashed=crashed,
         last_tick=tick,
         ended_well=not (stopped or outcome.code),
+        full_tick=full_tick,
     )
 
 
-def _with_full_network(section: Section, test: ProgramTest, sandbox: Path) -> Section:
-    with log_of(sandbox, "msgcount.log") as counts:
-        full_tick = find_full_tick(counts)
-    if full_tick is None:
-        return section
+def _with_full_network(
+    section: Section, test: ProgramTest, sandbox: Path, full_tick: int
+) -> Section:
     with log_of(sandbox) as log:
         text = log.read()
     later = (line.start() for line in _TICK.finditer(text) if int(line[1]) >= full_tick)

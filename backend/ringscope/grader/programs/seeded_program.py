@@ -26,7 +26,7 @@ from ringscope.grader.programs.machine_failures import (
     find_machine_problem,
 )
 from ringscope.grader.programs.object_cache import ObjectCache
-from ringscope.grader.programs.program import Build, ProgramRun, build, run_scenario
+from ringscope.grader.programs.program import Build, ProgramRun, build, describe_exit, run_scenario
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import (
     CommandResult,
@@ -53,6 +53,8 @@ _SECONDS_PER_RUN = 2.0
 #: The course's network clears 29 MB of counters. With huge pages, this causes few page faults,
 #: which saves a quarter of a typical run of MP1. Other C libraries ignore the variable.
 _HUGE_PAGES = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1"
+#: The exit code with which `_failed_allocation.cpp` ends a program.
+_NO_MEMORY_CODE = 113
 
 
 class SeededProgram:
@@ -128,17 +130,20 @@ class SeededProgram:
         """Run the (scenario name, seed) pairs in `wanted` in parallel, and yield results in order.
 
         The remaining runs are skipped once some run has lost points and the time budget is used up.
-        None is yielded for each skipped run.
+        They are also skipped after the sandbox has stopped a run, which takes very long. None is
+        yielded for each skipped run.
         """
         has_failed = False
+        was_stopped = False
         seconds_left = _SECONDS_PER_RUN * len(wanted)
 
         def run_if_useful(name_and_seed: tuple[str, int]) -> ProgramRun | None:
-            nonlocal has_failed, seconds_left
-            if has_failed and seconds_left < 0:
+            nonlocal has_failed, was_stopped, seconds_left
+            if was_stopped or (has_failed and seconds_left < 0):
                 return None
             result = self.run(*name_and_seed)
             has_failed |= result.section.total < result.section.max
+            was_stopped |= result.stopped
             seconds_left -= result.seconds
             return result
 
@@ -146,11 +151,23 @@ class SeededProgram:
 
     def run(self, name: str, seed: int) -> ProgramRun:
         """Run one of the course's scenarios with the built program, and grade its log."""
+        return self._run(name, seed, [])
+
+    def lacks_memory(self, name: str, seed: int) -> bool:
+        """Repeat a run that has crashed, and return whether it reaches the limit on memory."""
+        source = Path(__file__).with_name("_failed_allocation.cpp")
+        flags = ["-std=c++11", "-fPIC", "-shared", f"-DRINGSCOPE_EXIT_CODE={_NO_MEMORY_CODE}"]
+        library = self._share_compiled([source], flags, "failed_allocation.so")
+        run = self._run(name, seed, [f"LD_PRELOAD={library}"])
+        return run.ended == describe_exit(_NO_MEMORY_CODE)
+
+    def _run(self, name: str, seed: int, variables: Sequence[str]) -> ProgramRun:
         sandbox = self._base / f"{name}-{seed}"
         built = self._base / "build" / "work"
         test = self._test(name)
         # Huge pages also round up the heap, which could hide a crash that the course punishes.
-        variables = [] if test.punishes_crash else [_HUGE_PAGES]
+        if not test.punishes_crash:
+            variables = [*variables, _HUGE_PAGES]
         try:
             run = partial(self._run_command, seed=seed, variables=variables)
             return run_scenario(test, built, sandbox, run, _OPTIONS.limits)
@@ -198,17 +215,24 @@ class SeededProgram:
 
     def _share_clock(self) -> Path:
         """Compile `driver/clock.cpp`, and return the path of its object file inside the sandbox."""
-        source = DRIVER / "clock.cpp"
-        texts = [file.read_bytes() for file in (source, DRIVER / "system.h")]
         flags = ["-std=c++11", "-fPIC", *(["-DRINGSCOPE_REAL_TIME"] if self.has_real_time else [])]
-        command = [*self._compiler.command, *flags, "-c", str(source)]
-        job = Job(cache.entry(self._compiler, texts, flags) / "clock.o", command)
+        sources = DRIVER / "clock.cpp", DRIVER / "system.h"
+        return self._share_compiled(sources, [*flags, "-c"], "clock.o")
+
+    def _share_compiled(self, sources: Sequence[Path], flags: Sequence[str], name: str) -> Path:
+        """Compile the first of `sources` into the file `name`, and return its path in the sandbox.
+
+        The other `sources` are the headers that the first one includes.
+        """
+        texts = [source.read_bytes() for source in sources]
+        command = [*self._compiler.command, *flags, str(sources[0])]
+        job = Job(cache.entry(self._compiler, texts, flags) / name, command)
         try:
             run_jobs([job], self._base)
         except CompilerError:
-            raise GraderError("the compiler cannot build Ringscope's file clock.cpp") from None
-        folder = self._base / f"clock-{len(self._clocks)}"
-        folder.mkdir()
+            file = sources[0].name
+            raise GraderError(f"the compiler cannot build Ringscope's file {file}") from None
+        folder = Path(tempfile.mkdtemp(prefix="compiled-", dir=self._base))
         folder.chmod(0o755)
         Path(shutil.copy(job.made, folder)).chmod(0o444)
         return self._sandboxes.share(folder) / job.made.name

@@ -118,6 +118,10 @@ class CppHost(CourseHost[CppPeer]):
         if self._options & wire.WITHOUT_MP1:
             code.check_takes_members()
 
+    def _remove_limits(self) -> None:
+        """Before the first tick, lift the limits of the run. A call still has to return in time."""
+        self._scale = 0
+
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> CppPeer:
         return CppPeer(self, peer)
 

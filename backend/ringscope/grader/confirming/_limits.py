@@ -1,0 +1,106 @@
+"""Tell a program that crashes or never ends from one that only exceeds a limit of our sandbox.
+
+The course's script has no limits on time, output or memory. So an official run that the sandbox
+has stopped is a failure only if there is evidence that it would never have ended:
+
+- A live run shows a call that does not return.
+- Or the official run has used up its time, although the live run needs only a small part of it.
+
+A crash is a failure unless the limit on memory has caused it.
+"""
+
+from collections.abc import Mapping
+from contextlib import closing
+from time import monotonic
+from typing import NamedTuple, cast
+
+from ringscope.events import NodeFailed
+from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns
+from ringscope.grader.confirming.result import SandboxLimit
+from ringscope.grader.programs.seeded_program import SeededProgram
+from ringscope.scenario import Scenario
+from ringscope.simulation.hosts.cpp_host import CppHost
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.play import deferred_gc
+
+#: How long a live run without limits may look for an endless loop, in seconds.
+_SEARCH_SECONDS = 15.0
+
+
+class LimitedRun(NamedTuple):
+    """An official run that has no result, because it has reached a `limit` of the sandbox."""
+
+    scenario: str
+    limit: SandboxLimit
+
+
+class LimitFindings(NamedTuple):
+    """What `remove_limited_runs` has found.
+
+    Attributes:
+        limited: The first run that was removed, or None if all failures count.
+        endless: The scenario and the live error that show an endless loop, or None.
+    """
+
+    limited: LimitedRun | None = None
+    endless: tuple[Scenario, NodeFailed] | None = None
+
+
+def remove_limited_runs(
+    official: OfficialRuns, scenarios: Mapping[str, Scenario], program: SeededProgram, seed: int
+) -> LimitFindings:
+    """Remove the failures from `official` for which only a limit of the sandbox is to blame.
+
+    `seed` is that of the live runs.
+    """
+    findings = LimitFindings()
+    for limit, failures in _group_by_limit(official, program):
+        scenario = scenarios[failures[0].scenario]
+        can_run_live = not (scenario.code and scenario.code._find_refusal())
+        inputs = RunInputs.of(scenario, seed)
+        error = _find_live_error(inputs, has_limits=True) if can_run_live else None
+        is_quick_live = can_run_live and not (error and error.limit)
+        if error and error.limit:
+            error = _find_live_error(inputs, has_limits=False)
+        if error and error.is_endless:
+            findings = findings._replace(endless=findings.endless or (scenario, error))
+            continue
+        # Code with the real clock may sleep in an official run, but never in a live run.
+        if limit == "time" and is_quick_live and not program.has_real_time:
+            continue
+        for name, failed_seed, _ in failures:
+            official._remove(name, failed_seed)
+        findings = findings._replace(limited=findings.limited or LimitedRun(scenario.name, limit))
+    return findings
+
+
+def _group_by_limit(
+    official: OfficialRuns, program: SeededProgram
+) -> list[tuple[SandboxLimit, list[FailedRun]]]:
+    """Return the failed runs that have reached a limit, in groups that have one likely cause."""
+    stopped: dict[tuple[SandboxLimit, str], list[FailedRun]] = {}
+    aborted = []
+    for failure in official.failures:
+        if failure.run.stopped:
+            limit: SandboxLimit = "output" if failure.run.ended == "stopped: output" else "time"
+            stopped.setdefault((limit, failure.scenario), []).append(failure)
+        elif not failure.run.ended_well:
+            aborted.append(failure)
+    groups = [(limit, failures) for (limit, _), failures in stopped.items()]
+    # One crash is enough for the verdict, so repeating the others would only cost time.
+    if aborted and program.lacks_memory(aborted[0].scenario, aborted[0].seed):
+        groups.append(("memory", aborted))
+    return groups
+
+
+def _find_live_error(inputs: RunInputs, *, has_limits: bool) -> NodeFailed | None:
+    """Return the first error of a live run. Without limits, only the run's start may be checked."""
+    deadline = monotonic() + _SEARCH_SECONDS
+    with deferred_gc(), closing(inputs.cluster()) as cluster:
+        if not has_limits:
+            cast(CppHost, cluster.hosting)._remove_limits()
+        while not cluster.finished and (has_limits or monotonic() < deadline):
+            for event in cluster.step():
+                if isinstance(event, NodeFailed):
+                    return event
+    return None
