@@ -1578,7 +1578,8 @@ export interface Section {
  *         cannot be repeated.
  *     cause: Why the run has this outcome. It is null in a grade that an older release stored.
  *     inapplicable: The names of the guarantees that do not apply, because the faults have removed
- *         what they assume. It is null in a grade that an older release stored.
+ *         what they assume, or a limit has stopped C++. It is null in a grade that an older
+ *         release stored.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1646,6 +1647,7 @@ export interface ToleranceReport {
  *     source: How to refer to the code in messages, such as `my-mp2/`.
  *     tests: The names of the course's scenarios that grade the node.
  *     line: The line of this file that caused `error`, if known.
+ *     refusal: Why Ringscope cannot simulate this C++, or "". The course's driver still grades it.
  */
 export interface ServedFile {
   file: string;
@@ -1656,6 +1658,7 @@ export interface ServedFile {
   source: string;
   tests: readonly string[];
   line: number | null;
+  refusal: string;
 }
 
 /**
@@ -3926,6 +3929,8 @@ export interface Cause {
  *     notes: Further hints, for example that the student has changed a scenario file.
  *     live_runs_decide: Whether the live runs give the verdict. They do if the state is
  *         "unconfirmed" only because there were no official runs.
+ *     limit: The limit of the sandbox that has prevented the official runs, if any. The result is
+ *         then "Not decided", whatever the live runs show.
  */
 export interface Confirmation {
   state: "failed" | "passed" | "pending" | "unconfirmed";
@@ -3934,6 +3939,7 @@ export interface Confirmation {
   total: number;
   notes: readonly string[];
   live_runs_decide: boolean;
+  limit: "memory" | "output" | "time" | null;
 }
 
 /**

@@ -18,6 +18,7 @@ from tests.cpp.test_confirmation import (
     mp1_with_framework,
     store_with_framework,
 )
+from tests.cpp.test_our_limits import CHATTY, IS_LIVE, store_that, with_other_interface
 
 from ringscope.benchmarks.browser import ask
 from ringscope.cli import main
@@ -125,3 +126,19 @@ def test_course_page_passes_what_the_shell_passes(open_page, tmp_path, change, p
         heading = page.get_by_role("heading", level=1)
         expect(heading).to_contain_text(points)
         assert heading.get_attribute("data-outcome") == "passed"
+
+
+@pytest.mark.parametrize("is_refused", [False, True], ids=["stopped", "refused"])
+def test_page_shows_the_official_points_of_code_without_a_live_run(
+    open_page: Callable[..., Page], tmp_path: Path, is_refused: bool
+) -> None:
+    folder = store_that(tmp_path / "mine", f"if ({IS_LIVE}) {CHATTY}")
+    if is_refused:
+        with_other_interface(folder)
+    with serving(tmp_path / "instance", str(folder)) as address:
+        page = open_page()
+        page.goto(f"{address}/course")
+        expect(page.locator("h1")).to_have_attribute("data-outcome", "passed")
+        expect(page.locator("[data-confirmation]")).to_contain_text("live run, because")
+        expect(page.locator("[data-points-of=read]")).to_contain_text("40/40")
+        expect(page.locator("[data-check]")).to_have_count(0)

@@ -37,7 +37,9 @@
   const served = $derived(nodeName ? servedFiles.ofNode(nodeName) : undefined);
   /** The name of the node's source, as its runs report it. */
   let source: string | undefined = $state();
-  const isCpp = $derived(!!node && writtenInCpp[node]);
+  /** Whether the node is C++ that Ringscope cannot simulate. Only the course's driver grades it. */
+  const hasNoRuns = $derived(served?.node === node && !!served?.refusal);
+  const isCpp = $derived(!!node && (writtenInCpp[node] || hasNoRuns));
   const file = $derived(nodeName && (served?.source || source || served?.file || nodeName));
   const tested = $derived(node ? subjects[node] : undefined);
   const subject = $derived(tested?.kind === "example" ? `The example ${file}` : (file ?? "The built-in store"));
@@ -59,7 +61,7 @@
   onDestroy(() => (hasLeft = true));
 
   const done = $derived(scenarios.filter(({ name }) => name in grades).length);
-  const isDone = $derived(done > 0 && done === scenarios.length);
+  const isDone = $derived(hasNoRuns || (done > 0 && done === scenarios.length));
   const sum = (assignment: Assignment, part: "won" | "max") =>
     scenariosOf(assignment).reduce((sum, { name }) => sum + (scoreOf(grades[name] ?? null)?.[part] ?? 0), 0);
   const pointsPerAssignment = (part: "won" | "max") =>
@@ -74,16 +76,26 @@
     if (!isDone) return null;
     if (isCpp && confirmation === "pending") return "undecided";
     if (confirmation === "passed" || confirmation === "failed") return confirmation;
+    if (standing?.confirmation?.limit) return "undecided";
     const outcomes = verdicts.map((verdict) => verdict?.outcome);
     if (outcomes.includes("failed")) return "failed";
     if (isCpp && !standing?.confirmation?.live_runs_decide) return "undecided";
-    return outcomes.every((outcome) => outcome === "passed") ? "passed" : "undecided";
+    return !hasNoRuns && outcomes.every((outcome) => outcome === "passed") ? "passed" : "undecided";
   });
+  /** Whether the official runs have decided, and some live run is missing. Its checks would then only mislead. */
+  const showsOfficialPoints = $derived(
+    (confirmation === "passed" || confirmation === "failed") &&
+      !!standing!.confirmation!.done &&
+      (hasNoRuns || verdicts.some((verdict) => verdict?.check?.kind === "code" && verdict.check.passed === null)),
+  );
   const missesHarm = $derived(outcome === "passed" && verdicts.some((verdict) => verdict?.cause === "missed-harm"));
 
   function describePoints(): string {
     const earned = `${subject} earns ${pointsPerAssignment("won")} of ${pointsPerAssignment("max")} points`;
     if (!isCpp) return earned;
+    const isIncomplete = hasNoRuns || standing?.confirmation?.limit || standing?.next?.kind === "stop";
+    if (isIncomplete && (confirmation === "pending" || confirmation === "unconfirmed"))
+      return `${subject} has no points yet`;
     if (confirmation === "pending") return `${earned} (provisional)`;
     if (confirmation === "unconfirmed") return `${earned} (not confirmed)`;
     if (confirmation === "failed" && !standing!.confirmation!.done) return `${subject} does not build in the course`;
@@ -116,6 +128,7 @@
   /** Run and grade each scenario. These are ordinary runs, so rows can link to them and guests may start them. */
   async function gradeAll() {
     problem = null;
+    if (hasNoRuns) return;
     try {
       if (node) texts = new Map((await readCourseOf(node)).map(({ name, text }) => [name, text]));
       else
@@ -157,14 +170,16 @@
         {describePoints()}{#if missesHarm}, but the tests miss a problem{/if}
       {/if}
     </h1>
-    <p class="quiet">
-      {node
-        ? `Every peer runs ${tested?.text ?? "this node"} in the course's scenarios`
-        : "The built-in store runs each of the seven scenarios"}, and the course's own rules grade its log. Click a row
-      to open its run. If the check failed, the run also shows why.
-      {#if isCpp}These runs use Ringscope's main program and only one seed. Your final points come from runs with the
-        course's own main program.{/if}
-    </p>
+    {#if !hasNoRuns && !showsOfficialPoints}
+      <p class="quiet">
+        {node
+          ? `Every peer runs ${tested?.text ?? "this node"} in the course's scenarios`
+          : "The built-in store runs each of the seven scenarios"}, and the course's own rules grade its log. Click a
+        row to open its run. If the check failed, the run also shows why.
+        {#if isCpp}These runs use Ringscope's main program and only one seed. Your final points come from runs with the
+          course's own main program.{/if}
+      </p>
+    {/if}
     {#if uploaded.length}
       <p class="notice">
         This is not the course's grade, because an upload has replaced the course's version of {joinWords(uploaded)}.
@@ -188,7 +203,21 @@
   {/if}
   {#if node && isDone && !refusal}<NextStep {node} withPoints={false} />{/if}
   <div class="assignments">
-    {#each refusal ? [] : assignments as assignment (assignment)}
+    {#if showsOfficialPoints}
+      <section class="box" aria-label="Official points">
+        <h2>With the course's driver</h2>
+        {#each standing!.scenarios as { name, points, max } (name)}
+          <div class="scenario small" data-points-of={name}>
+            <h3 class="small">
+              {name}
+              {#if grades[name]}<a {...link(runRoute(grades[name].run))}>Open the live run</a>{/if}
+            </h3>
+            <span><strong>{points}</strong><span class="quiet">/{max}</span></span>
+          </div>
+        {/each}
+      </section>
+    {/if}
+    {#each refusal || showsOfficialPoints ? [] : assignments as assignment (assignment)}
       <section class="box" aria-label={ASSIGNMENTS[assignment]}>
         <h2 class="apart">
           {ASSIGNMENTS[assignment]}

@@ -14,7 +14,7 @@
    * It also shows the banners with the node's warnings and current grade.
    */
   import { onDestroy, untrack } from "svelte";
-  import { router } from "../routing/router.svelte";
+  import { link, router } from "../routing/router.svelte";
   import { IS_LOCALHOST, IS_SITE } from "../routing/routes";
   import { ApiError, renewRun } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
@@ -85,7 +85,12 @@
 
 <NodeWarnings {run} />
 {#if gradedNode}<NextStep node={gradedNode} />{/if}
-{#if refusal}
+{#if newerFile?.refusal}
+  <p class="banner" role="alert">
+    <span><strong>Ringscope cannot simulate the new version of {newerFile.file}.</strong> {newerFile.refusal}</span>
+    <a {...link({ name: "course", node: newerFile.node! })}>Grade it with the course's driver</a>
+  </p>
+{:else if refusal}
   <p class="banner" role="alert"><strong>This scenario cannot be run again.</strong> {refusal}</p>
 {:else if newerFile && !isBusy}
   <p class="banner">

@@ -11,6 +11,7 @@
   import { ApiError, startRun, stepRun } from "../run/api";
   import { standings, sumOf } from "../run/standings.svelte";
   import { showToast } from "../ui/toasts.svelte";
+  import type { Standing } from "../wire";
 
   /** `node` is the node's reference, as in a `NODE:` line. Turn off `withPoints` if the page already shows them. */
   let { node, withPoints = true }: { node: string; withPoints?: boolean } = $props();
@@ -22,6 +23,9 @@
   const confirmation = $derived(grade?.confirmation);
   const verdict = $derived(VERDICTS[confirmation?.state ?? ""] ?? "Not confirmed");
   const isPending = $derived(confirmation?.state === "pending");
+  /** Whether one of Ringscope's limits has stopped C++, and no official run shows that the code has to change. */
+  const isOurLimit = $derived(next?.kind === "stop" && !!confirmation && confirmation.state !== "failed");
+  const label = $derived(next?.kind === "start" ? "First step" : isOurLimit ? "No complete live run" : "Fix next");
   const failure = $derived(standings.failure);
   // In a small window, the details would take the height that the ring and the checks need.
   const isSmallWindow = new MediaQuery("(max-height: 44rem), (max-height: 48rem) and (max-width: 68rem)");
@@ -34,6 +38,13 @@
   const notes = $derived(isStale || !isOpen ? [] : (confirmation?.notes ?? []));
 
   $effect(() => standings.follow(node));
+
+  function describePoints(standing: Standing): string {
+    if (isOurLimit) return "no points yet";
+    const points = `${sumOf(standing, "points")} of ${sumOf(standing, "max")} points`;
+    if (confirmation?.done && next?.kind === "stop") return points;
+    return points + (CAVEATS[next?.kind ?? ""] ?? (isPending ? " (provisional)" : ""));
+  }
 
   /** Start the scenario that shows the next problem, and open the run at the tick and peer of that problem. */
   async function showProblem() {
@@ -79,12 +90,11 @@
           {...link({ name: "course", node })}
           title={grade.scenarios.map(({ name, points, max }) => `${name} ${points}/${max}`).join(", ")}
         >
-          All course tests: {sumOf(grade, "points")} of {sumOf(grade, "max")} points{CAVEATS[next?.kind ?? ""] ??
-            (isPending ? " (provisional)" : "")}
+          All course tests: {describePoints(grade)}
         </a>
       {/if}
       {#if next}
-        <strong>{next.kind === "start" ? "First step" : "Fix next"}: {next.title}</strong>
+        <strong>{label}: {next.title}</strong>
         {#if next.place}
           <code>{next.place}</code>
         {:else if next.function}

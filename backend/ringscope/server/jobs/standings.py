@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from ringscope.course._subject import describe_subjects
 from ringscope.grader import Standing, is_for_the_course, standing_of
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import find_node
 from ringscope.phrasing import escape_unprintable
 from ringscope.scenario import ScenarioError
@@ -48,6 +49,8 @@ class Standings:
         self._reported_versions: dict[str, str] = {}
         # For each file, a reported grade that the course's driver has not confirmed yet.
         self._provisional: dict[str, Standing] = {}
+        # By reference, the grades of C++ whose live runs have exceeded the server's time limit.
+        self._timed_out: dict[str, Standing] = {}
 
     def of(self, node: str, *, trusted: bool = True) -> Standing:
         """Return the current grade of a node, which is named as in the `NODE` setting.
@@ -66,10 +69,24 @@ class Standings:
                 f"{code.name} is not a solution to one of the course's assignments",
                 "unknown-scenario",
             )
-        live = self._checks.result(grade_node(code.reference, membership), code, trusted=trusted)
+        live = self._grade_live(code, membership, trusted=trusted)
         if not live.confirmation:
             return live
         return self._confirmations.follow(code, membership, live, trusted=trusted)
+
+    def _grade_live(self, code: NodeCode, membership: str | None, *, trusted: bool) -> Standing:
+        """Return the grade from live runs. C++ that is too slow for them gets no points yet."""
+        if code.reference not in self._timed_out:
+            try:
+                task = grade_node(code.reference, membership)
+                return self._checks.result(task, code, trusted=trusted)
+            except ProblemError as error:
+                is_timeout = error.problem.type.endswith(":too-large")
+                if not (is_timeout and code.language == "C++" and membership is None):
+                    raise
+                reason = error.problem.detail
+                self._timed_out[code.reference] = Standing._without_runs(code, reason)
+        return self._timed_out[code.reference]
 
     def tell(self, say: Callable[[str], object]) -> None:
         """Call `say` with the grade of each node whose code has changed since the last call.

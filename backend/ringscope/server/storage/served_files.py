@@ -97,6 +97,8 @@ class ServedFiles:
         self._linked_folders: dict[str, SavedFolder] = {}
         # For each file that failed with a system error, the time of the next attempt.
         self._retries: dict[Path, float] = {}
+        # By reference, why Ringscope cannot simulate a version of a C++ solution.
+        self._refusals: dict[str, str] = {}
         self._lock = RLock()
         self._is_building = False
         _check_names(offer.files)
@@ -347,8 +349,9 @@ class ServedFiles:
         version = reference_of(name, last.text) if last else ""
         named = last if node and path in self._offer.files else None
         source = named.capabilities.words.source if named else ""
+        refusal = self._refusals.get(node or "", "")
         self._files[path] = ServedFile(
-            path.name, name, node, version, error, source, _tests(named), line
+            path.name, name, node, version, error, source, _tests(named), line, refusal
         )
 
     def _load_node(self, path: Path) -> Scenario:
@@ -365,7 +368,10 @@ class ServedFiles:
         try:
             if is_solution(path):
                 self.before_build()
-            code.prepare()
+            if refusal := code._find_refusal():
+                self._refusals[code.reference] = refusal
+            else:
+                code.prepare()
         finally:
             self._is_building = False
         self.keep(code)

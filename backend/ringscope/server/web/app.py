@@ -306,7 +306,8 @@ def _start_shipped_scenario(server: "Services", name: str) -> str:
 def _start_first_file(server: "Services", files: Sequence[Path]) -> str:
     """Start a run of the first scenario in `files`, and return the run's URL path.
 
-    If there is no scenario, the first node is run. Exits if one of the files has an error.
+    If there is no scenario, the first node is run. For C++ that Ringscope cannot simulate, the path
+    is that of its grade. Exits if one of the files has an error.
     """
     from ringscope.server.problems import ProblemError
     from ringscope.server.storage.stored_run import new_run
@@ -314,7 +315,10 @@ def _start_first_file(server: "Services", files: Sequence[Path]) -> str:
     for file in server.files.all().files:
         if file.error and file.file in {path.name for path in files}:
             _exit(file.error)
-    scenario = server.files.scenarios[min(files, key=is_node_file)]
+    first = min(files, key=is_node_file)
+    scenario = server.files.scenarios[first]
+    if is_node_file(first) and scenario.code and scenario.code._find_refusal():
+        return "/course"
     try:
         inputs = server.library.run_inputs(scenario.text, scenario.name)
         return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}?play"

@@ -49,6 +49,7 @@ class ServedFile(msgspec.Struct, frozen=True):
         source: How to refer to the code in messages, such as `my-mp2/`.
         tests: The names of the course's scenarios that grade the node.
         line: The line of this file that caused `error`, if known.
+        refusal: Why Ringscope cannot simulate this C++, or "". The course's driver still grades it.
     """
 
     file: str
@@ -59,6 +60,7 @@ class ServedFile(msgspec.Struct, frozen=True):
     source: str = ""
     tests: Sequence[str] = ()
     line: int | None = None
+    refusal: str = ""
 
 
 class ServedFileList(msgspec.Struct, frozen=True):
