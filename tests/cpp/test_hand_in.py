@@ -4,6 +4,7 @@ Our own small framework takes the place of the course's template.
 """
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -22,7 +23,7 @@ from cpp import mutants
 from cpp.mutation_operators import is_submitted
 from ringscope.nodes.cpp import editions, hand_in
 from ringscope.nodes.cpp.pieces import Piece
-from ringscope.nodes.cpp.restoring import restore_framework
+from ringscope.nodes.cpp.restoring import Restored, restore_framework
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.server.web.factory import Config
 
@@ -36,6 +37,36 @@ void Net::send() {
   size = 4;
 }
 void Net::resize(long nwe, char *why) { int old = size, count; this->count = count = nwe - old; }
+"""
+#: This header has the constructs that editors and `clang-tidy` like to rewrite.
+SPELLED = """#ifndef _EMULNET_H_
+#define _EMULNET_H_
+#include <stdio.h>
+#define WRONG -1
+typedef struct Letter { int bytes; } Letter;
+class Post {
+public:
+  Post(int rate);
+  virtual ~Post() {}
+  void note(Letter *, Letter *);
+  int each(Letter *first, int (*visit)(void *, int), bool again);
+  int total();
+};
+Post::Post(int rate) { price = rate; this->rate = rate; }
+void Post::copy(Post &other, string title) {
+  int from, to;
+  int spare;
+  map<string, string>::iterator it = boxes.begin();
+  Letter *letter = new Letter();
+  this->price = other.price;
+  for (from = 0; from < 3; from++) { sent++; }
+  if (0 == strcmp(name, other.name) && (sent > from)) { to = sent; lost = to; }
+  if (sent > (int)(price * 2)) mail(it, title);
+  memcpy(letter + 1, (short *)bag, 2);
+  delete(letter);
+  return;
+}
+#endif
 """
 IN_NODE = "MP1Node.cpp", "const int TREMOVE"
 IN_HEADER = "stdincludes.h", "using namespace"
@@ -108,6 +139,107 @@ def test_edit_of_the_framework_is_ignored_undone_or_remains(publish, old, new, r
     assert (bool(undone), bool(remaining)) == (result == "undone", result == "remains")
     if undone:
         assert "".join(sources.modules["EmulNet.h"].split()) == "".join(ORIGINAL.split())
+
+
+def restore_spelled(publish, edits: dict[str, str]) -> Restored:
+    publish(first=sources_with(SPELLED).modules)
+    text = SPELLED
+    for old, new in edits.items():
+        assert old in text
+        text = text.replace(old, new)
+    return restore_framework(sources_with(text))
+
+
+def assert_is_spelled_as_published(restored: Restored) -> None:
+    assert not restored.remaining
+    tokens = re.compile(r"\w+|\S")
+    assert tokens.findall(restored.sources.modules["EmulNet.h"]) == tokens.findall(SPELLED)
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [
+        {"Letter *, Letter *": "Letter *from, Letter *to"},
+        {"Letter *, Letter *": "const Letter *from, Letter *"},
+        {"(void *, int)": "(void *box, int size)", "again": "twice"},
+        {"Letter *first": "Letter *", "bool again": "bool"},
+        {"total()": "total(void)"},
+        {"int total()": "[[nodiscard]] inline int total() const noexcept"},
+        {"  Post(int": "  explicit Post(int"},
+        {"~Post() {}": "~Post() = default;"},
+        {"this->price": "price", "other": "source"},
+        {"{ price": "{ this->price", "sent++": "++this->sent"},
+        {"from++": "from += 1"},
+        {"{ sent++; }": "sent++;", "mail(it, title);": "{ mail(it, title); }"},
+        {"delete(letter)": "delete letter", "= sent;": "= (sent);"},
+        {"(sent > from)": "sent > from"},
+        {"0 == strcmp(name, other.name)": "(strcmp(name, other.name) == 0)"},
+        {"(short *)bag": "reinterpret_cast<short *>(bag)"},
+        {"map<string, string>::iterator": "auto", "Letter *letter": "auto letter"},
+        {"typedef struct Letter": "using Letter = struct Letter", "} Letter;": "};"},
+        {"int from, to;": "int from; int to;"},
+        {"int spare;": ""},
+        {"_EMULNET_H_": "POST_HPP"},
+        {"#ifndef _EMULNET_H_\n#define _EMULNET_H_": "#pragma once", "#endif": ""},
+        {"stdio.h": "cstdio", "#ifndef": "\ufeff#ifndef", "\n": "\r\n"},
+    ],
+    ids=str,
+)
+def test_other_spelling_is_undone_and_cannot_change_runs(publish, edits) -> None:
+    restored = restore_spelled(publish, edits)
+    assert_is_spelled_as_published(restored)
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [
+        {"this->rate = rate": "rate = rate"},
+        {"Post::Post(int rate)": "Post::Post(int cost)"},  # The body now reads the field.
+        {"to = sent; lost = to;": "to = sent; lost = from;"},
+        {"lost = to; }": "} lost = to;"},
+        {"mail(it, title);": "; mail(it, title);"},
+        {"int from, to;": "short from, to;"},
+        {"string title": "const string &title"},
+        {"virtual ~": "~"},
+        {"rate) { price = rate;": "rate) : price(rate) {"},
+        {"int from, to;": "int to;", "for (from": "for (int from"},
+        {"#define WRONG -1": "constexpr int WRONG = -1;"},
+        {"letter + 1": "(char *)(letter + 1)"},  # The checksum would not show `(char *)letter + 1`.
+        {"  return;": ""},
+    ],
+    ids=str,
+)
+def test_edit_that_may_change_runs_is_undone_but_not_trusted(publish, edits) -> None:
+    restored = restore_spelled(publish, edits)
+    assert_is_spelled_as_published(restored)
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [
+        {"(int)(price * 2)": "price * 2"},  # The checksum would not show that the cast is missing.
+        {"from < 3": "from <= 3"},
+        {"sent++": "sent--"},
+        {" && ": " || "},
+        {"other.price": "other.rate"},
+        {"delete(letter);": ""},
+        {"Letter *, Letter *": "Letter *from"},
+    ],
+    ids=str,
+)
+def test_rewritten_code_remains_an_obstacle(publish, edits) -> None:
+    assert restore_spelled(publish, edits).remaining
+
+
+def test_file_that_resembles_another_edition_by_chance_is_restored(publish) -> None:
+    ours = {"stdincludes.h": "int a; int b;", "Log.h": "void f(int *); void g(int *); int kept;"}
+    theirs = {"stdincludes.h": "", "Log.h": "void f(int *p); void g(int *p); long theirs;"}
+    ours["stdincludes.h"] += "".join(f"int v{number};" for number in range(9))
+    publish(ours=ours, theirs=theirs)
+    edited_files = {**ours, "Log.h": ours["Log.h"].replace("*", "*p")}
+    restored = restore_framework(NodeSources("MP1Node.cpp", edited_files))
+    assert not restored.remaining
+    assert "kept" in restored.sources.modules["Log.h"]
 
 
 def test_functions_of_release_0_12_still_name_changes(publish) -> None:

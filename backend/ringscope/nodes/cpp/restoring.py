@@ -2,8 +2,8 @@
 
 Ringscope has only the checksums of the course's files, piece by piece. That is enough to put a file
 together again from the pieces of the student's copy: added code is left out, moved code goes back,
-numbers get their old values, and local variables their old names. Only code that was deleted or
-rewritten cannot be restored.
+numbers get their old values, and local variables their old names. Code in another spelling gets the
+course's spelling back. Only code that was deleted or rewritten cannot be restored.
 """
 
 import re
@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from difflib import SequenceMatcher
 from functools import lru_cache
+from itertools import chain, islice
 from posixpath import basename, splitext
 from typing import NamedTuple
 
@@ -34,9 +35,14 @@ from ringscope.testcases import CPP_STORE
 _COMMON_PIECES = (
     *";{},", "else", "const", "public:", "private:", "#endif", "#ifdef DEBUGLOG",
     "#define DEBUGLOG 1", "using namespace std", "srand(time(NULL))",
+    "return", "return 0", "return *this", "break", "map<string",
     *(f"#include <{name}>" for name in sorted(COURSE_HEADERS - {"execinfo.h"})),
     *(f'#include "{stem}.h"' for stem in (*FRAMEWORK.pattern.split("|"), "stdincludes", "common")),
 )  # fmt: skip
+#: Declarations that can be put back, because `editions.txt` has the name that replaces `x`.
+_COMMON_DECLARATIONS = ("x", "int x", "int x = 0", "string>::iterator x")
+#: How many guesses are made for one missing piece, before its file counts as rewritten.
+_MAX_GUESSES = 1500
 #: The template of MP1 lacks these files, so there they are the student's own.
 _FILE_OF_MP2 = re.compile(r"(?:Entry|HashTable|Message|Node|common)\.")
 _BEFORE_VALUE = re.compile(r"#\s*define\s+\w+\s|[\w>.-]+\s*=")
@@ -93,7 +99,7 @@ def restore_framework(sources: NodeSources) -> Restored:
         elif path not in originals or (not is_store and _FILE_OF_MP2.match(name)):
             undone.append(Edit(path, 1, can_change_runs=path in units))
         else:
-            restored, edits = _restore_file(path, text, originals[path])
+            restored, edits = _restore_any(path, text, originals[path])
             if restored is None:
                 remaining += edits
             else:
@@ -105,8 +111,12 @@ def restore_framework(sources: NodeSources) -> Restored:
     return Restored(NodeSources(basename(sources.main), kept), undone, remaining)
 
 
-def _choose_originals(texts: Mapping[str, str]) -> dict[str, Original]:
-    """Return the most similar published version of each of the framework's files, by path."""
+def _choose_originals(texts: Mapping[str, str]) -> dict[str, list[Original]]:
+    """Return the published versions that each of the framework's files may come from, by path.
+
+    The most similar version is first. An edit can make a file resemble another edition by chance,
+    so the version from the edition of the whole folder follows.
+    """
     marks = {
         path: Counter(_list_marks(texts[path]))
         for path in texts
@@ -137,7 +147,8 @@ def _choose_originals(texts: Mapping[str, str]) -> dict[str, Original]:
                 ranks.append((in_class, sum(counts.values()), index))
         if ranks:
             _, _, best = min(ranks)
-            chosen[path] = editions[best][name]
+            _, of_folder = min((in_folder, index) for _, in_folder, index in ranks)
+            chosen[path] = [editions[best][name], editions[of_folder][name]]
     return chosen
 
 
@@ -146,51 +157,77 @@ def _list_marks(text: str) -> tuple[Mark, ...]:
     return tuple(piece.mark for piece in split_pieces(text))
 
 
+def _restore_any(
+    path: str, text: str, originals: Sequence[Original]
+) -> tuple[str | None, list[Edit]]:
+    """Restore the first of `originals` that can be restored, or else report on the first one."""
+    for original in originals:
+        restored, edits = _restore_file(path, text, original)
+        if restored is not None:
+            return restored, edits
+    return _restore_file(path, text, originals[0])
+
+
 @lru_cache
 def _restore_file(path: str, text: str, original: Original) -> tuple[str | None, list[Edit]]:
     """Return the restored text and the undone edits, or None and an edit that cannot be undone."""
     if (marks := _list_marks(text)) == original.marks:
         return text, []
     pieces = split_pieces(text)
-    available = _available_pieces(text, pieces)
-    known = {mark.checksum for mark in original.marks}
-    added = [piece for checksum, piece in available.items() if checksum not in known]
-    lines = list[str]()
+    available = _available_pieces(path, text, pieces)
+    blocks = SequenceMatcher(None, marks, original.marks).get_opcodes()
+    edited = [piece for kind, i, j, _, _ in blocks if kind != "equal" for piece in pieces[i:j]]
+    restored = list[Piece]()
     edits = list[Edit]()
-    for kind, start, end, first, last in SequenceMatcher(None, marks, original.marks).get_opcodes():
+    for kind, start, end, first, last in blocks:
         if kind == "equal":
-            lines += (piece.text for piece in pieces[start:end])
+            restored += pieces[start:end]
             continue
         line = pieces[min(start, len(pieces) - 1)].line if pieces else 1
         changed = pieces[start:end]
-        for mark in original.marks[first:last]:
-            piece = available.get(mark.checksum) or _find_renamed(mark, pieces[start:end] + added)
-            if piece:
-                lines.append(piece.with_numbers(mark.numbers))
+        for index, mark in enumerate(original.marks[first:last], start):
+            if mark.checksum not in available and mark not in original.optional:
+                expected_line = pieces[min(index, end - 1)].line if end > start else line
+                guessed = _guess_piece(mark, edited, expected_line)
+                if guessed is None:
+                    return None, [Edit(path, line)]
+                available[mark.checksum] = guessed
+            if piece := available.get(mark.checksum):
+                restored.append(Piece(piece.with_numbers(mark.numbers)))
                 changed.append(piece)
-            elif mark not in original.optional:
-                return None, [Edit(path, line)]
         edits.append(Edit(path, line, any(map(_can_change_runs, changed))))
-    return "\n".join([*lines, ""]), edits
+    return "".join(f"{piece.text}\n" for piece in restored), edits
 
 
-def _available_pieces(text: str, pieces: Sequence[Piece]) -> dict[str, Piece]:
+def _available_pieces(path: str, text: str, pieces: Sequence[Piece]) -> dict[str, Piece]:
     """Return the pieces from which the file `text` can be rebuilt, by checksum."""
-    constants = []
+    usual = list(_COMMON_PIECES)
+    guard = basename(path).upper().replace(".", "_")
+    for directive in ("#ifndef", "#define"):
+        usual += (f"{directive} {guard}_", f"{directive} _{guard}_")
     for piece in pieces:
         if beginning := _BEFORE_VALUE.match(piece.text):
-            constants.append(Piece(f"{beginning[0]} 0"))
-    candidates = *split_comments(text), *constants, *map(Piece, _COMMON_PIECES), *pieces
+            usual.append(f"{beginning[0]} 0")
+    candidates = *split_comments(text), *map(Piece, usual), *pieces
     return {piece.mark.checksum: piece for piece in candidates}
 
 
-def _find_renamed(mark: Mark, pieces: Sequence[Piece]) -> Piece | None:
-    """Return the course's piece `mark`, if one of `pieces` differs from it only in local names."""
-    if names := _get_local_names(mark):
-        for piece in pieces:
-            renamed = with_names(piece, names)
-            if renamed != piece and renamed.mark.checksum == mark.checksum:
-                return renamed
+def _guess_piece(mark: Mark, edited: Sequence[Piece], line: int) -> Piece | None:
+    """Return the course's piece `mark`, if it can be derived from one of the `edited` pieces.
+
+    The student's version of the piece is expected near `line`.
+    """
+    # Compiling its patterns takes time, and most frameworks are unchanged.
+    from ringscope.nodes.cpp._respelling import guess_spellings
+
+    nearest = sorted(edited, key=lambda piece: abs(piece.line - line))
+    texts = list(dict.fromkeys(piece.text for piece in nearest if len(piece.text) > 1))
+    respelled = chain.from_iterable(map(guess_spellings, texts))
+    names = _get_local_names(mark)
+    for text in chain(_COMMON_DECLARATIONS, texts, islice(respelled, _MAX_GUESSES)):
+        for piece in dict.fromkeys([Piece(text), with_names(Piece(text), names)]):
+            if piece.mark.checksum == mark.checksum:
+                return piece
     return None
 
 
