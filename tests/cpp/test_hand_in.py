@@ -188,6 +188,7 @@ def assert_is_spelled_as_published(restored: Restored) -> None:
 def test_other_spelling_is_undone_and_cannot_change_runs(publish, edits) -> None:
     restored = restore_spelled(publish, edits)
     assert_is_spelled_as_published(restored)
+    assert {edit.can_change_runs for edit in restored.undone} == {False}
 
 
 @pytest.mark.parametrize(
@@ -212,6 +213,7 @@ def test_other_spelling_is_undone_and_cannot_change_runs(publish, edits) -> None
 def test_edit_that_may_change_runs_is_undone_but_not_trusted(publish, edits) -> None:
     restored = restore_spelled(publish, edits)
     assert_is_spelled_as_published(restored)
+    assert any(edit.can_change_runs for edit in restored.undone)
 
 
 @pytest.mark.parametrize(

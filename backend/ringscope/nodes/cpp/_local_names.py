@@ -8,6 +8,7 @@ The result is used only if it has the course's checksum, so a wrong guess restor
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
 
 from ringscope.nodes.cpp.pieces import _LITERAL, Piece
 
@@ -31,7 +32,7 @@ def locate_local_names(pieces: Sequence[Piece]) -> Iterator[tuple[Piece, dict[in
 
     Scopes are ignored, because a name too many does no harm.
     """
-    declared = set(_list_declared_names(pieces))
+    declared = set(chain.from_iterable(list_declarations(pieces)))
     for piece in pieces:
         names = {
             position: word[0]
@@ -55,19 +56,22 @@ def _list_words(piece: Piece) -> list[re.Match[str]]:
     return [found for found in _WORD.finditer(piece.text) if found["word"]]
 
 
-def _list_declared_names(pieces: Sequence[Piece]) -> Iterator[str]:
+def list_declarations(pieces: Sequence[Piece]) -> Iterator[list[str]]:
+    """Yield the parameters and local variables that each of the `pieces` of a file declares."""
     is_code: list[bool] = []  # For each open brace, whether it holds statements and not members.
     previous = ""
     for piece in pieces:
         text = re.sub(_LITERAL, '""', piece.text)
+        names = []
         if text == "{":
             is_code.append(not _HEAD_OF_TYPE.search(previous))
         elif text == "}":
             del is_code[-1:]
         elif is_code and is_code[-1]:
-            yield from _DECLARATION.findall(text)
+            names = _DECLARATION.findall(text)
             if previous == "," and (further := _FURTHER_DECLARATION.match(text)):
-                yield further["name"]
+                names.append(further["name"])
         elif "(" in text:  # Outside a function, only parameters are local.
-            yield from _DECLARATION.findall(text, text.index("("))
+            names = _DECLARATION.findall(text, text.index("("))
+        yield names
         previous = text

@@ -53,7 +53,8 @@ _FLAG = re.compile(r"(?<![\w-])--?(?:std=\S+|[DUIl]\S*|f[a-z]{2}\S+|include|pthr
 class Edit(NamedTuple):
     """A place where a file that is not submitted differs from the course's version.
 
-    `can_change_runs` is false for an edit that matters only to the compiler, or only prints.
+    `can_change_runs` is false for an edit that matters only to the compiler or the reader, or that
+    only prints.
     """
 
     file: str
@@ -196,6 +197,7 @@ def _restore_file(path: str, text: str, original: Original) -> tuple[str | None,
                 restored.append(Piece(piece.with_numbers(mark.numbers)))
                 changed.append(piece)
         edits.append(Edit(path, line, any(map(_can_change_runs, changed))))
+    edits = _with_effect_of_whole_file(edits, pieces, restored)
     return "".join(f"{piece.text}\n" for piece in restored), edits
 
 
@@ -229,6 +231,21 @@ def _guess_piece(mark: Mark, edited: Sequence[Piece], line: int) -> Piece | None
             if piece.mark.checksum == mark.checksum:
                 return piece
     return None
+
+
+def _with_effect_of_whole_file(
+    edits: list[Edit], pieces: Sequence[Piece], restored: Sequence[Piece]
+) -> list[Edit]:
+    """Correct `can_change_runs` of a file's `edits`, which so far depends on single pieces."""
+    # Compiling its patterns takes time, and most frameworks are unchanged.
+    from ringscope.nodes.cpp._equivalence import is_equivalent
+
+    if is_equivalent(pieces, restored):
+        return [edit._replace(can_change_runs=False) for edit in edits]
+    if any(edit.can_change_runs for edit in edits):
+        return edits
+    # Edits that look harmless have changed the meaning, for example by moving a brace.
+    return [edit._replace(can_change_runs=True) for edit in edits]
 
 
 def _can_change_runs(piece: Piece) -> bool:
