@@ -137,7 +137,7 @@ def test_the_details_of_a_check_are_its_reason_rule_causes_and_evidence(specific
         "REASON",
         "Rule: RULE",
         f"{label}: CAUSE",
-        "line 3: TEXT",
+        "dbg.log, line 3: TEXT",
         *end,
     ]
 

@@ -288,6 +288,6 @@ def check_details(check: Check) -> Iterator[str]:
         yield f"Rule: {explanation.rule}"
         label = "Why" if explanation.specific else "Where to look"
         yield from (f"{label}: {cause}" for cause in explanation.causes)
-    yield from (f"line {line.line}: {line.text.strip()}" for line in check.evidence)
+    yield from (f"dbg.log, line {line.line}: {line.text.strip()}" for line in check.evidence)
     if explanation is not None and explanation.more:
         yield f"and {explanation.more} more lines"

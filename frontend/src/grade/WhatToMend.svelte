@@ -30,7 +30,7 @@
         {/if}
         {#if cause.line}
           <p class="small line">
-            <span class="quiet">{scenario ? `${scenario}, ` : ""}line {cause.line.line}:</span>
+            <span class="quiet">dbg.log{scenario ? ` of ${scenario}` : ""}, line {cause.line.line}:</span>
             <code>{cause.line.text.trim()}</code>
           </p>
         {/if}

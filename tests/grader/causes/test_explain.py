@@ -38,7 +38,7 @@ def test_membership_program_that_stops_early_is_diagnosed_with_its_last_line(
     last = lines[-1].split("] ")[1]
     for check in explain("singlefailure", lines).values():
         assert causes(check).startswith("Your program stopped at tick")
-        assert f"the log ends there with '{last}' (line 60), before the failure at" in causes(check)
+        assert f"the log ends there with '{last}' (dbg.log, line 60), before the" in causes(check)
         assert check.evidence[-1].line == 60
 
 
@@ -73,7 +73,8 @@ def test_abort_is_diagnosed_with_its_message_and_line(
     ]
     check = explain("singlefailure", lines)["single.completeness"]
     assert causes(check) == (
-        "At tick 9 the program aborted: 'Unable to join self to group. Exiting.' (line 61)."
+        "At tick 9 the program aborted: 'Unable to join self to group. Exiting.' "
+        "(dbg.log, line 61)."
     )
 
 

@@ -21,7 +21,7 @@ def test_log_without_its_first_lines_is_diagnosed(
     lines = [line for line in perfect["singlefailure"] if re.search(r"\[(3|[1-9]\d+)\]", line)]
     text = causes(explain("singlefailure", lines)["strict.single.join"])
     assert (
-        "The log begins at tick 3 (line 1). The APP lines from the start of the run are missing"
+        "The log begins at tick 3 (dbg.log, line 1). The APP lines from the start of the run"
         in text
     )
 
@@ -96,7 +96,7 @@ def test_join_of_an_unknown_address_is_diagnosed(
     lines = [*perfect["singlefailure"], member_line(3, 50, 0, "joined")]
     text = causes(explain("singlefailure", lines)["single.join"])
     assert "Peer 3 added an address that does not belong to any peer" in text
-    assert f"(line {len(lines)})" in text
+    assert f"(dbg.log, line {len(lines)})" in text
 
 
 def test_debug_output_counted_as_a_removal_is_diagnosed(
@@ -158,7 +158,7 @@ def test_removal_before_the_failure_is_diagnosed(
     at = next(i for i, line in enumerate(lines) if "Node failed" in line)
     lines = [*lines[:at], member_line(early, 60, victim, "removed"), *lines[at:]]
     text = causes(explain("singlefailure", lines)["strict.single.accuracy"])
-    assert f"Peer {early} removed peer {victim} at tick 60 (line {at + 1}). This was before" in text
+    assert f"Peer {early} removed peer {victim} at tick 60 (dbg.log, line {at + 1}). This" in text
 
 
 @pytest.mark.parametrize(

@@ -118,7 +118,7 @@ def stopped(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.STOPS,
             f"Your program stopped at tick {end} or later: the log ends there with "
-            f"{quote_line(last)} (line {last.number}){before}.",
+            f"{quote_line(last)}{at_lines([last])}{before}.",
             [
                 "the program crashed or called exit",
                 "the program got stuck, for example in an endless loop",

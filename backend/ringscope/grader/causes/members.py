@@ -68,7 +68,7 @@ def lost_beginning(lost: LostCheck) -> Iterator[LossCause]:
     if first is not None and not records.of(CreatedRecord) and first.tick > 0:
         yield LossCause(
             defects.REOPENED,
-            f"The log begins at tick {first.tick} (line {first.line.number}). The APP lines from "
+            f"The log begins at tick {first.tick}{at_lines([first])}. The APP lines from "
             "the start of the run are missing.",
             [
                 "a second Log object opens the file again, which deletes all earlier lines",

@@ -351,7 +351,7 @@ _PARSERS: dict[str, Callable[[LogLine, int, str], AnyRecord | None]] = {
 
 
 def at_lines(evidence: Iterable[Record | LogLine], most: int = 4) -> str:
-    """Format the line numbers of `evidence` for a message, such as " (lines 12 and 14)".
+    """Format the line numbers of `evidence` for a message, as in " (dbg.log, line 12)".
 
     A list of more than `most` numbers is shortened. Returns "" if there is no evidence.
     """
@@ -359,7 +359,7 @@ def at_lines(evidence: Iterable[Record | LogLine], most: int = 4) -> str:
     numbers = sorted({line.number for line in lines})
     if not numbers:
         return ""
-    return f" ({verb(len(numbers), 'line', 'lines')} {join_words(numbers, most)})"
+    return f" (dbg.log, {verb(len(numbers), 'line', 'lines')} {join_words(numbers, most)})"
 
 
 def quote_line(line: LogLine) -> str:
