@@ -22,6 +22,31 @@ from ringscope.server.storage.served_files import FileOffer, ServedFiles
 from ringscope.server.web.factory import Config
 
 
+def test_scenario_that_sets_a_constant_gets_advice_for_cpp(invoke: Invoke, tmp_path: Path) -> None:
+    scenario = tmp_path / "constant.conf"
+    scenario.write_text("MAX_NNB: 5\nTREMOVE: 30\n")
+    result = invoke("run", str(scenario), "--node", str(SOLUTION))
+    assert "change the value in the code" in result.output
+    assert "class" not in result.output
+
+
+def test_verify_gives_advice_for_cpp(invoke: Invoke, monkeypatch) -> None:
+    monkeypatch.setattr("ringscope.cli.run.run_twice", lambda _, folder: [folder, folder])
+    monkeypatch.setattr("ringscope.cli.run.first_difference", lambda *_: "the runs differ")
+    result = invoke("verify", str(SOLUTION))
+    assert "the runs differ; initialise every variable" in result.output
+
+
+def test_progress_with_peers_down_names_no_python_attribute(invoke: Invoke, tmp_path: Path) -> None:
+    scenario = tmp_path / "down.conf"
+    timeline = "AT 55 CREATE tea green\nAT 60 FAIL 2\nAT 60 FAIL 3\nAT 61 READ tea VIA 1\n"
+    scenario.write_text(f"MAX_NNB: 3\nTICKS: 120\n{timeline}")
+    result = invoke("run", str(scenario), "--node", str(SOLUTION), "--properties")
+    words = re.findall(r"\w+", result.output)
+    assert "down" in words
+    assert "tolerates" not in words
+
+
 def test_run_accepts_the_current_folder_as_a_solution(
     invoke: Invoke, tmp_path: Path, monkeypatch
 ) -> None:

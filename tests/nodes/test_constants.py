@@ -137,7 +137,7 @@ def test_a_constant_accepts_the_same_spellings_as_a_setting(typed, text):
         ('ROLE: "very wild"', "ROLE must be one word"),
         (
             "GONE: 3",
-            "unknown key 'GONE'; remove this key, or, if it is a constant in your node's class, "
+            "unknown key 'GONE'; remove this key, or, if it is a constant of a Python node, "
             "pass that node with --node",
         ),
         ("DELAY 3", "has no tick"),

@@ -491,7 +491,6 @@ def verify(context: click.Context, name: "RunName") -> None:
     recordings and logs byte by byte, and reports the first event that differs.
     """
     from ringscope.simulation.determinism import THOROUGH_TURNS, find_nondeterminism
-    from ringscope.simulation.examination import ADVICE
 
     print_chosen_files(name.files)
     scenario = name.scenario
@@ -507,7 +506,9 @@ def verify(context: click.Context, name: "RunName") -> None:
             folders = run_twice(name, Path(scratch))
             difference = first_difference(*(folder / scenario.name for folder in folders))
         if difference and scenario.code:
-            difference += f"; {ADVICE}"
+            from ringscope.hunting.profiles import profile_of
+
+            difference += f"; {profile_of(scenario).repeat_advice()}"
     if difference is None:
         click.echo(f"{scenario.name}, seed {seed}: both runs are the same, byte by byte")
         return

@@ -203,7 +203,7 @@ def unknown_key(name: str, settings: Mapping[str, Setting] = SETTINGS) -> Scenar
     advice = f"did you mean {meant}?" if meant else f"the keys are {', '.join(settings)}"
     if not meant and _KEY.fullmatch(f"{name}:"):
         advice = (
-            "remove this key, or, if it is a constant in your node's class, pass that node with "
+            "remove this key, or, if it is a constant of a Python node, pass that node with "
             f"--node; {advice}"
         )
     return ScenarioError(f"unknown key {shown(name)}; {advice}", keys=_meant_keys(name, settings))

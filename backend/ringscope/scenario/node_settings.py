@@ -127,17 +127,22 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
     settings = {**settings_for(code, rules)}
     for name in names:
         if name not in settings and (definition := find_constant(code, (name,))):
-            refuse = partial(_refuse, definition, name in code.constants)
+            refuse = partial(_refuse, definition, code, name)
             settings[name] = Setting(name, name.lower(), refuse, "1", "")
     return settings
 
 
-def _refuse(definition: str, is_constant: bool, _: str) -> NoReturn:
+def _refuse(definition: str, code: "NodeCode", name: str, _: str) -> NoReturn:
     """Raise `ScenarioError` for a name that the node's code defines, but a scenario cannot set.
 
-    `definition` says where it is defined. `is_constant` says whether it is a constant of the class.
+    `definition` says where `name` is defined.
     """
-    if is_constant:
+    if code.language == "C++":
+        raise ScenarioError(
+            f"{definition}, but a scenario cannot set a constant of C++ code; remove this line, "
+            "and change the value in the code"
+        )
+    if name in code.constants:
         raise ScenarioError(
             f"{definition}, but a scenario can only set this constant with RULES: {NODE_SETTINGS} "
             "or later"
