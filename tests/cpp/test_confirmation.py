@@ -342,9 +342,10 @@ def test_seeded_clocks_ignore_real_time_and_let_waits_end(tmp_path: Path) -> Non
 
 @pytest.mark.usefixtures("few_seeds")
 def test_code_that_measures_time_is_graded_by_the_real_clock(invoke: Invoke, mp1: Path) -> None:
-    # With the seeded clock, the loop would take a single microsecond.
+    # With the seeded clock, the loop would take a single microsecond. Under a limit on processor
+    # time, the real clock advances in steps of up to 10 ms, so the loop has to take longer.
     measure = (
-        "static long took = [] { long start = clock(); for (volatile int i = 0; i < 9000000; i++);"
+        "static long took = [] { long start = clock(); for (volatile int i = 0; i < 90000000; i++);"
         ' return clock() - start; }(); assert(took > 9 || getenv("RINGSCOPE_FROM"));'
     )
     edited(mp1, "MP1Node.cpp", "  auto &list", f"  {measure}\n  auto &list")

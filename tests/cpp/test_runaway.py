@@ -27,7 +27,7 @@ _HABITS = """void MP2Node::checkMessages() {
   for (int i = 0; has("long") && i < 50; i++) log->LOG(&member->addr, "%3000d", i);
   for (int i = 0; has("burst") && i < 100000; i++) log->LOG(&member->addr, "here");
   for (int i = 0; has("prints") && i < 1000; i++) printf("%70d\\n", i);
-  if (has("slow")) for (volatile int i = 0; i < 20000000; i = i + 1) {}
+  if (has("slow")) for (volatile int i = 0; i < 60000000; i = i + 1) {}
   if (has("leaks")) *(char *)malloc(50000000) = 1;
   if (has("nonsense")) new char[1ull << 40];
   while (has("loops")) {}
