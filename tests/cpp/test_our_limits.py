@@ -60,6 +60,11 @@ def with_other_interface(folder: Path) -> Path:
     return folder
 
 
+def with_counter_in_application(folder: Path) -> Path:
+    edited(folder, "Application.cpp", "int main(", "int nodeCount;\nint main(")
+    return edited(folder, old=EACH_TURN, new=f"extern int nodeCount;\n{EACH_TURN}  nodeCount++;\n")
+
+
 def grade(invoke: Invoke, *words: str) -> tuple[int, dict]:
     result = invoke("grade", "delete", "--node", "mine", "--json", *words)
     return result.exit_code, json.loads(result.stdout)
@@ -195,8 +200,9 @@ def test_flood_that_fills_the_course_network_stays_the_advice(tmp_path: Path, mo
             old="const int TIMEOUT",
             new="struct mt19937 {};\nmt19937 mine;\nconst int TIMEOUT",
         ),
+        with_counter_in_application,
     ],
-    ids=["interface", "name of the library"],
+    ids=["interface", "name of the library", "variable of the driver"],
 )
 def test_code_that_cannot_be_simulated_is_graded_but_not_run(invoke, tmp_path: Path, edit) -> None:
     edit(store_that(tmp_path / "mine"))

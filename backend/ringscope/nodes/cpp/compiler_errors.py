@@ -18,8 +18,7 @@ _UNDEFINED = lazy_pattern(
     re.MULTILINE,
 )
 _TWICE = lazy_pattern(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '?)([^'\n]+)", re.M)
-#: Matches the symbols that the course defines in the files which Ringscope's driver replaces.
-_REPLACED_SYMBOL = lazy_pattern(r"(Application|EmulNet|Log)::|_?nodeCount$")
+_REPLACED_CLASS = lazy_pattern(r"(Application|EmulNet|Log)::")
 #: Matches the g++ and clang errors for a function that the driver defines but `Log.h` lacks.
 _OTHER_LOG = lazy_pattern(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
 #: Suggested fixes that the compiler does not give itself, by the start of the error message.
@@ -164,8 +163,10 @@ def _error_at(where: _Place, text: str, sources: NodeSources) -> Diagnostic:
 def _explain_linker(name: str, printed: str, sources: NodeSources) -> BuildError:
     if missing := _UNDEFINED.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
-        if _REPLACED_SYMBOL.match(symbol):
-            return _refuse(name, f"It uses {_quote(symbol)}, which Ringscope's driver lacks.")
+        if _may_be_in_replaced_file(symbol, sources):
+            return _refuse(
+                name, f"It uses {_quote(symbol)}, which is not defined with Ringscope's driver."
+            )
         near = missing[1] or ""
         mistake = "is declared, but never defined; write its body"
     elif twice := _TWICE.search(printed):
@@ -180,6 +181,17 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> BuildError
     if where is None:
         return BuildError(f"{name}: {text}")
     return _list_errors(name, [_error_at(where, text, sources)])
+
+
+def _may_be_in_replaced_file(symbol: str, sources: NodeSources) -> bool:
+    """Return whether one of the files that Ringscope's driver replaces may define `symbol`."""
+    if "::" in symbol:
+        return bool(_REPLACED_CLASS.match(symbol))
+    name = symbol.removeprefix("_")  # The linker of macOS adds this prefix to a variable.
+    if _find_mention(name, sources, r"\bextern\b[^;(){{}}]*\b{}\b"):
+        return True
+    declared = _find_mention(name, sources)
+    return declared is not None and not basename(declared.file).startswith(("MP1Node", "MP2Node"))
 
 
 def _refuse(name: str, reason: str) -> BuildError:
