@@ -24,9 +24,9 @@ MAX_SECONDS = 60
 #: The driver's exit code if it cannot allocate its buffers.
 _NO_MEMORY = 71
 _LIBRARY_PATHS = ("LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH")
-#: These variables make the C libraries of Linux and macOS fill new and freed memory with a pattern.
+#: With `MALLOC_PERTURB_`, these variables make the C libraries of Linux and macOS fill new and
+#: freed memory with a pattern.
 _SCRAMBLING = {
-    "MALLOC_PERTURB_": "90",
     "GLIBC_TUNABLES": "glibc.malloc.tcache_count=0",
     "MallocScribble": "1",
     "MallocPreScribble": "1",
@@ -44,6 +44,7 @@ class Launch(NamedTuple):
         tapes: If given, the process's requests are recorded in a new list, which is added here.
         program: An instrumented executable to run instead of the solution's own.
         trace: The file to which the instrumented executable writes its trace (see `tracing.py`).
+        junk: The byte that fills new memory if `is_scrambled`. The heap of macOS ignores it.
     """
 
     is_scrambled: bool = False
@@ -51,6 +52,7 @@ class Launch(NamedTuple):
     tapes: list[list[bytes]] | None = None
     program: Path | None = None
     trace: Path | None = None
+    junk: int = 0xA5
 
 
 class ProcessEndedError(Exception):
@@ -76,6 +78,10 @@ class Process:
         settings |= {"SCRAMBLED": launch.is_scrambled, "TOOL": bool(launch.tool)}
         variables = {f"RINGSCOPE_{name}": f"{value:020}" for name, value in settings.items()}
         variables |= {name: os.environ[name] for name in _LIBRARY_PATHS if name in os.environ}
+        if launch.is_scrambled:
+            variables |= _SCRAMBLING
+            variables["MALLOC_PERTURB_"] = str(launch.junk ^ 0xFF)  # glibc inverts the byte.
+            variables["RINGSCOPE_JUNK"] = str(launch.junk)
         if launch.trace:
             variables["RINGSCOPE_TRACE"] = str(launch.trace)
         program = launch.program or program
@@ -94,8 +100,7 @@ class Process:
             processes.append(
                 subprocess.Popen(
                     [*launch.tool, program], cwd=folder, stdin=null, stdout=null, stderr=null,
-                    env=variables | (_SCRAMBLING if launch.is_scrambled else {}),
-                    pass_fds=(child_in, child_out), start_new_session=True,
+                    env=variables, pass_fds=(child_in, child_out), start_new_session=True,
                 )
             )  # fmt: skip
         except OSError as error:

@@ -349,7 +349,7 @@ void on_terminate() {
 // Fills the stack that the next call will use, so that uninitialised variables have other values.
 __attribute__((noinline)) void scramble_stack() {
   char unused[1 << 14];
-  memset(unused, 0xa5, sizeof unused);
+  memset(unused, setting("RINGSCOPE_JUNK"), sizeof unused);
   __asm__ volatile("" : : "r"(unused) : "memory");
 }
 
