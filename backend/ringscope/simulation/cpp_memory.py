@@ -4,13 +4,16 @@ Such a solution is usually repeatable in Ringscope, which tries to keep its addr
 Under the course's driver it is not, so the official grade may differ. To detect this, we repeat the
 beginning of a run with different addresses and scrambled memory, and compare what the peers do. If
 valgrind is installed, we use it to find the line that is to blame.
+
+If points are lost, `grader/confirming/_memory_advice.py` uses such runs to find out whether a
+memory error is the reason.
 """
 
 import re
 import shutil
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from contextlib import closing, suppress
-from itertools import zip_longest
+from itertools import pairwise, zip_longest
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple, TypeAlias
@@ -38,10 +41,11 @@ _MAX_RECORDS = 50_000
 _SCRAMBLED_RUNS = 3
 _PLAIN = Launch()
 _SCRAMBLED = Launch(is_scrambled=True)
+_USES_UNSET_VALUE = "uses a value that was never set"
 #: Maps the start of a valgrind report to a description of what the reported line does.
 _ERRORS = {
-    "Conditional jump": "uses a value that was never set",
-    "Use of uninitialised": "uses a value that was never set",
+    "Conditional jump": _USES_UNSET_VALUE,
+    "Use of uninitialised": _USES_UNSET_VALUE,
     "Invalid read": "reads memory that was freed or does not belong to it",
     "Invalid write": "writes to memory that was freed or does not belong to it",
 }
@@ -76,6 +80,19 @@ class _Effect(NamedTuple):
     does: str
     stack: bytes = b""
     fields: Mapping[str, str] = {}
+
+
+class _ValgrindError(NamedTuple):
+    """A memory error that valgrind has found in the student's code.
+
+    Attributes:
+        tick: The tick in which the error first happens.
+        does: What the line does wrong, such as "uses a value that was never set".
+    """
+
+    place: Place
+    tick: int
+    does: str
 
 
 def examine_memory(scenario: Scenario) -> str | None:
@@ -121,13 +138,30 @@ def _compare(scenario: Scenario) -> str:
     return _explain(scenario, "may give different results with the course's driver", *difference)
 
 
+def _depends_on_memory(scenario: Scenario, junk_bytes: Iterable[int], until: int) -> bool:
+    """Return whether the peers act differently before tick `until` if memory is scrambled.
+
+    There is one scrambled run for each of the `junk_bytes`. Raises `_RunawayError` if a run
+    exceeds a resource limit.
+    """
+    plain = _collect_records(scenario, _PLAIN, until)
+    for junk in junk_bytes:
+        scrambled = _collect_records(scenario, Launch(is_scrambled=True, junk=junk), until)
+        if _difference(_code(scenario), plain, scrambled):
+            return True
+    return False
+
+
 def _code(scenario: Scenario) -> CppCode:
     assert isinstance(scenario.code, CppCode)
     return scenario.code
 
 
 def _collect_records(
-    scenario: Scenario, launch: Launch, until: int | None = None
+    scenario: Scenario,
+    launch: Launch,
+    until: int | None = None,
+    before_tick: Callable[[], object] = lambda: None,
 ) -> list[_PeerRecord]:
     """Run a C++ solution, and return its sent messages, logged results and other graded actions.
 
@@ -152,6 +186,7 @@ def _collect_records(
         host.watched = range(until)
         host.watcher = watch
         while cluster.tick < until and not crashes and len(records) < _MAX_RECORDS:
+            before_tick()
             if any(isinstance(event, NodeFailed) and event.limit for event in cluster.step()):
                 raise _RunawayError
     return records[: crashes[0] + 1] if crashes else records
@@ -250,18 +285,31 @@ def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container
     unknown = (
         "The code probably reads uninitialised or freed memory, or depends on a memory address"
     )
+    if not _has_valgrind():
+        return f"{unknown}. If you install valgrind, Ringscope may be able to show the line."
+    for place, _, does in _run_valgrind(scenario, _SCRAMBLED, until):
+        if place.function in functions:
+            return f"{place}: {_code(scenario).lines.quote(place)} {does}, according to valgrind."
+    return f"{unknown}."
+
+
+def _has_valgrind() -> bool:
+    return shutil.which("valgrind") is not None
+
+
+def _run_valgrind(scenario: Scenario, launch: Launch, until: int) -> list[_ValgrindError]:
+    """Run the ticks before `until` under valgrind, and return its errors in the order of time.
+
+    The list is empty if valgrind is not installed.
+    """
     valgrind = shutil.which("valgrind")
     if valgrind is None:
-        return f"{unknown}. If you install valgrind, Ringscope may be able to show the line."
-    printed = _run_valgrind(valgrind, scenario, until)
-    return _find_memory_error(_code(scenario), printed, functions) or f"{unknown}."
-
-
-def _run_valgrind(valgrind: str, scenario: Scenario, until: int) -> str:
-    """Run the ticks before `until` under valgrind, and return its log, or "" if there is none."""
-    printed = ""
+        return []
+    printed = b""
+    tick_offsets: list[int] = []
     with suppress(OSError), TemporaryDirectory(prefix="ringscope-") as folder:
         log = Path(folder, "log")
+        log.touch()
         tool = (
             *_WITH_CPU_LIMIT,
             valgrind,
@@ -271,21 +319,34 @@ def _run_valgrind(valgrind: str, scenario: Scenario, until: int) -> str:
             f"--log-file={log}",
         )
         with suppress(ScenarioError, _RunawayError):  # Valgrind has used up its time limit.
-            _collect_records(scenario, Launch(True, tool), until)
-        printed = log.read_text("utf-8", "replace")
-    return printed
+            # Valgrind knows no ticks, but the size of its log shows when it wrote each report.
+            _collect_records(
+                scenario,
+                launch._replace(tool=tool),
+                until,
+                lambda: tick_offsets.append(log.stat().st_size),
+            )
+        printed = log.read_bytes()
+    return list(_read_errors(_code(scenario), _split_reports(printed, tick_offsets)))
 
 
-def _find_memory_error(code: CppCode, printed: str, functions: Container[str]) -> str | None:
-    """Describe the first error in one of `functions` that valgrind has `printed`, if any."""
+def _split_reports(printed: bytes, tick_offsets: list[int]) -> Iterator[tuple[int, str]]:
+    """Yield each report in valgrind's log with its tick. `tick_offsets` has each tick's start."""
+    for tick, (start, end) in enumerate(pairwise([*tick_offsets, len(printed)])):
+        text = re.sub(r"(?m)^==\d+== ?", "", printed[start:end].decode(errors="replace"))
+        for report in text.split("\n\n"):
+            yield tick, report
+
+
+def _read_errors(code: CppCode, reports: Iterable[tuple[int, str]]) -> Iterator[_ValgrindError]:
+    """Yield the errors of the student's code among valgrind's `reports`, which have their ticks."""
     lines = code.lines
     has_unset_replica = False
-    for report in re.sub(r"(?m)^==\d+== ?", "", printed).split("\n\n"):
+    for tick, report in reports:
         error = next((_ERRORS[prefix] for prefix in _ERRORS if report.startswith(prefix)), None)
         frames = _FRAME.findall(report.partition(" Address 0x")[0])
-        function, location = _find_own_frame(code, frames)
-        # Reports that mention `ringscope_taking` are about reads by our driver.
-        is_related = function in functions and "ringscope_taking" not in report
+        location = _find_own_frame(code, frames)
+        is_by_driver = "ringscope_taking" in report
         is_harmless = any(
             _UNSET_REPLICA.search(lines.text(file, int(at))) for _, file, at in frames
         )
@@ -295,17 +356,14 @@ def _find_memory_error(code: CppCode, printed: str, functions: Container[str]) -
         has_unset_replica |= is_harmless
         innermost = _FRAME.findall("".join(report.strip().splitlines()[1:2]))
         is_direct = any(lines.own(file, int(line)) for _, file, line in innermost)
-        is_certain = not is_harmless and (is_direct or not has_unset_replica)
-        if error and location and is_related and is_certain:
-            return f"{location}: {lines.quote(location)} {error}, according to valgrind."
-    return None
+        is_certain = not (is_harmless or is_by_driver) and (is_direct or not has_unset_replica)
+        if error and location and is_certain:
+            yield _ValgrindError(location, tick, error)
 
 
-def _find_own_frame(
-    code: CppCode, frames: Iterable[tuple[str, str, str]]
-) -> tuple[str, Place | None]:
-    """Return the function and the location of the first frame that is in the student's code."""
+def _find_own_frame(code: CppCode, frames: Iterable[tuple[str, str, str]]) -> Place | None:
+    """Return the location of the first frame that is in the student's code."""
     for function, file, line in frames:
         if location := code.lines.own(file, int(line)):
-            return function, location
-    return "", None
+            return location._replace(function=function)
+    return None
