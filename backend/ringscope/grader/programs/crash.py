@@ -230,34 +230,85 @@ def find_crash(
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, IntakeError, ScenarioError):
-        work = new_sandbox(sandbox)
-        printed = sandbox.with_suffix(".txt")
-        copy_tree(sources, work, (".o",))
-        # Read the code now, before a Makefile can replace the files with links.
-        code = _read_student_code(work, lent)
-        sanitizing = with_compiler(run, compiler or find_compiler(), f"{SANITIZERS} {_LINK_HOOKS}")
-        (sandbox / "tmp" / "hooks.cpp").write_bytes(_HOOKS.read_bytes())
-        sanitizing(["/usr/bin/env", *_COMPILE_HOOKS.split()], sandbox, build_limits, printed)
-        if not build(sandbox, sanitizing, build_limits, objects).built:
+        program = _SanitizedProgram(sandbox, limits)
+        if not program.build(sources, run, build_limits, objects, compiler, lent):
             return {}
-        # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
-        options = f"{_OPTIONS}:hard_rss_limit_mb={2 * limits.memory >> 20}"
         for more, conf in product(_ATTEMPTS, confs):
             if conf in found:
                 continue
-            command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options + more]
-            stopped = run(command, sandbox, limits._replace(memory=0), printed).stopped
-            with log_of(sandbox) as log:
-                logged = log.read(_MAX_LOG_BYTES)
-                tick = last_tick(log)
-            output = printed.read_text("utf-8", "replace")
-            report = read_crash(output, code, logged, confs[conf])
-            applicable = report.applicable_part(tick, confs[conf]) if report else None
+            result = program.run(conf, run, more)
+            report = read_crash(result.output, program.code, result.log, confs[conf])
+            applicable = report.applicable_part(result.last_tick, confs[conf]) if report else None
             if applicable:
                 found[conf] = applicable
-            if stopped:
+            if result.is_stopped:
                 break
     return found
+
+
+class _SanitizedRun(NamedTuple):
+    """One run of a program that is built with sanitizers.
+
+    Attributes:
+        output: The end of the program's stderr, followed by the sanitizer's reports.
+        log: The start of the run's `dbg.log`.
+        is_stopped: Whether the run has exceeded a limit.
+    """
+
+    output: str
+    log: bytes
+    last_tick: int
+    is_stopped: bool
+
+
+class _SanitizedProgram:
+    """A student's program that is built with sanitizers in the new folder `sandbox`.
+
+    Args:
+        more_hooks: C++ files that are appended to `_sanitizer_hooks.cpp`.
+
+    Attributes:
+        code: The contents of the student's files by name, once the program is built.
+    """
+
+    def __init__(self, sandbox: Path, limits: SandboxLimits, *more_hooks: Path) -> None:
+        self._sandbox = sandbox
+        self._hooks = b"".join(file.read_bytes() for file in (_HOOKS, *more_hooks))
+        self._printed = sandbox.with_suffix(".txt")
+        self._limits = limits
+        self.code: Mapping[str, bytes] = {}
+
+    def build(
+        self,
+        sources: Path,
+        run: Runner,
+        limits: SandboxLimits,
+        objects: ObjectCache | None,
+        compiler: Compiler | None,
+        lent: Sequence[str] = (),
+    ) -> bool:
+        """Build the folder `sources`, and return whether that worked. See `find_crash`."""
+        sandbox = self._sandbox
+        work = new_sandbox(sandbox)
+        copy_tree(sources, work, (".o",))
+        # Read the code now, before a Makefile can replace the files with links.
+        self.code = _read_student_code(work, lent)
+        sanitizing = with_compiler(run, compiler or find_compiler(), f"{SANITIZERS} {_LINK_HOOKS}")
+        (sandbox / "tmp" / "hooks.cpp").write_bytes(self._hooks)
+        sanitizing(["/usr/bin/env", *_COMPILE_HOOKS.split()], sandbox, limits, self._printed)
+        return build(sandbox, sanitizing, limits, objects).built
+
+    def run(self, conf: str, run: Runner, more_options: str) -> _SanitizedRun:
+        """Run the scenario named `conf`. Each of the sanitizer's `more_options` begins with `:`."""
+        # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
+        options = f"{_OPTIONS}:hard_rss_limit_mb={2 * self._limits.memory >> 20}{more_options}"
+        command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options]
+        result = run(command, self._sandbox, self._limits._replace(memory=0), self._printed)
+        with log_of(self._sandbox) as log:
+            logged = log.read(_MAX_LOG_BYTES)
+            tick = last_tick(log)
+        output = self._printed.read_text("utf-8", "replace")
+        return _SanitizedRun(output, logged, tick, bool(result.stopped))
 
 
 def _read_student_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
@@ -312,8 +363,7 @@ def _memory_errors(
 ) -> Iterator[FaultyLine]:
     """Yield the memory errors in `reports` that happen before the graded runs crash, in order."""
     for report in reports:
-        size = _LOG_SIZE.search(report)
-        tick = last_tick(BytesIO(log[: int(size[1])])) if size else -1
+        tick = _find_tick(report, log)
         if tick > max(crashes) + _SAME_CRASH_TICKS:
             return
         if line := _find_iterator_after_erase(report, code):
@@ -322,6 +372,12 @@ def _memory_errors(
         harm = _estimate_harm(report, is_recent=tick >= min(crashes) - _RECENT_TICKS)
         for line in _faulty_lines([report], _DAMAGING, code):
             yield line._replace(harm=harm, tick=tick)
+
+
+def _find_tick(report: str, log: bytes) -> int:
+    """Return the last tick in the `log` when the error in `report` happened, or -1."""
+    size = _LOG_SIZE.search(report)
+    return last_tick(BytesIO(log[: int(size[1])])) if size else -1
 
 
 def _estimate_harm(report: str, *, is_recent: bool) -> Harm:

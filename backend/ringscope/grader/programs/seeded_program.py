@@ -8,7 +8,7 @@ clock that depends only on the seed.
 import queue
 import shutil
 import tempfile
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
@@ -17,7 +17,18 @@ from typing import Self
 
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.grader.programs._batch_options import BatchOptions
-from ringscope.grader.programs.crash import SANITIZERS, CrashReport, find_crash
+from ringscope.grader.programs._silent_errors import (
+    COPY_HOOKS,
+    SILENT_ERROR_OPTIONS,
+    CheckedRun,
+    read_run,
+)
+from ringscope.grader.programs.crash import (
+    SANITIZERS,
+    CrashReport,
+    _SanitizedProgram,
+    find_crash,
+)
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.machine_failures import (
     NOT_STARTED,
@@ -114,12 +125,18 @@ class SeededProgram:
 
     def build(self) -> Build:
         """Run `make clean` and `make`. Compiler errors are returned in the result, not raised."""
-        sandbox = self._base / "build"
+        return self._build(self._base / "build", {})
+
+    def _build(self, sandbox: Path, edits: Mapping[str, str]) -> Build:
+        """Build the program in `sandbox`, with the texts in `edits` in place of these files."""
         objects = self._object_cache("objects")
         # The course's make runs one command at a time, and a sloppy Makefile may rely on that.
         for jobs in dict.fromkeys((self._jobs, 1)):
             remove(sandbox)
-            shutil.copytree(self.sources, new_sandbox(sandbox), dirs_exist_ok=True)
+            work = new_sandbox(sandbox)
+            shutil.copytree(self.sources, work, dirs_exist_ok=True)
+            for path, text in edits.items():
+                (work / path).write_text(text, "utf-8")
             run = with_compiler(partial(self._run_command, make_jobs=jobs), self._with_clock)
             if (built := build(sandbox, run, _OPTIONS.build_limits, objects)).built:
                 break
@@ -161,9 +178,38 @@ class SeededProgram:
         run = self._run(name, seed, [f"LD_PRELOAD={library}"])
         return run.ended == describe_exit(_NO_MEMORY_CODE)
 
-    def _run(self, name: str, seed: int, variables: Sequence[str]) -> ProgramRun:
+    def _run_edited(
+        self, edits: Mapping[str, str], name: str, seeds: Iterable[int]
+    ) -> Iterator[ProgramRun]:
+        """Build a copy with the texts in `edits` in place of these files, and run it with `seeds`.
+
+        Nothing is yielded if the copy does not build. The program itself does not change.
+        """
+        sandbox = self._base / "edited"
+        if self._build(sandbox, edits).built:
+            for seed in seeds:
+                yield self._run(name, seed, [], sandbox.name)
+
+    def _run_sanitized(self, name: str, seeds: Iterable[int]) -> Iterator[CheckedRun]:
+        """Build a copy with sanitizers, and run the scenario `name` with `seeds`.
+
+        Nothing is yielded if the copy does not build. This method can be called only once.
+        """
+        test = self._test(name)
+        install_scenarios(self.sources, [test.scenario])
+        program = _SanitizedProgram(self._base / "checked", _OPTIONS.limits, COPY_HOOKS)
+        objects = self._object_cache("sanitized-objects", SANITIZERS)
+        limits = _OPTIONS.build_limits
+        if program.build(self.sources, self._run_command, limits, objects, self._with_clock):
+            for seed in seeds:
+                run = program.run(name, partial(self._run_command, seed=seed), SILENT_ERROR_OPTIONS)
+                yield read_run(run, program.code, test)
+
+    def _run(
+        self, name: str, seed: int, variables: Sequence[str], build_name: str = "build"
+    ) -> ProgramRun:
+        built = self._base / build_name / "work"
         sandbox = self._base / f"{name}-{seed}"
-        built = self._base / "build" / "work"
         test = self._test(name)
         # Huge pages also round up the heap, which could hide a crash that the course punishes.
         if not test.punishes_crash:
