@@ -8,6 +8,8 @@ from the best available source:
 2. Message counts, which show whether undelivered messages used up the network's capacity.
 3. A run in Ringscope's simulator that fails too. Several seeds are tried to find one.
 4. The log of the failed run.
+
+Last, `_memory_advice.py` checks whether a memory error without a crash is behind that advice.
 """
 
 import re
@@ -26,6 +28,7 @@ from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import HOW_TO_ERASE, with_crash_note
 from ringscope.grader.causes.summary import what_to_mend
+from ringscope.grader.confirming._memory_advice import with_memory_error
 from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, has_passed
 from ringscope.grader.confirming.undelivered import find_full_network
 from ringscope.grader.programs._harm import Harm
@@ -60,6 +63,17 @@ def explain_official_runs(
     failure = _choose_failure(live, official)
     if failure is None:
         return _with_harmless_crash(live, official, program)
+    explained = _explain_failure(live, failure, scenarios, official, program)
+    return with_memory_error(explained, failure, scenarios[failure.scenario], official, program)
+
+
+def _explain_failure(
+    live: Standing,
+    failure: FailedRun,
+    scenarios: Mapping[str, Scenario],
+    official: OfficialRuns,
+    program: SeededProgram,
+) -> Standing:
     name, seed, run = failure
     report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
     known = live.next if live.next and live.next.kind != "build" else None
