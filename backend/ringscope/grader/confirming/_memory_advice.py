@@ -324,7 +324,8 @@ class _Experiments:
     # --- 2. Uninitialised memory ------------------------------------------------------------------
 
     def _has_sign_of_trouble(self) -> bool:
-        if self._code.has_run_away:  # Each live run could take seconds.
+        # Then live runs take seconds each, or are impossible.
+        if self._code.has_run_away or self._code._find_refusal():
             return False
         if not self._is_reproduced:
             return True
