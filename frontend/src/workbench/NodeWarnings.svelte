@@ -6,12 +6,15 @@
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
+  import { standings } from "../run/standings.svelte";
 
   let { run }: { run: Run } = $props();
 
   const hasNode = $derived(Boolean(run.info?.node));
   const brokenFiles = $derived(run.info ? servedFiles.ofRun(run.info).filter(({ error }) => error) : []);
   let difference: string | null = $state(null);
+  /** Whether the banner with the grade already explains why runs differ. */
+  const isExplained = $derived(standings.of(run.info?.node?.reference ?? "")?.next?.id === "memory-error");
 
   $effect(() => {
     nodeOnPage.run = run;
@@ -39,7 +42,7 @@
   </p>
 {/each}
 {#if canInspectCpp(run)}<Review {run} />{/if}
-{#if difference}<p class="banner" role="alert">{difference}</p>{/if}
+{#if difference && !isExplained}<p class="banner" role="alert">{difference}</p>{/if}
 
 <style>
   .lines {
