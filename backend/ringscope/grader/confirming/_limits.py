@@ -9,12 +9,14 @@ has stopped is a failure only if there is evidence that it would never have ende
 A crash is a failure unless the limit on memory has caused it.
 """
 
+import math
 from collections.abc import Mapping
 from contextlib import closing
 from time import monotonic
 from typing import NamedTuple, cast
 
-from ringscope.events import NodeFailed
+from ringscope.course.campaign import _find_refusal
+from ringscope.events import NodeFailed, NodePrinted
 from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns
 from ringscope.grader.confirming.result import SandboxLimit
 from ringscope.grader.programs.seeded_program import SeededProgram
@@ -25,6 +27,9 @@ from ringscope.simulation.play import deferred_gc
 
 #: How long a live run without limits may look for an endless loop, in seconds.
 _SEARCH_SECONDS = 15.0
+#: Printing is much slower in an official run than in a live run. So if a live run prints more
+#: characters than this, its speed says little about that of an official run.
+_MAX_PRINTED = 4_000_000
 
 
 class LimitedRun(NamedTuple):
@@ -46,6 +51,16 @@ class LimitFindings(NamedTuple):
     endless: tuple[Scenario, NodeFailed] | None = None
 
 
+class _LiveRun(NamedTuple):
+    """A live run that ends at its first `error`, if there is one.
+
+    `is_quick` means that an official run should need only a small part of its time limit.
+    """
+
+    error: NodeFailed | None
+    is_quick: bool
+
+
 def remove_limited_runs(
     official: OfficialRuns, scenarios: Mapping[str, Scenario], program: SeededProgram, seed: int
 ) -> LimitFindings:
@@ -56,17 +71,12 @@ def remove_limited_runs(
     findings = LimitFindings()
     for limit, failures in _group_by_limit(official, program):
         scenario = scenarios[failures[0].scenario]
-        can_run_live = not (scenario.code and scenario.code._find_refusal())
-        inputs = RunInputs.of(scenario, seed)
-        error = _find_live_error(inputs, has_limits=True) if can_run_live else None
-        is_quick_live = can_run_live and not (error and error.limit)
-        if error and error.limit:
-            error = _find_live_error(inputs, has_limits=False)
-        if error and error.is_endless:
-            findings = findings._replace(endless=findings.endless or (scenario, error))
+        live = _examine_live_run(scenario, seed)
+        if live.error and live.error.is_endless:
+            findings = findings._replace(endless=findings.endless or (scenario, live.error))
             continue
         # Code with the real clock may sleep in an official run, but never in a live run.
-        if limit == "time" and is_quick_live and not program.has_real_time:
+        if limit == "time" and live.is_quick and not program.has_real_time:
             continue
         for name, failed_seed, _ in failures:
             official._remove(name, failed_seed)
@@ -93,14 +103,30 @@ def _group_by_limit(
     return groups
 
 
-def _find_live_error(inputs: RunInputs, *, has_limits: bool) -> NodeFailed | None:
-    """Return the first error of a live run. Without limits, only the run's start may be checked."""
-    deadline = monotonic() + _SEARCH_SECONDS
+def _examine_live_run(scenario: Scenario, seed: int) -> _LiveRun:
+    """Run `scenario` until its first error. If a limit stops it, try again without the limits."""
+    if _find_refusal(scenario):
+        return _LiveRun(None, is_quick=False)
+    inputs = RunInputs.of(scenario, seed)
+    live = _run_until_error(inputs, has_limits=True)
+    if live.error and live.error.limit:
+        return _run_until_error(inputs, has_limits=False)
+    return live
+
+
+def _run_until_error(inputs: RunInputs, *, has_limits: bool) -> _LiveRun:
+    deadline = math.inf if has_limits else monotonic() + _SEARCH_SECONDS
+    error = None
+    printed = 0
     with deferred_gc(), closing(inputs.cluster()) as cluster:
+        host = cast(CppHost, cluster.hosting)
+        host.reports_prints = has_limits
         if not has_limits:
-            cast(CppHost, cluster.hosting)._remove_limits()
-        while not cluster.finished and (has_limits or monotonic() < deadline):
+            host._remove_limits()
+        while not (cluster.finished or error) and monotonic() < deadline:
             for event in cluster.step():
                 if isinstance(event, NodeFailed):
-                    return event
-    return None
+                    error = error or event
+                elif isinstance(event, NodePrinted):
+                    printed += len(event.text) + 1
+    return _LiveRun(error, is_quick=has_limits and printed <= _MAX_PRINTED)
