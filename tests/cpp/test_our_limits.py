@@ -36,6 +36,7 @@ CHATTY = 'for (int i = 0; i < 300; i++) send(member->addr, REPAIR, READ, "x", ""
 BRIEFLY_CHATTY = f"if (par->getcurrtime() < 95) {CHATTY}"
 LOGS = 'for (int i = 0; i < 20; i++) log->LOG(&member->addr, "%3000d", i);'
 SLOW = "for (volatile int i = 0; i < 9000000; i = i + 1);"
+PRINTS = 'for (int i = 0; i < 10; i++) printf("%99d\\n", i);'
 LEAKS = "*(volatile char *)malloc(5000000) = 1;"
 LOOPS = "while (par->getcurrtime() == 120);"
 
@@ -122,13 +123,14 @@ def test_stopped_run_without_official_runs_is_undecided(invoke: Invoke, tmp_path
     ("statement", "limit"),
     [
         (SLOW, "time"),
+        (f"{PRINTS} if (!{IS_LIVE}) {SLOW}", "time"),
         (LOGS, "output"),
         pytest.param(LEAKS, "memory", marks=needs_memory_limit),
         pytest.param(
             "static char *big = new char[1500000000];", "memory", marks=needs_memory_limit
         ),
     ],
-    ids=["time", "output", "leak", "one allocation"],
+    ids=["time", "slow printing", "output", "leak", "one allocation"],
 )
 def test_code_that_exceeds_an_official_limit_is_undecided(
     invoke: Invoke, tmp_path: Path, monkeypatch, statement: str, limit: str
@@ -220,6 +222,8 @@ def test_code_that_cannot_be_simulated_can_fail_or_be_undecided(invoke, tmp_path
     (folder / "Application.cpp").unlink()
     code, report = grade(invoke)
     assert (code, report["verdict"]) == (1, "undecided")
+    result = invoke("grade", "mine", "--json")
+    assert json.loads(result.stdout)["mp2"]["total"] == 0
 
 
 def test_compiler_error_near_our_headers_stays_an_error(invoke: Invoke, tmp_path: Path) -> None:

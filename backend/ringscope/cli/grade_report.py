@@ -107,12 +107,12 @@ def print_scenarios(
         points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
         if len(scenario_reports) > 1:
             ending = _describe_seeds(scenario_reports, worst)
-        elif any(_is_missing_run(check) and check.applies for check in worst.properties):
-            ending = "no complete run"
+        elif missing := list(filter(_is_missing_run, worst.properties)):
+            is_decided = not any(check.applies for check in missing)
+            ending = "with the course's driver" if is_decided else "no complete run"
         elif scenario_reports[0].mp1 != live_sections[index]:
-            ending = "with the course's driver"
-            if not any(map(_is_missing_run, worst.properties)):
-                ending += f"; {live_sections[index].total} with Ringscope's driver"
+            live_points = live_sections[index].total
+            ending = f"with the course's driver; {live_points} with Ringscope's driver"
         else:
             ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
         outcome = verdict_of(scenario_reports)

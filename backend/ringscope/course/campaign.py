@@ -248,7 +248,8 @@ def _play_and_report(
     run = RunInputs.of(scenario, seed)
     errors = NodeErrors()
     if refusal := _find_refusal(scenario):
-        report = run_report(run, grade_run(scenario, []), [], errors)
+        # After no ticks, no check has points. An empty log would earn some.
+        report = run_report(run, grade_run(scenario, [], tick=0), [], errors)
         return _as_incomplete(report, run, _explain_refusal(refusal))
     with deferred_gc():
         if counts_properties(run):

@@ -75,7 +75,7 @@ def _with_undecided_losses(section: Section) -> Section:
     """Return the `section` of an incomplete run, in which a lost check proves no mistake."""
     checks = []
     for check in section.checks:
-        if check.passed is False:
+        if not check.passed:
             reason = "Not decided, because Ringscope has no complete run."
             check = replace(check, passed=None, reason=reason, evidence=(), explanation=None)
         checks.append(check)
