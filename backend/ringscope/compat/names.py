@@ -336,6 +336,12 @@ ALIASES = {
         "StudentRow.__new__(...)": "compat.wrappers.calls:convert_student_row",
         "StudentRow.points": "compat.wrappers.grading:points",
     },
+    "ringscope.grader.confirming.confirm": {
+        "with_official_points": "grader.confirming._reports:with_official_points"
+    },
+    "ringscope.grader.confirming.explanation": {
+        "is_only_slow": "compat.wrappers.grading:is_only_slow"
+    },
     "ringscope.grader.reports.mark_sheet": {
         "MarkSheet.correction_of": "compat.wrappers.grading:correction_of",
         "MarkSheet.full_marks": "compat.wrappers.grading:full_marks",

@@ -1,4 +1,4 @@
-"""The names for grade books, mark sheets and logs in release 0.11."""
+"""The names for grade books, mark sheets and logs in release 0.11, and for advice in 0.14."""
 
 from collections.abc import Iterable, Mapping
 
@@ -13,6 +13,7 @@ from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.grade_book import GradeBook, StudentRow
 from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.standing import Standing
 from ringscope.intake import UserFile, label_of
 
 #: The points of each assignment in the current edition of the course.
@@ -85,3 +86,8 @@ identify_logs = accept_old_call(
     _identify_logs,
     lambda files, by_folder=True: None if isinstance(files, str) else (None, files, by_folder),
 )
+
+
+def is_only_slow(live: Standing) -> bool:
+    """Return whether the defect reported in the grade `live` is merely that the code is slow."""
+    return live.next is not None and live.next.id == "too-slow"

@@ -27,7 +27,6 @@ from ringscope.course.stopped_run import _REFUSED, _is_our_limit
 from ringscope.events import NodeFailed
 from ringscope.grader.causes import defects
 from ringscope.grader.confirming._limits import remove_limited_runs
-from ringscope.grader.confirming._reports import with_official_points as with_official_points
 from ringscope.grader.confirming.explanation import (
     describe_driver_differences,
     explain_official_runs,

@@ -83,7 +83,7 @@ def _explain_failure(
             f"{run.full_tick} of {name}, and then refuses new messages."
         )
         return replace(live, next=replace(known, finding=finding))
-    if known and _fail_in_same_scenario(live, official, scenarios) and not is_only_slow(live):
+    if known and _fail_in_same_scenario(live, official, scenarios) and not _is_our_limit(known):
         if report:
             live = _with_crash_report(live, known, report, scenarios[name])
         if network := _find_measured_network_cause(failure):
@@ -128,14 +128,6 @@ def _with_new_cause(
     return replace(live, next=cause, scenario="", warnings=(*live.warnings, *kept))
 
 
-def is_only_slow(live: Standing) -> bool:
-    """Return whether the grade `live` only reports that Ringscope has stopped or refused a run.
-
-    Only Ringscope has these limits, so the course may still give full points.
-    """
-    return _is_our_limit(live.next)
-
-
 def describe_driver_differences(
     scenarios: Sequence[Scenario], sources: NodeSources
 ) -> Iterator[str]:
@@ -160,7 +152,7 @@ def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
 
     A crash is preferred, and then a run of the scenario that the advice in `live` is about.
     """
-    advised = None if is_only_slow(live) else live.scenario
+    advised = None if _is_our_limit(live.next) else live.scenario
     return min(
         official.failures,
         key=lambda failure: (not failure.run.crashed, failure.scenario != advised),
@@ -306,5 +298,7 @@ def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:
             return None
         if verdict_of([report]) == "failed":
             standing = standing_in([scenario], report)
-            return None if is_only_slow(standing) else with_named_branch(standing, [scenario])
+            if _is_our_limit(standing.next):
+                return None
+            return with_named_branch(standing, [scenario])
     return None
