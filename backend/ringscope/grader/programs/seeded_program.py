@@ -147,20 +147,20 @@ class SeededProgram:
         """Run the (scenario name, seed) pairs in `wanted` in parallel, and yield results in order.
 
         The remaining runs are skipped once some run has lost points and the time budget is used up.
-        They are also skipped after the sandbox has stopped a run, which takes very long. None is
+        They are also skipped after a run has reached the time limit, which takes very long. None is
         yielded for each skipped run.
         """
         has_failed = False
-        was_stopped = False
+        has_timed_out = False
         seconds_left = _SECONDS_PER_RUN * len(wanted)
 
         def run_if_useful(name_and_seed: tuple[str, int]) -> ProgramRun | None:
-            nonlocal has_failed, was_stopped, seconds_left
-            if was_stopped or (has_failed and seconds_left < 0):
+            nonlocal has_failed, has_timed_out, seconds_left
+            if has_timed_out or (has_failed and seconds_left < 0):
                 return None
             result = self.run(*name_and_seed)
             has_failed |= result.section.total < result.section.max
-            was_stopped |= result.stopped
+            has_timed_out |= result.ended == "stopped: time"
             seconds_left -= result.seconds
             return result
 
