@@ -5,6 +5,7 @@ import math
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -338,6 +339,17 @@ def test_seeded_clocks_ignore_real_time_and_let_waits_end(tmp_path: Path) -> Non
     )
     assert (first, first[0]) == (again, b"1002")
     assert first[2] != other[2]
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs the linker's symbols `edata` and `end`")
+def test_seeded_clock_leaves_little_room_for_an_overrun_of_static_data(tmp_path: Path) -> None:
+    (tmp_path / "main.cpp").write_text("""
+        #include <stdio.h>
+        extern char edata, end;
+        int main() { printf("%ld", (long)(&end - &edata)); }""")
+    command = [*find_compiler().command, "main.cpp", DRIVER / "clock.cpp"]
+    subprocess.run(command, cwd=tmp_path, check=True)
+    assert int(subprocess.check_output(tmp_path / "a.out", timeout=PATIENCE)) < 200
 
 
 @pytest.mark.usefixtures("few_seeds")

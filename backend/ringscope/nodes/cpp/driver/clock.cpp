@@ -59,8 +59,10 @@ unsigned std::random_device::_M_getval() {
 #else
 unsigned std::random_device::operator()() {
 #endif
-  static std::mt19937 generator(first_second());
-  return generator();
+  // As a static variable, its 5 kB would move the end of the program's data. That can hide a crash
+  // which an overrun of a static buffer causes in the course.
+  static std::mt19937 *generator = new std::mt19937(first_second());
+  return (*generator)();
 }
 #endif
 
