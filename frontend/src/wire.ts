@@ -1567,7 +1567,8 @@ export interface Section {
  * Attributes:
  *     outcome: The result. "undecided" is shown as "Not decided".
  *     summary: The result and its cause in one line.
- *     check: The first failed check, or else the first undecided one. Null if the run passed.
+ *     check: The first failed check, or else the first undecided one. Null if the run passed. If a
+ *         limit has stopped C++, it is the check that says so.
  *     of_properties: The outcome if every property has to hold, and the points do not count.
  *     fault_tolerance: Whether the peers have survived the faults of the run.
  *     tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release

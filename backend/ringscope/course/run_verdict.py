@@ -64,7 +64,8 @@ class RunVerdict(msgspec.Struct, frozen=True):
     Attributes:
         outcome: The result. "undecided" is shown as "Not decided".
         summary: The result and its cause in one line.
-        check: The first failed check, or else the first undecided one. Null if the run passed.
+        check: The first failed check, or else the first undecided one. Null if the run passed. If a
+            limit has stopped C++, it is the check that says so.
         of_properties: The outcome if every property has to hold, and the points do not count.
         fault_tolerance: Whether the peers have survived the faults of the run.
         tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
@@ -133,7 +134,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
         return cls(
             result.outcome,
             summary,
-            deciding_check(report),
+            result.check if is_stopped else deciding_check(report),
             "undecided" if is_stopped else verdict_of([alone]),
             tolerance.result if tolerance else "unchecked",
             tolerance,

@@ -77,7 +77,7 @@
       <p class="total" data-total>
         {#if otherResult}
           <b class="word {otherResult.tone}">{otherResult.word}</b>
-          {#if score.max}despite {score.won} of {score.max} points{/if}
+          {#if score.max}{score.won < score.max ? "with" : "despite"} {score.won} of {score.max} points{/if}
         {:else if !score.max}
           No check applies
         {:else if isUndecided}
@@ -115,8 +115,9 @@
           {@const state = stateOf(check)}
           {@const isExpanded =
             expandedIds.includes(check.id) && (state !== "pending" || (check.starts_at ?? 0) < grade.tick)}
-          {@const isNext = check === next}
-          {@const details = detailsOf(check, grade.tick)}
+          {@const staysOpen = grade.final && state === "pending"}
+          {@const isNext = check === next && !staysOpen}
+          {@const details = staysOpen ? check.reason : detailsOf(check, grade.tick)}
           <VerdictRow
             {isNext}
             {state}
@@ -136,7 +137,8 @@
               {:else}
                 <span class="small side">
                   <span class:quiet={!isNext}>
-                    {#if isRunning(check, grade.tick)}running
+                    {#if staysOpen}not decided
+                    {:else if isRunning(check, grade.tick)}running
                     {:else}<span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}{/if}
                   </span>
                   <span class="points">
