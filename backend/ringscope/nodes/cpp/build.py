@@ -35,8 +35,9 @@ _GLUE_FILES = ("glue.cpp", "seam.h")
 _LINE_INFO_FLAGS = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
 #: Matches the error about a precompiled header that is older than the system's headers.
 _STALE_HEADER = re.compile(r"error: .*(precompiled header|PCH file|AST file)")
-#: Matches the signs that a compiler error involves something that `prelude.h` declares.
-_NAMES_PRELUDE = re.compile(r"prelude\.h|ringscope_|\bq_elt\b")
+#: Matches the signs that a compiler error may involve something that `prelude.h` declares. clang
+#: does not name a precompiled header, so any conflict between two names counts too.
+_NAMES_PRELUDE = re.compile(r"prelude\.h|ringscope_|\bq_elt\b|ambiguous|redefinition|conflict")
 
 
 class Built(NamedTuple):
