@@ -118,6 +118,7 @@ def test_stopped_run_without_official_runs_is_undecided(invoke: Invoke, tmp_path
     verdict = rs.run("delete", node=folder).verdict
     assert (verdict.outcome, verdict.of_properties) == ("undecided", "undecided")
     assert verdict.check.id == "delete.code"
+    assert "Fix next" not in repr(rs.grade(folder))
 
 
 @pytest.mark.parametrize(

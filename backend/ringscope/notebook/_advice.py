@@ -3,11 +3,13 @@
 from collections.abc import Sequence
 from contextlib import redirect_stdout
 
+from msgspec.structs import replace
+
 from ringscope.course._subject import is_changed_test
-from ringscope.course.campaign import grade_seed
+from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.official import course_test
 from ringscope.course.run_verdict import counts_properties
-from ringscope.grader import Standing, is_for_the_course, standing_in, standing_of
+from ringscope.grader import Confirmation, Standing, is_for_the_course, standing_in, standing_of
 from ringscope.scenario import ScenarioError
 from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import COURSE_SCENARIOS
@@ -53,4 +55,7 @@ def _find_standing(runs: Sequence[RunInputs]) -> Standing:
     tests = {course_test(run.scenario): run.scenario for run in plain if run.seed == seed}
     scenarios = list(tests.values())
     with redirect_stdout(None):  # The code has already printed its lines once.
-        return standing_in(scenarios, grade_seed(scenarios, seed))
+        standing = standing_in(scenarios, grade_seed(scenarios, seed))
+    if needs_confirmation(scenarios[0]):
+        return replace(standing, confirmation=Confirmation("pending"))
+    return standing

@@ -144,7 +144,7 @@ class CppCode(NodeCode):
             return error
         is_suspect = error._may_be_prelude and bool(error.errors)
         if is_suspect and _compiles_without_prelude(self._sources, error.errors):
-            reason = f"It conflicts with the headers of Ringscope's driver: {error.errors[0]}"
+            reason = f"The code conflicts with the headers of Ringscope's driver: {error.errors[0]}"
             return _refuse(self.name, reason)
         return None
 

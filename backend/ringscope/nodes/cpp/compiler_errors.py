@@ -110,7 +110,7 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     if first := _ERROR.search(student_output):
         return BuildError(f"{name}: {_quote(first[3])}")
     if first := _ERROR.search(glue_output):
-        return _refuse(name, f"It has changed the course's framework ({_quote(first[3])}).")
+        return _refuse(name, f"The code has changed the course's framework ({_quote(first[3])}).")
     return _explain_linker(name, printed, sources)
 
 
@@ -165,7 +165,8 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> BuildError
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
         if _may_be_in_replaced_file(symbol, sources):
             return _refuse(
-                name, f"It uses {_quote(symbol)}, which is not defined with Ringscope's driver."
+                name,
+                f"The code uses {_quote(symbol)}, which is not defined with Ringscope's driver.",
             )
         near = missing[1] or ""
         mistake = "is declared, but never defined; write its body"
