@@ -167,6 +167,14 @@ def test_code_that_crashes_or_never_ends_fails(tmp_path, monkeypatch, statements
     assert f"MP2Node.cpp:{line_of(folder, faulty)}" in standing.next.finding
 
 
+@needs_memory_limit
+def test_mp1_that_runs_out_of_memory_after_its_points_is_no_pass(tmp_path: Path) -> None:
+    folder = mp1_with_framework(tmp_path / "mine")
+    late_leak = f"  if (par->getcurrtime() > 200) {LEAKS}\n  auto &list"
+    standing = confirmed(edited(folder, "MP1Node.cpp", "  auto &list", late_leak), "singlefailure")
+    assert (standing.confirmation.state, standing.confirmation.limit) == ("unconfirmed", "memory")
+
+
 def test_loop_that_only_the_course_driver_reaches_fails(invoke: Invoke, tmp_path: Path) -> None:
     edited(store_that(tmp_path / "mine"), "MP1Node.cpp", "{ return 0; }", "{ for (;;) rand(); }")
     code, report = grade(invoke)

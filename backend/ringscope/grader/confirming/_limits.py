@@ -6,10 +6,12 @@ has stopped is a failure only if there is evidence that it would never have ende
 - A live run shows a call that does not return.
 - Or the official run has used up its time, although the live run needs only a small part of it.
 
-A crash is a failure unless the limit on memory has caused it.
+A crash counts as in the course, unless the limit on memory has caused it. Such a run is no pass
+either, because the rest of the run might have lost points.
 """
 
 import math
+from collections import defaultdict
 from collections.abc import Mapping
 from contextlib import closing
 from time import monotonic
@@ -17,7 +19,7 @@ from typing import NamedTuple, cast
 
 from ringscope.course.campaign import _find_refusal
 from ringscope.events import NodeFailed, NodePrinted
-from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns
+from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, has_passed
 from ringscope.grader.confirming.result import SandboxLimit
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.scenario import Scenario
@@ -43,7 +45,7 @@ class LimitFindings(NamedTuple):
     """What `remove_limited_runs` has found.
 
     Attributes:
-        limited: The first run that was removed, or None if all failures count.
+        limited: The first run that was removed, or None if all runs count.
         endless: The scenario and the live error that show an endless loop, or None.
     """
 
@@ -64,7 +66,7 @@ class _LiveRun(NamedTuple):
 def remove_limited_runs(
     official: OfficialRuns, scenarios: Mapping[str, Scenario], program: SeededProgram, seed: int
 ) -> LimitFindings:
-    """Remove the failures from `official` for which only a limit of the sandbox is to blame.
+    """Remove the runs from `official` that only a limit of the sandbox has ended.
 
     `seed` is that of the live runs.
     """
@@ -87,19 +89,25 @@ def remove_limited_runs(
 def _group_by_limit(
     official: OfficialRuns, program: SeededProgram
 ) -> list[tuple[SandboxLimit, list[FailedRun]]]:
-    """Return the failed runs that have reached a limit, in groups that have one likely cause."""
-    stopped: dict[tuple[SandboxLimit, str], list[FailedRun]] = {}
-    aborted = []
-    for failure in official.failures:
-        if failure.run.stopped:
-            limit: SandboxLimit = "output" if failure.run.ended == "stopped: output" else "time"
-            stopped.setdefault((limit, failure.scenario), []).append(failure)
-        elif not failure.run.ended_well:
-            aborted.append(failure)
-    groups = [(limit, failures) for (limit, _), failures in stopped.items()]
-    # One crash is enough for the verdict, so repeating the others would only cost time.
-    if aborted and program.lacks_memory(aborted[0].scenario, aborted[0].seed):
-        groups.append(("memory", aborted))
+    """Return the runs that have reached a limit, in groups that have one likely cause."""
+    stopped: dict[tuple[SandboxLimit, str], list[FailedRun]] = defaultdict(list)
+    # One crash that loses points is enough for the verdict, so all of them form one group. MP1 can
+    # also earn full points despite a crash, and each such scenario needs its own evidence.
+    aborted: dict[str | None, list[FailedRun]] = defaultdict(list)
+    for name, by_seed in official.runs.items():
+        for seed, run in by_seed.items():
+            if run.stopped:
+                limit: SandboxLimit = "output" if run.ended == "stopped: output" else "time"
+                stopped[limit, name].append(FailedRun(name, seed, run))
+            elif not run.ended_well:
+                group = name if has_passed(run.section) else None
+                aborted[group].append(FailedRun(name, seed, run))
+    groups = [(limit, runs) for (limit, _), runs in stopped.items()]
+    for runs in aborted.values():
+        # The run that has ended first has the most to hide.
+        earliest = min(runs, key=lambda ended: ended.run.last_tick)
+        if program.lacks_memory(earliest.scenario, earliest.seed):
+            groups.append(("memory", runs))
     return groups
 
 
