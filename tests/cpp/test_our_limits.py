@@ -37,6 +37,11 @@ BRIEFLY_CHATTY = f"if (par->getcurrtime() < 95) {CHATTY}"
 LOGS = 'for (int i = 0; i < 20; i++) log->LOG(&member->addr, "%3000d", i);'
 SLOW = "for (volatile int i = 0; i < 9000000; i = i + 1);"
 PRINTS = 'for (int i = 0; i < 10; i++) printf("%99d\\n", i);'
+#: The call takes one second of processor time, on any machine.
+ONE_SLOW_CALL = (
+    "static bool is_done; for (tms used; !is_done; is_done = used.tms_utime + used.tms_stime > 100) "
+    "times(&used);"
+)
 LEAKS = "*(volatile char *)malloc(5000000) = 1;"
 LOOPS = "while (par->getcurrtime() == 120);"
 
@@ -52,7 +57,8 @@ def shorten_official_runs(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def store_that(folder: Path, *statements: str) -> Path:
     lines = "".join(f"  {statement}\n" for statement in statements)
-    return edited(store_with_framework(folder), old=EACH_TURN, new=EACH_TURN + lines)
+    new = f"#include <sys/times.h>\n{EACH_TURN}{lines}"
+    return edited(store_with_framework(folder), old=EACH_TURN, new=new)
 
 
 def with_other_interface(folder: Path) -> Path:
@@ -126,13 +132,14 @@ def test_stopped_run_without_official_runs_is_undecided(invoke: Invoke, tmp_path
     [
         (SLOW, "time"),
         (f"{PRINTS} if (!{IS_LIVE}) {SLOW}", "time"),
+        (f"{ONE_SLOW_CALL} {LOGS}", "output"),
         (LOGS, "output"),
         pytest.param(LEAKS, "memory", marks=needs_memory_limit),
         pytest.param(
             "static char *big = new char[1500000000];", "memory", marks=needs_memory_limit
         ),
     ],
-    ids=["time", "slow printing", "output", "leak", "one allocation"],
+    ids=["time", "slow printing", "slow call", "output", "leak", "one allocation"],
 )
 def test_code_that_exceeds_an_official_limit_is_undecided(
     invoke: Invoke, tmp_path: Path, monkeypatch, statement: str, limit: str
@@ -154,16 +161,22 @@ def test_code_that_exceeds_an_official_limit_is_undecided(
         ([LOOPS], LOOPS),
         ([BRIEFLY_CHATTY, LOOPS], LOOPS),
         ([BRIEFLY_CHATTY, "if (par->getcurrtime() == 120) *(volatile int *)0 = 1;"], "volatile"),
+        pytest.param([f"while (true) {LEAKS}"], "while (true)", marks=needs_memory_limit),
         (["static char *absurd = new char[1ull << 45];"], "absurd"),
     ],
-    ids=["loop", "loop after a stop", "crash after a stop", "absurd allocation"],
+    ids=[
+        "loop",
+        "loop after a stop",
+        "crash after a stop",
+        "loop that allocates",
+        "absurd allocation",
+    ],
 )
 def test_code_that_crashes_or_never_ends_fails(tmp_path, monkeypatch, statements, faulty) -> None:
     monkeypatch.setattr(_limits, "_SEARCH_SECONDS", math.inf)
     folder = store_that(tmp_path / "mine", *statements)
     standing = confirmed(folder)
     assert (standing.confirmation.state, standing.scenarios[0].points) == ("failed", 0)
-    assert standing.next.kind == "crash"
     assert f"MP2Node.cpp:{line_of(folder, faulty)}" in standing.next.finding
 
 

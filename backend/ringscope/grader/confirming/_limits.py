@@ -3,7 +3,7 @@
 The course's script has no limits on time, output or memory. So an official run that the sandbox
 has stopped is a failure only if there is evidence that it would never have ended:
 
-- A live run shows a call that does not return.
+- A live run without limits shows a call that does not return in 5 s, or that uses up 2 GB.
 - Or the official run has used up its time, although the live run needs only a small part of it.
 
 A crash counts as in the course, unless the limit on memory has caused it. Such a run is no pass
@@ -54,13 +54,15 @@ class LimitFindings(NamedTuple):
 
 
 class _LiveRun(NamedTuple):
-    """A live run that ends at its first `error`, if there is one.
+    """What live runs show about a scenario whose official run has reached a limit.
 
-    `is_quick` means that an official run should need only a small part of its time limit.
+    Attributes:
+        endless: The error of a call that never ends, or None if there is no evidence for one.
+        is_quick: Whether an official run should need only a small part of its time limit.
     """
 
-    error: NodeFailed | None
-    is_quick: bool
+    endless: NodeFailed | None = None
+    is_quick: bool = False
 
 
 def remove_limited_runs(
@@ -74,8 +76,8 @@ def remove_limited_runs(
     for limit, failures in _group_by_limit(official, program):
         scenario = scenarios[failures[0].scenario]
         live = _examine_live_run(scenario, seed)
-        if live.error and live.error.is_endless:
-            findings = findings._replace(endless=findings.endless or (scenario, live.error))
+        if live.endless:
+            findings = findings._replace(endless=findings.endless or (scenario, live.endless))
             continue
         # Code with the real clock may sleep in an official run, but never in a live run.
         if limit == "time" and live.is_quick and not program.has_real_time:
@@ -112,17 +114,26 @@ def _group_by_limit(
 
 
 def _examine_live_run(scenario: Scenario, seed: int) -> _LiveRun:
-    """Run `scenario` until its first error. If a limit stops it, try again without the limits."""
+    """Run `scenario` until its first error. If a limit causes it, try again without the limits."""
     if _find_refusal(scenario):
-        return _LiveRun(None, is_quick=False)
+        return _LiveRun()
     inputs = RunInputs.of(scenario, seed)
-    live = _run_until_error(inputs, has_limits=True)
-    if live.error and live.error.limit:
-        return _run_until_error(inputs, has_limits=False)
-    return live
+    first, printed = _run_until_error(inputs, has_limits=True)
+    if first is None or not (first.limit or first.is_endless):
+        return _LiveRun(is_quick=printed <= _MAX_PRINTED)
+    second, _ = _run_until_error(inputs, has_limits=False)
+    if second is None:
+        return _LiveRun()
+    if second.is_endless:
+        return _LiveRun(second)
+    # An endless loop that allocates crashes sooner or later, however much memory it gets.
+    is_same_call = (first.tick, first.peer) == (second.tick, second.peer)
+    is_unbounded = is_same_call and (first.is_endless or first.limit == "memory")
+    return _LiveRun(first if is_unbounded else None)
 
 
-def _run_until_error(inputs: RunInputs, *, has_limits: bool) -> _LiveRun:
+def _run_until_error(inputs: RunInputs, *, has_limits: bool) -> tuple[NodeFailed | None, int]:
+    """Return the first error of a live run, if any, and how many characters it has printed."""
     deadline = math.inf if has_limits else monotonic() + _SEARCH_SECONDS
     error = None
     printed = 0
@@ -137,4 +148,4 @@ def _run_until_error(inputs: RunInputs, *, has_limits: bool) -> _LiveRun:
                     error = error or event
                 elif isinstance(event, NodePrinted):
                     printed += len(event.text) + 1
-    return _LiveRun(error, is_quick=has_limits and printed <= _MAX_PRINTED)
+    return error, printed

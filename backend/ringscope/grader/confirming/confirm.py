@@ -237,7 +237,7 @@ class Confirmer:
         """Make the endless loop `error` the advice, in place of a limit of the live runs."""
         live = self._standing
         limit = self._evidence._live_limit
-        if limit is None:  # The live advice is about the loop, or about an earlier mistake.
+        if limit is None or error.limit:  # The advice is about the loop, or an earlier mistake.
             return
         cause = _cause_of_error(error, is_cpp=True)
         if limit.kind == "crash":
@@ -355,7 +355,7 @@ class Confirmer:
         """Yield notes on why the official runs may differ from those that the student has seen."""
         failed = {failure.scenario for failure in self._evidence.official.failures}
         is_pass = not (failed or self._evidence.review.main_obstacle or self._evidence._limited)
-        if self._doubted and is_pass:
+        if self._doubted and is_pass and not self._evidence._live_limit:
             yield (
                 f"With Ringscope's driver and seed {self._standing.seed}, "
                 f"{join_words(self._doubted)} {verb(len(self._doubted), 'fails', 'fail')}. The "
@@ -394,6 +394,8 @@ class Confirmer:
         limit = self._evidence._live_limit
         has_obstacle = self._evidence.review.errors or self._evidence.review.main_obstacle
         if limit and limit == standing.next and (confirmation.state == "passed" or has_obstacle):
+            if limit.kind == "crash" and confirmation.state == "passed":
+                limit = replace(limit, title="A call takes too long for a live run")
             warnings = (*standing.warnings, limit)
             standing = replace(standing, next=None, scenario="", warnings=warnings)
         if official:  # The summary already says why the code cannot be simulated.

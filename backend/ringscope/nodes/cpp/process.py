@@ -45,6 +45,7 @@ class Launch(NamedTuple):
         program: An instrumented executable to run instead of the solution's own.
         trace: The file to which the instrumented executable writes its trace (see `tracing.py`).
         junk: The byte that fills new memory if `is_scrambled`. The heap of macOS ignores it.
+        is_patient: Let a call take 5 s instead of 0.5 s, and make no calls after an endless loop.
     """
 
     is_scrambled: bool = False
@@ -53,6 +54,7 @@ class Launch(NamedTuple):
     program: Path | None = None
     trace: Path | None = None
     junk: int = 0xA5
+    is_patient: bool = False
 
 
 class ProcessEndedError(Exception):
@@ -82,6 +84,8 @@ class Process:
             variables |= _SCRAMBLING
             variables["MALLOC_PERTURB_"] = str(launch.junk ^ 0xFF)  # glibc inverts the byte.
             variables["RINGSCOPE_JUNK"] = str(launch.junk)
+        if launch.is_patient:
+            variables["RINGSCOPE_LONG_CALLS"] = "1"
         if launch.trace:
             variables["RINGSCOPE_TRACE"] = str(launch.trace)
         program = launch.program or program

@@ -119,8 +119,9 @@ class CppHost(CourseHost[CppPeer]):
             code.check_takes_members()
 
     def _remove_limits(self) -> None:
-        """Before the first tick, lift the limits of the run. A call still has to return in time."""
+        """Before the first tick, lift the limits of the run, and give each call more time."""
         self._scale = 0
+        self.launch = Launch(is_patient=True)
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> CppPeer:
         return CppPeer(self, peer)

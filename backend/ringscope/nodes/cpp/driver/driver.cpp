@@ -70,7 +70,8 @@ Arrival *arrivals, *next_arrival;
 Slot *slots;
 Stack samples[SAMPLES];
 int records, now, peers, options, sent, printed_size, sample_count, patience = ALARMS;
-bool is_scrambled, is_under_tool;
+// A patient run gives each call ten times as long, and ends at the first endless loop.
+bool is_scrambled, is_under_tool, is_patient;
 // The state of the run's limits. `wire.py` explains `scale`. `slow_samples` holds the last stack
 // samples before the time budget runs out.
 int64_t scale, logged, printed_in_all, credit = INT64_MAX;
@@ -292,6 +293,7 @@ void tell_stop(Limit limit, const Stack *stacks = 0, int count = 0) {
 
 void tell_crash() {
   slots[call.peer].is_running = false;
+  if (is_patient && !*reason) is_stopped = true;
   if (scale && !*reason) sent = call.sent_before, logged = call.logged_before;
   // Discard the output of an endless loop, because its length differs from run to run.
   if (!*reason) whole = call.start, printed_size = 0;
@@ -572,6 +574,7 @@ REPLACE_FAILED_ASSERTION(text) {
 int main(int, char **arguments) {
   is_scrambled = setting("RINGSCOPE_SCRAMBLED"), is_under_tool = setting("RINGSCOPE_TOOL");
   if (is_under_tool) patience *= 50;
+  if ((is_patient = getenv("RINGSCOPE_LONG_CALLS"))) patience *= 10;
   // Uninitialised variables often hold parts of addresses, so these must be the same in each run.
   is_replay = !getenv("RINGSCOPE_FROM"), shown_from = is_replay ? setting("RINGSCOPE_SHOWN") : 0;
   if (!is_scrambled && !is_replay) restart_with_fixed_addresses(arguments);
