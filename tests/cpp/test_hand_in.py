@@ -124,6 +124,7 @@ def sources_with(text: str) -> NodeSources:
         ("int i = 0; i < LIMIT; i++", "int peer = 0; peer < LIMIT; peer++", "undone"),
         ("long nwe, char *why", "long why, char *nwe", "undone"),
         ("char *why", "char *why, int level = 0", "undone"),
+        ("bool full()", "bool full(bool is_loud = false)", "undone"),
         ("nwe - old", "old - nwe", "undone"),  # It is harmful, and the tested file lacks it.
         ("count; this->count = count", "n; this->count = n", "undone"),
         ("count", "n", "remains"),  # This also renames a field.

@@ -66,7 +66,7 @@ _RULES = [
         (r"\btimeval\b", "struct timeval"),
         # Parameters. The caller replaces the name `x` by the course's name.
         (r"\( ?void ?\)", "()"),
-        (rf", ?{_TYPE}\w+(?: ?=[^,()]+)?\)$", ")"),  # A parameter that was added at the end.
+        (rf"(?:,|(?<=\()) ?{_TYPE}\w+(?: ?=[^,()]+)?\)$", ")"),  # The last parameter is new.
         (r"(?<=[(,]) ?((?:const |struct )?\w+[ *&]*)(?=[,)])", r"\1 x"),
         (r"(?<=[*& ])\w+ ?(?=(?:,[^()]*)?\) ?,)", ""),  # These belong to a function pointer.
         (rf"([(,] ?(?:const |struct )?{_TYPE})\w+ ?(?=[,)])", r"\1"),
