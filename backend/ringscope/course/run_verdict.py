@@ -255,7 +255,8 @@ def run_report(
     if not is_plain:
         report = _with_guarantees(report, run, properties, facts)
     elif errors.events:
-        report = replace(report, properties=[*checks, _check_errors(facts, errors)])
+        is_cpp = scenario.capabilities.kind == "C++"
+        report = replace(report, properties=[*checks, _check_errors(facts, errors, is_cpp=is_cpp)])
     if tolerance and _is_worth_reporting(tolerance, run, report):
         report = replace(report, tolerance={run.name: tolerance})
     return report
@@ -310,12 +311,12 @@ def _is_worth_reporting(tolerance: ToleranceReport, run: RunInputs, report: Repo
     return has_full_points and tolerance.result in ("broken", "beyond_limits")
 
 
-def _check_errors(facts: RunFacts, errors: NodeErrors) -> Check:
+def _check_errors(facts: RunFacts, errors: NodeErrors, *, is_cpp: bool) -> Check:
     """Return the failed check for a run in which the user's code had `errors`."""
     first = errors.events[0]
     reason = errors.text
     explanation = None
-    if errors.stop:
+    if errors.stop and not is_cpp:  # C++ has crashed before its stop, and gets official runs.
         reason += f" {POINTS_SO_FAR}"
         if errors.stop is first:
             explanation = explain_stop(errors.stop)

@@ -403,7 +403,10 @@ class Confirmer:
             standing = replace(standing, warnings=tuple(others))
         standing = with_obstacle(standing, self._evidence.review)
         standing = replace(standing, confirmation=confirmation)
-        if confirmation.state == "unconfirmed" or not official:
+        is_stopped = limit is not None and limit.kind == "stop"
+        # With only a suspected obstacle, official points say more than those of a stopped run.
+        has_better_points = is_stopped and not (confirmation.limit or self._evidence.why_not_run)
+        if not official or (confirmation.state == "unconfirmed" and not has_better_points):
             return Confirmed(standing)
         sections = official.worst_sections(official._list_seeds())
         tests = {scenario.name: test for test, scenario in self._scenarios.items()}
