@@ -145,7 +145,8 @@
         source = run.node?.source;
         if (node && run.subject) subjects[node] = run.subject;
         if (node && run.node?.language === "C++") writtenInCpp[node] = true;
-        if (node && (refusal = (await readDeterminism(id)).difference)) return;
+        // For C++, a difference between two runs is only a warning, and costs no points.
+        if (node && !isCpp && (refusal = (await readDeterminism(id)).difference)) return;
         await stepRun(id, ticks);
         known[keyOf(name)] = await fetchTopic(id, "grade");
       }
