@@ -18,6 +18,7 @@ from tests.cpp.test_confirmation import (
     mp1_with_framework,
     store_with_framework,
 )
+from tests.cpp.test_memory_advice import LOGS_ERASED_ENTRY
 from tests.cpp.test_our_limits import CHATTY, IS_LIVE, store_that, with_other_interface
 
 from ringscope.benchmarks.browser import ask
@@ -148,3 +149,14 @@ def test_page_shows_the_official_points_of_code_without_a_live_run(
             with_other_interface(folder)
             page.get_by_role("link", name="Grade it with the course's driver").click()
             expect(page.locator("[data-confirmation]")).to_contain_text("cannot simulate")
+
+
+def test_page_grades_code_whose_runs_depend_on_freed_memory(
+    open_page: Callable[..., Page], tmp_path: Path
+) -> None:
+    folder = edited(mp1_with_framework(tmp_path / "mine"), *LOGS_ERASED_ENTRY)
+    with serving(tmp_path / "instance", str(folder)) as address:
+        page = open_page()
+        page.goto(f"{address}/course")
+        expect(page.locator("h1")).to_have_attribute("data-outcome", "failed")
+        expect(page.get_by_role("region", name="Your progress")).to_contain_text("Fix next")

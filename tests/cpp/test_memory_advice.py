@@ -7,7 +7,7 @@ import pytest
 from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
 from tests.cpp.conftest import edited, line_of
-from tests.cpp.test_confirmation import store_with_framework
+from tests.cpp.test_confirmation import mp1_with_framework, store_with_framework
 
 from ringscope.course.campaign import grade_seed
 from ringscope.grader.confirming.confirm import confirm
@@ -116,6 +116,17 @@ COPIES_TOO_MUCH = (
     "  long began;\n"
     "  memcpy(&began, &timer.ticks, sizeof(long));\n"
     "  pending[++g_transID] = {type, key, value, int(max(began, 0L)), 0, 0};",
+)
+#: Even if the freed memory is kept, it has the entry of the wrong peer.
+LOGS_ERASED_ENTRY = (
+    MP1,
+    "      Address address(list[i].id);\n"
+    "      log->logNodeRemove(&member->addr, &address);\n"
+    "      list.erase(list.begin() + i);\n",
+    "      int *id = &list[0].id;\n"
+    "      list.erase(list.begin() + i), list.shrink_to_fit();\n"
+    "      Address address(*id);\n"
+    "      log->logNodeRemove(&member->addr, &address);\n",
 )
 NEEDS_FOUR_REPLIES = MP2, "open.no) < 2", "open.no) < 4"
 
@@ -233,3 +244,12 @@ def test_memcpy_is_oversized_only_if_it_exceeds_an_integer(call: str, is_oversiz
         "Node.cpp": f"void pack(Node *node, char *out) {{ short port; {call}; }}",
     }
     assert bool(find_oversized_copies(texts, ["Node.cpp"])) == is_oversized
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
+def test_error_that_begins_at_the_broken_step_leads_without_a_repair(tmp_path: Path) -> None:
+    folder = edited(mp1_with_framework(tmp_path / "mine"), *LOGS_ERASED_ENTRY)
+    cause = confirmed(folder, "singlefailure").next
+    line = line_of(folder, "shrink_to_fit", MP1)
+    assert (cause.id, cause.place) == ("memory-error", f"{MP1}:{line}")

@@ -39,8 +39,8 @@ SLOW = "for (volatile int i = 0; i < 9000000; i = i + 1);"
 PRINTS = 'for (int i = 0; i < 10; i++) printf("%99d\\n", i);'
 #: The call takes one second of processor time, on any machine.
 ONE_SLOW_CALL = (
-    "static bool is_done; for (tms used; !is_done; is_done = used.tms_utime + used.tms_stime > 100) "
-    "times(&used);"
+    "static bool is_done; "
+    "for (tms used; !is_done; is_done = used.tms_utime + used.tms_stime > 100) times(&used);"
 )
 LEAKS = "*(volatile char *)malloc(5000000) = 1;"
 LOOPS = "while (par->getcurrtime() == 120);"

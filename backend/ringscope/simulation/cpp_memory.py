@@ -138,8 +138,8 @@ def _compare(scenario: Scenario) -> str:
     return _explain(scenario, "may give different results with the course's driver", *difference)
 
 
-def _depends_on_memory(scenario: Scenario, junk_bytes: Iterable[int], until: int) -> bool:
-    """Return whether the peers act differently before tick `until` if memory is scrambled.
+def _find_first_difference(scenario: Scenario, junk_bytes: Iterable[int], until: int) -> int | None:
+    """Return the tick before `until` in which scrambled memory changes what the peers do, if any.
 
     There is one scrambled run for each of the `junk_bytes`. Raises `_RunawayError` if a run
     exceeds a resource limit.
@@ -147,9 +147,9 @@ def _depends_on_memory(scenario: Scenario, junk_bytes: Iterable[int], until: int
     plain = _collect_records(scenario, _PLAIN, until)
     for junk in junk_bytes:
         scrambled = _collect_records(scenario, Launch(is_scrambled=True, junk=junk), until)
-        if _difference(_code(scenario), plain, scrambled):
-            return True
-    return False
+        if difference := _difference(_code(scenario), plain, scrambled):
+            return difference[0].tick
+    return None
 
 
 def _code(scenario: Scenario) -> CppCode:

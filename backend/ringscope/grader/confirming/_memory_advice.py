@@ -9,7 +9,8 @@ lost check must also pass when the error can do no damage. There are three such 
 2. Live runs are repeated with different bytes in uninitialised memory. If the byte decides the
    check, valgrind, the sanitizer or a compiler warning names the line.
 3. For the sanitizer's other errors, the official runs are repeated with the sanitizer, which pads
-   buffers and keeps freed memory.
+   buffers and keeps freed memory. If the check is still lost, an error leads only if it begins
+   in the step at which the problem shows, and at which scrambled memory first changes the run.
 
 These take seconds, so they need a sign of memory trouble: the code has one of the first two
 mistakes, the peers act differently with scrambled memory, or no live run reproduces the failure.
@@ -70,6 +71,8 @@ _MAX_SEEDS = 16
 _MAX_SINGLE_REPAIRS = 5
 #: The damage of an error shows at most this many ticks after the step that the advice is about.
 _DAMAGE_TICKS = 10
+#: A request and its reply take this many ticks, so events that close belong to one step.
+_SAME_STEP_TICKS = 2
 #: The course's scenarios have no operations or faults after this tick.
 _LAST_STEP_TICK = 300
 #: How often a crashed run is repeated. If half of such runs crash, we notice that 15 times in 16.
@@ -215,6 +218,8 @@ class _Experiments:
         self._scenario = scenario.with_(seed=standing.seed if self._is_reproduced else failure.seed)
         known = cast(Cause, standing.next)
         self._last_tick = _LAST_STEP_TICK if known.tick is None else known.tick
+        # The first tick in which scrambled memory changes the run, once that is known.
+        self._differs_at: int | None = None
         self._is_about_store = failure.scenario in STORE_TESTS and not _is_in_mp1(
             known.place or known.shows_at
         )
@@ -231,8 +236,8 @@ class _Experiments:
                 return None
             if (junk := self._find_losing_junk()) is not None:
                 return self._locate_unset_value(junk)
-            if self._failure.run.crashed:  # The sanitizer has already examined this run.
-                return self._explain_unrepeatable_crash()
+            if self._failure.run.crashed and (diagnosis := self._explain_unrepeatable_crash()):
+                return diagnosis
         finally:
             # Junk can make a loop endless, which must not count against the normal runs.
             self._code.has_run_away = had_run_away
@@ -331,9 +336,10 @@ class _Experiments:
             return True
         until = min(self._last_tick + _DAMAGE_TICKS, self._scenario.ticks)
         try:
-            return cpp_memory._depends_on_memory(self._scenario, _JUNK_BYTES, until)
+            self._differs_at = cpp_memory._find_first_difference(self._scenario, _JUNK_BYTES, until)
         except cpp_memory._RunawayError:  # Only a scrambled run can exceed a limit here.
             return True
+        return self._differs_at is not None
 
     def _find_losing_junk(self) -> int | None:
         """Return the junk byte that always loses the check, if the other byte always earns it."""
@@ -440,12 +446,32 @@ class _Experiments:
             if not (suspect.repair or self._is_in_other_layer(suspect))
         ]
         if not (untested and self._always_earns_check(run.section for run in chain([first], runs))):
-            return None
+            return self._blame_simultaneous(suspects)
         evidence = (
             f"When the memory checker keeps such errors from doing damage, the check {self._check} "
             f"passes with each of {len(seeds)} seeds."
         )
         return _Diagnosis(untested, evidence)
+
+    def _blame_simultaneous(self, suspects: Sequence[_Suspect]) -> _Diagnosis | None:
+        """Blame the errors that begin just when the problem shows and memory changes the run.
+
+        Making such an error harmless may not be enough, as when the code reads an erased element.
+        """
+        tick = self._differs_at
+        if tick is None or abs(tick - self._last_tick) > _SAME_STEP_TICKS:
+            return None
+        step = range(tick - _SAME_STEP_TICKS, tick + _SAME_STEP_TICKS + 1)
+        # The sanitizer's ticks come from the log's last line, but those of valgrind are exact.
+        until = min(step.stop, self._scenario.ticks)
+        errors = cpp_memory._run_valgrind(self._scenario, Launch(is_scrambled=True), until)
+        places = {str(error.place) for error in errors if error.tick in step}
+        found = [error for error in suspects if error.tick in step or error.shows_at in places]
+        evidence = (
+            f"The error begins at about tick {tick}. From that tick on, what the peers do depends "
+            "on the contents of freed or uninitialised memory."
+        )
+        return _Diagnosis(found, evidence) if found else None
 
     def _describe_sanitizer_error(self, error: FaultyLine) -> _Suspect:
         # The mistake is more likely where the memory is freed than where it is used.
