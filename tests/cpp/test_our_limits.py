@@ -181,9 +181,10 @@ def test_code_that_crashes_or_never_ends_fails(tmp_path, monkeypatch, statements
 
 
 @needs_memory_limit
-def test_mp1_that_runs_out_of_memory_after_its_points_is_no_pass(tmp_path: Path) -> None:
+@pytest.mark.parametrize("leak", [LEAKS, f"while (true) {LEAKS}"], ids=["leak", "loop"])
+def test_mp1_that_runs_out_of_memory_after_its_points_is_no_pass(tmp_path: Path, leak) -> None:
     folder = mp1_with_framework(tmp_path / "mine")
-    late_leak = f"  if (par->getcurrtime() > 200) {LEAKS}\n  auto &list"
+    late_leak = f"  if (par->getcurrtime() > 200) {leak}\n  auto &list"
     standing = confirmed(edited(folder, "MP1Node.cpp", "  auto &list", late_leak), "singlefailure")
     assert (standing.confirmation.state, standing.confirmation.limit) == ("unconfirmed", "memory")
 

@@ -76,7 +76,9 @@ def remove_limited_runs(
     for limit, failures in _group_by_limit(official, program):
         scenario = scenarios[failures[0].scenario]
         live = _examine_live_run(scenario, seed)
-        if live.endless:
+        # MP1 may have earned its points before an endless loop uses up the memory. We cannot tell
+        # whether the course's script would then finish, so this is neither a failure nor a pass.
+        if live.endless and not has_passed(failures[0].run.section):
             findings = findings._replace(endless=findings.endless or (scenario, live.endless))
             continue
         # Code with the real clock may sleep in an official run, but never in a live run.
