@@ -72,6 +72,21 @@ def test_closing_why_leaves_no_history_entry(from_home):
     expect_back_to_lead_home(page)
 
 
+def test_why_that_is_closed_in_the_frame_of_its_answer_returns_to_the_tick(from_home):
+    page = from_home
+    page.evaluate("""() => new Promise((resolve) => {
+        const observer = new MutationObserver(() => {
+            if (!document.querySelector("#why-steps [aria-current=step]")) return;
+            observer.disconnect();
+            dispatchEvent(new KeyboardEvent("keydown", { key: "Escape" }));
+            requestAnimationFrame(() => requestAnimationFrame(resolve));
+        });
+        observer.observe(document.body, { childList: true, subtree: true });
+        document.querySelector("[data-transaction='1'] > button:last-of-type").click();
+    })""")
+    expect_run(page, 59)
+
+
 def test_why_that_is_closed_and_opened_at_once_has_one_history_entry(from_home):
     page = from_home
     ask_why(page)

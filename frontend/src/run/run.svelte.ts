@@ -13,7 +13,7 @@
  * - A *branch* is a new run that shares its first ticks with this run. An action in the past creates a branch.
  */
 import { untrack } from "svelte";
-import { type Focus, snapshotAfter, type Suggestion } from "../routing/routes";
+import { type Focus, lastTickOf, snapshotAfter, type Suggestion } from "../routing/routes";
 import { showToast } from "../ui/toasts.svelte";
 import type { ActionInfo, BranchBody, Problem, RunGrade, RunInfo } from "../wire";
 import { failureSince, isPlayedOut, patienceOf } from "./aftermath";
@@ -157,7 +157,7 @@ export class Run extends LoadedRun {
 
   /** Close the *Why?* panel and end any hold. If the cursor is still at the open step, move it back to where it was. */
   closeWhy(): void {
-    const isAtStep = this.step !== null && this.stepTick === this.tick;
+    const isAtStep = this.step !== null && this.stepTick === lastTickOf(this.position);
     this.focus.why = null;
     if (isAtStep && this.askedAt === null) this.goToEnd();
     else if (isAtStep && this.askedAt) this.goTo(this.askedAt);
