@@ -138,3 +138,37 @@ def test_programs_follow_the_same_rule_for_attempts(tmp_path, platform, last):
         assert (
             ann_in(grader.GradeBook.of(grades, submissions, options, settings).sheet)[0] == points
         )
+
+
+def canvas_files(*uploads):
+    """Return one folder with Ann's `uploads`: pairs of the middle and the end of a file's name."""
+    files = {"bob_102_60500_read.log": golden("read")}
+    for middle, name in uploads:
+        test = name.partition("-")[0].partition(".")[0]
+        files[f"ann_{middle}_{name}"] = golden(test)
+    return files
+
+
+@pytest.mark.parametrize(("uploads", "points", "count"), [
+    ([("101_90001", "read.log"), ("101_90002", "update.log"), ("101_120001", "read-1.log")], 43, 2),
+    ([("101_90001", "read.log"), ("101_120001", "update.log"), ("101_120002", "read.log")], 83, 2),
+    ([("101_90001", "read.log"), ("LATE_101_120001", "delete.log")], 10, 2),
+    ([("101_90001", "read.log"), ("101_120001", "update.log")], 83, 1),
+])  # fmt: skip
+def test_canvas_attempts_in_one_folder_keep_their_order(grade, uploads, points, count):
+    earned, counted = ann_in(grade(canvas_files(*uploads)))
+    assert (earned, counted.submissions, counted.is_last) == (points, count, count > 1)
+
+
+def test_later_of_two_canvas_archives_in_one_folder_counts(grade):
+    first = {"ann_101_90001_work.zip": zipped(logs(*STORE))}
+    second = {"ann_101_120001_work-1.zip": zipped(logs("delete"))}
+    folder = canvas_files() | first | second
+    assert (ann_in(grade(folder))[0], ann_in(grade(folder, attempt="best"))[0]) == (10, 90)
+
+
+def test_numbered_copies_of_dbg_log_are_one_canvas_attempt(grade):
+    names = "dbg.log", "dbg-1.log", "dbg-2.log", "dbg-3.log"
+    pairs = enumerate(zip(names, STORE, strict=True))
+    files = {f"ann_101_9000{number}_{name}": golden(test) for number, (name, test) in pairs}
+    assert ann_in(grade(canvas_files() | files))[1].submissions == 1

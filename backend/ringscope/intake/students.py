@@ -1,5 +1,6 @@
 """Rearrange the downloads of learning platforms so that each student has one folder."""
 
+from bisect import bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -8,11 +9,16 @@ from posixpath import basename
 from ringscope.intake.downloads import Download, Entry, find_download, is_document
 from ringscope.intake.files import DiskFile
 from ringscope.intake.trees import FileTree, open_tree, parent_of, upwards
+from ringscope.lazy import lazy_pattern
 
 #: How many levels of folders are searched for a download.
 _MAX_DEPTH = 8
 #: A platform's ids are padded to this length, so that they sort as text.
 _SERIAL_DIGITS = 20
+#: The names that one attempt has only once. It may well have several files called dbg.log.
+_SOLUTION_NAME = lazy_pattern(
+    r"(?i)\.(zip|tar|t?gz|bz2|xz|rar|7z|cpp|h|py)$|(create|delete|read|update|failure)\.(log|txt)$"
+)
 
 
 def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, list[str]]:
@@ -177,8 +183,10 @@ def _plan_moves(
         if first.name and namesakes[first.folder] > 1:
             folder += f"_{first.student.id}"
         attempts: dict[str, dict[str, Entry]] = defaultdict(dict)
+        is_canvas = keep_attempts and download.platform == "Canvas"
+        starts = _find_first_uploads(entries) if is_canvas else {}
         for path, entry in entries.items():
-            time = entry.attempt
+            time = starts.get(path, entry.attempt)
             if keep_attempts and not time:
                 time = entry.unreadable_time
             attempts[time][path] = entry
@@ -202,6 +210,34 @@ def _plan_moves(
                 ]
             grouped.students[home] = student
     return moves
+
+
+def _find_first_uploads(entries: Mapping[str, Entry]) -> dict[str, str]:
+    """Split one student's files from Canvas into attempts. Each path gets its attempt's first id.
+
+    A download has only the last attempt, but staff unpack a second download into the same folder.
+    Canvas shows no times. A new attempt has begun if a solution's name repeats, or if only the
+    later file is late.
+    """
+    paths = sorted(entries, key=lambda path: _order_of(entries[path]))
+    uploads = [entries[path] for path in paths]
+    serials = [int(upload.serial or 0) for upload in uploads]
+    starts = [0]
+    last_use: dict[str, int] = {}
+    for index, upload in enumerate(uploads):
+        earlier = last_use.get(upload.name, -1)
+        if not (index and serials[index - 1]):
+            pass  # A link or a text has no id, and stays with the first file.
+        elif upload.student.is_late and not uploads[index - 1].student.is_late:
+            starts.append(index)
+        elif earlier >= starts[-1]:
+            # The files of one attempt are uploaded together, so the largest gap lies between two.
+            between = range(earlier + 1, index + 1)
+            starts.append(max(between, key=lambda place: serials[place] - serials[place - 1]))
+        if _SOLUTION_NAME.search(upload.name):
+            last_use[upload.name] = index
+    firsts = (starts[bisect_right(starts, index) - 1] for index in range(len(paths)))
+    return {path: _order_of(uploads[first]) for path, first in zip(paths, firsts, strict=True)}
 
 
 def _move_into(folder: str, entries: Mapping[str, Entry]) -> dict[str, str]:
