@@ -223,7 +223,11 @@ def test_autograders_get_the_sum_of_the_chosen_assignments():
 def test_autograders_get_no_score_for_a_grade_in_doubt():
     book = book_of(IN_DOUBT, program_of(ANN, 90, "mp1"), assignments=["mp1", "mp2"])
     results = json.loads(write(book, "gradescope"))
-    assert ("score" in results, results["tests"]) == (False, [])
+    # Gradescope needs a total score, or a score in each of at least one test.
+    [test] = results["tests"]
+    assert "score" not in results
+    assert (test["score"], test["status"], test["tags"]) == (0, "failed", ["in doubt"])
+    assert test["name"].startswith("NOT GRADED")
     assert not json.loads(write(book, "prairielearn"))["gradable"]
     assert write(book, "github") == "::warning title=Ringscope::the machine failed\n"
     assert "<error" in write(book, "junit")

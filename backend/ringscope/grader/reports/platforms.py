@@ -32,8 +32,8 @@ def write_gradescope(
     """Write Gradescope's `results.json` for the grades of a single submission.
 
     If both rubrics were graded, the official points count and the strict checks have no weight. If
-    any grade has no final points, the score and the checks are omitted, because Gradescope would
-    record any number as final.
+    any grade has no final points, the file has no total score and no checks. Gradescope needs some
+    score, so one failed test stands in their place, and its name says that this is no grade.
 
     Args:
         remarks: Lines to show before the notes on the grades.
@@ -50,7 +50,7 @@ def write_gradescope(
         "output_format": "text",
         "visibility": "visible",
         "stdout_visibility": "hidden",
-        "tests": tests if is_final else [],
+        "tests": tests if is_final else [_describe_missing_grade(sets)],
         "extra_data": {
             "path": [escape_unprintable(grade.path) for grade in sets],
             "max_score": sum(grade.section.max for grade in sets),
@@ -58,6 +58,22 @@ def write_gradescope(
         },
     }
     _write_results(results, out)
+
+
+def _describe_missing_grade(sets: Sequence[GradedLogSet]) -> dict[str, object]:
+    is_in_doubt = any(grade.problem for grade in sets if not grade.sections)
+    name = "NOT GRADED: this 0 is not your grade"
+    if is_in_doubt:
+        name += ". Submit again if you can fix the problem, or ask the course staff"
+    return {
+        "name": name,
+        "score": 0,
+        "status": "failed",
+        "output": "\n".join(_notes(sets)),
+        "output_format": "text",
+        "visibility": "visible",
+        "tags": ["in doubt" if is_in_doubt else "no grade"],
+    }
 
 
 def _list_gradescope_tests(grade: GradedLogSet) -> Iterator[dict[str, object]]:
