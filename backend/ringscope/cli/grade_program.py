@@ -22,6 +22,7 @@ from ringscope.cli.group import (
     jobs_option,
     main,
 )
+from ringscope.cli.option_types import _TYPED_ARGUMENTS
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
 from ringscope.cli.staff_options import (
@@ -141,10 +142,13 @@ def _grading_options(command: Callable[..., None]) -> Callable[..., None]:
 
 @contextmanager
 def _errors_as_bad_input() -> Iterator[None]:
-    from ringscope.grader import GraderError, IntakeError, OptionConflictError
+    from ringscope.grader import GraderError, IntakeError, OptionConflictError, UnclearBookError
 
     try:
         yield
+    except UnclearBookError as error:
+        typed = click.get_current_context().meta[_TYPED_ARGUMENTS]
+        raise BadInput(error.describe(["ringscope", "grade-program", *typed])) from None
     except (IntakeError, GraderError, OptionConflictError) as error:
         raise BadInput(str(error)) from None
 

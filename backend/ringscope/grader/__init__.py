@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from ringscope.grader._command_options import CommandOptions, OptionConflictError
     from ringscope.grader._grading_plan import GradingPlan, list_exposed_secrets
     from ringscope.grader._log_books import LogBooks, describe_unbound
+    from ringscope.grader._uploaded_work import UploadedWork
     from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
@@ -80,8 +81,10 @@ if TYPE_CHECKING:
     )
     from ringscope.grader.programs.visible import is_readable_by_programs
     from ringscope.grader.proposal import Proposal, propose_settings
+    from ringscope.grader.reports._book_choice import UnclearBookError
     from ringscope.grader.reports._memory import GradingMemory
     from ringscope.grader.reports._remember import remember
+    from ringscope.grader.reports._stored_columns import find_stored_title
     from ringscope.grader.reports.book_folder import BookFolder
     from ringscope.grader.reports.corrections import Correction, read_corrections
     from ringscope.grader.reports.earlier_grading import (
@@ -182,6 +185,8 @@ __all__ = [
     "StoredBook",
     "Submission",
     "ToMend",
+    "UnclearBookError",
+    "UploadedWork",
     "UserFile",
     "ZipLimits",
     "autograder_zip",
@@ -202,6 +207,7 @@ __all__ = [
     "find_log_class",
     "find_log_sets",
     "find_script_edition",
+    "find_stored_title",
     "find_submissions",
     "folders_of",
     "for_excel",
@@ -257,8 +263,9 @@ _MODULES = (
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
     "reports.platform_tables", "reports.platforms", "reports.earlier_grading",
-    "reports.nearby_books", "reports.stored_book", "programs._script_edition", "_log_books",
-    "autograder", "_command_options", "_autograder_package", "_grading_plan",
+    "reports.nearby_books", "reports.stored_book", "programs._script_edition", "_uploaded_work",
+    "reports._stored_columns", "_log_books", "autograder",
+    "_command_options", "_autograder_package", "_grading_plan",
 )  # fmt: skip
 
 if not TYPE_CHECKING:

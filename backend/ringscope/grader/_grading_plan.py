@@ -5,7 +5,8 @@ is theirs. So `GradingPlan` takes these steps:
 
 1. Find the submissions with the options that the user typed.
 2. Choose the book, or check that the named book is for this assignment.
-3. Add the book's options, and find the submissions again if these options change them.
+3. Add the book's options, and find the submissions again if these options change them. Stop if
+   only staff can know whether they are for this book.
 4. Add the work that the book has kept, but the download lacks.
 5. Collect the corrections, and check that none of another book's are lost.
 """
@@ -27,10 +28,17 @@ from ringscope.grader.programs._script_edition import find_script_edition
 from ringscope.grader.programs.batch import BatchOptions
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1
-from ringscope.grader.programs.submissions import FoundClass, find_unmatched_class, read_skeleton
+from ringscope.grader.programs.submissions import (
+    FoundClass,
+    _NoProgramError,
+    find_unmatched_class,
+    read_skeleton,
+)
 from ringscope.grader.programs.visible import is_readable_by_programs
+from ringscope.grader.reports._book_choice import Download, UnclearBookError
 from ringscope.grader.reports._kept_work import KeptWork
 from ringscope.grader.reports._newest_work import NewestWork, find_newest_work
+from ringscope.grader.reports._stamped_table import stamp_table
 from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
 from ringscope.grader.reports.grade_book import GradeBook
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
@@ -59,6 +67,7 @@ class GradingPlan:
 
     Raises:
         IntakeError: The files or options are invalid, or they contradict a stored book.
+        UnclearBookError: The command may continue a book, or begin another hand-in.
         OptionConflictError: The options contradict each other.
     """
 
@@ -83,6 +92,7 @@ class GradingPlan:
         if self.book:
             self._check_download_is_intact(self.book)
             self._check_download_is_for_book(self.book)
+            self._check_hand_in(self.book)
             self._add_kept_work(self.book)
 
         self.choices = self._collect_choices()
@@ -101,20 +111,22 @@ class GradingPlan:
     def _read_first(self, command: CommandOptions) -> None:
         try:
             self._read(command)
-        except IntakeError:
+        except _NoProgramError:
             # Students who submit only their node files are not found without a skeleton.
-            skeleton = self._find_stored_skeleton()
-            if command.skeleton or not (skeleton and skeleton.exists()):
+            skeleton = None if command.skeleton else self._find_stored_skeleton()
+            if skeleton is None:
                 raise
             self._read(dataclasses.replace(command, skeleton=skeleton, staff_mp1=None))
 
     def _find_stored_skeleton(self) -> Path | None:
+        """Return the skeleton of a book that may be meant. Raises `IntakeError` if it has moved."""
         books = [self.book] if self.book else self._nearby.named
-        for book in books:
-            skeleton: Path | None = book.options.get("skeleton")
-            if skeleton:
-                return skeleton
-        return None
+        books = [book for book in books if book.options.get("skeleton")]
+        if not books:
+            return None
+        book = max(books, key=lambda book: book.options["skeleton"].exists())
+        skeleton: Path = book.get_missing_options(book.options.keys() - {"skeleton"})["skeleton"]
+        return skeleton
 
     def _read(self, command: CommandOptions, *, has_edition: bool = True) -> None:
         """Apply `command`, and read the folders unless they were read with the same options."""
@@ -149,7 +161,34 @@ class GradingPlan:
         if self.book:
             check_same_assignment(self.book, preview)
         elif self.is_class:
-            self.book = self._nearby.choose(preview)
+            download = Download(self._folders, self._unmatched, preview, self.command.columns)
+            books = self._nearby._list_fitting(preview)
+            if len(books) > 1:
+                self.book = max(books, key=download.rate)
+            else:
+                self.book = self._nearby.choose(preview)
+
+    def _check_hand_in(self, book: StoredBook) -> None:
+        """Raise `UnclearBookError` unless it is clear that the download belongs to `book`."""
+        sheet = self._preview
+        download = Download(self._folders, self._unmatched, sheet, self.command.columns)
+        is_new_by_default = not (self.command.book or book.kinds)
+        for other in self._nearby.list_others(book, sheet):
+            if other.kinds.isdisjoint(sheet.assignments):
+                continue
+            if download.is_for_other_column(other, book.memory.columns):
+                self._nearby._ignore(other)
+            elif is_new_by_default:
+                if reason := download.find_reason_to_continue(other, self.command.corrections):
+                    raise UnclearBookError(reason, [other.folder], book.folder)
+            elif download.is_all_new(other):
+                self._nearby._ignore(other)
+
+        if book.kinds and not self.command.book:
+            others = [other for other in self._nearby._list_fitting(sheet) if other is not book]
+            if reason := download.find_reason_for_new_book(book) or download.find_tie(book, others):
+                folders = [stored.folder for stored in (book, *others)]
+                raise UnclearBookError(reason, folders, self._nearby._find_new_folder(sheet))
 
     def _add_stored_options(self, command: CommandOptions, kinds: Sequence[Assignment]) -> None:
         stored = self._list_stored_options(kinds)
@@ -232,6 +271,8 @@ class GradingPlan:
         omitted = self._nearby.find_omitted(self.book, sheet) if self.is_class else None
         if omitted and self.book and not self.command.book:
             other, _ = omitted
+            if not self.book.kinds and other.kinds.intersection(sheet.assignments):
+                raise UnclearBookError(describe_omitted(*omitted), [other.folder], self.book.folder)
             advice = f'pass --book "{other.folder}", or pass their table with --corrections'
             if other.kinds.isdisjoint(sheet.assignments):
                 advice = f"move them to {self.book.corrections}, or pass them with --corrections"
@@ -375,6 +416,7 @@ class GradingPlan:
         command = dataclasses.replace(self.command, columns=list_columns_to_store(self.book, sheet))
         self.book.save_assignment(sheet, dataclasses.asdict(command), self._given)
         self.book.save_record(sheet, self._preview.assignments, self._submitted)
+        stamp_table(self.book.corrections, sheet)
         if self.is_class:
             self._nearby.save_location(self.book)
 

@@ -5,16 +5,18 @@ uses the finders of both commands, and runs no student code.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from posixpath import basename
+from typing import Literal
 
 import msgspec
 
 from ringscope.course.official import Assignment
 from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
 from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.logs.log_sets import NO_LOGS, uploaded_log_class
 from ringscope.grader.programs.submissions import (
     MAKEFILES,
@@ -24,6 +26,8 @@ from ringscope.grader.programs.submissions import (
     Submission,
     class_in,
 )
+from ringscope.grader.reports.earlier_grading import EarlierGrading
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.intake import FileTree, IntakeError, Roster, ZipLimits, uploaded_tree
 
 #: With any skeleton, even this empty one, the finder accepts solutions without a Makefile.
@@ -38,6 +42,8 @@ class Proposal(msgspec.Struct, frozen=True):
         programs: The number of students who submitted a program.
         logs: The number of students who submitted any log, even one that a run left behind.
         needs_skeleton: Whether a program has no Makefile, so that only a skeleton can build it.
+        classes: The stored classes that the upload may continue, newest first. The id of each has
+            what its students submit.
     """
 
     settings: AssignmentSettings
@@ -45,12 +51,18 @@ class Proposal(msgspec.Struct, frozen=True):
     programs: int
     logs: int
     needs_skeleton: bool
+    classes: Mapping[str, Literal["programs", "logs"]] = {}
 
 
 def propose_settings(
-    files: Mapping[str, Path], limits: ZipLimits | None = None, roster: Roster | None = None
+    files: Mapping[str, Path],
+    limits: ZipLimits | None = None,
+    roster: Roster | None = None,
+    classes: Mapping[str, MarkSheet] | None = None,
 ) -> Proposal:
     """Return the proposal for `files`, which maps each uploaded name to the stored file.
+
+    `classes` are the uploader's stored classes, by their ids.
 
     Raises `IntakeError` for an unsafe or repeated name, or if the upload is one bad archive.
     """
@@ -72,13 +84,28 @@ def propose_settings(
         # A student who has named logs after their scenarios has saved them for grading.
         is_by_logs = not programs or any(map(_has_named_log, logs))
     kinds = list_common_kinds((with_logs if is_by_logs else with_program).values())
+    submitted: Sequence[Submission | LogSet] = logs if is_by_logs else programs
+    ungraded = ((work.student, GradedLogSet("", None)) for work in submitted)
+    preview = MarkSheet.of_logs(ungraded, roster, StaffChoices(kinds))
     return Proposal(
         AssignmentSettings("logs" if is_by_logs else "programs", kinds),
         is_class,
         programs=len(with_program),
         logs=len(with_logs),
         needs_skeleton=any(map(_lacks_makefile, programs)),
+        classes={
+            grading: sheet.settings.work
+            for grading, sheet in (classes or {}).items()
+            if sheet.settings and _may_continue(preview, sheet)
+        },
     )
+
+
+def _may_continue(preview: MarkSheet, stored: MarkSheet) -> bool:
+    is_other_assignment = set(preview.assignments).isdisjoint(stored.assignments)
+    if not preview.marks or (preview.assignments and is_other_assignment):
+        return False
+    return EarlierGrading.of(stored).is_same_class(preview)
 
 
 def _find_classes(tree: FileTree, roster: Roster | None) -> Iterator[FoundClass]:

@@ -30,6 +30,7 @@ from ringscope.grader import (
     NearbyBooks,
     StoredBook,
     Submission,
+    UnclearBookError,
     list_exposed_secrets,
 )
 from ringscope.grader.programs.own_tests import OwnTest, OwnTests
@@ -211,11 +212,12 @@ def test_skeleton_of_the_book_finds_students_who_submit_only_their_node_files():
     assert names_in(plan_of(book=Path("chosen"))) == ["ann", "bob"]
 
 
-def test_lost_skeleton_of_the_book_is_not_used_to_find_students():
+def test_moved_skeleton_is_named_if_the_students_cannot_be_found_without_it():
     write("class/ann/MP2Node.cpp")
     save_book(BOOK, MP2, skeleton=Path("lost"))
-    with pytest.raises(IntakeError, match="cannot find a Makefile"):
+    with pytest.raises(IntakeError, match=r"lost does not exist any more.*--skeleton"):
         plan_of()
+    assert names_in(plan_of(skeleton=write_program("moved"))) == ["ann"]
 
 
 def test_roster_of_the_book_is_applied_to_the_submissions(give_class):
@@ -356,8 +358,9 @@ def test_typed_table_overrides_the_book_but_a_stored_table_does_not(give_class):
 def test_corrections_of_another_book_stop_the_command_unless_staff_choose_the_book(give_class):
     give_class()
     save_book("older-grades", MP2, "ann,,70,seen")
-    with pytest.raises(IntakeError, match='To keep them, pass --book "older-grades"'):
+    with pytest.raises(UnclearBookError) as raised:
         plan_of()
+    assert (raised.value.books, raised.value.new_book) == ([Path("older-grades")], BOOK)
     plan = plan_of(book=BOOK)
     [warning] = plan.check_result(MP2)
     assert warning.startswith("Warning: the grade book older-grades has corrections")

@@ -150,10 +150,10 @@ def test_new_row_is_for_the_work_of_the_last_grading():
 def test_staff_can_delete_change_or_confirm_a_correction_for_other_work():
     doubted = grade_again(grade_again(None, "old", fix(70)), "new", fix(70))
     digest = doubted.marks[0].compute_digest("mp2")
-    assert f"`70 for {digest}`" in doubted.problems[0]
+    assert f"`70 for {digest}:90`" in doubted.problems[0]
     for corrections, points in [
         ([], 90),
-        ([fix(75)], 75),
+        ([fix(75, work=(f"{digest}:90",))], 75),
         ([fix(70, work=(digest,))], 70),
         ([fix(70, work=("current",))], 70),
         ([fix(70, work=("0123abcd",))], None),
@@ -205,7 +205,7 @@ def test_correction_for_another_maximum_is_in_doubt(correction, points):
 def test_points_on_a_new_scale_do_not_confirm_other_work():
     first = grade_again(None, "old", fix(70))
     final = grades_of(grade_again(first, "new", fix(70, max=80)))["mp2"]
-    assert "before this work arrived" in final.doubt
+    assert "entered for other work" in final.doubt
 
 
 @pytest.mark.parametrize(("correction", "stored"), [

@@ -139,8 +139,15 @@ def grade(*words, roster=("--roster", "roster.csv")):
 
 
 def make_book_old(release, book=Path("submissions-grades")):
-    """Leave only what a book of `release`, "0.12" or "0.13", has recorded."""
+    """Leave only what a book of `release`, "0.12", "0.13" or "0.14", has recorded."""
     state = book / ".ringscope-book"
+    table = book / "corrections.csv"
+    table.write_text(re.sub(r",seen: .*", "", table.read_text("utf-8")), "utf-8")
+    if release == "0.14":
+        text = (state / "grading.json").read_text("utf-8")
+        text = re.sub(r',"stamps":\[.*?]', "", re.sub(r'("\w{8}):[\d.]+"', r'\1"', text))
+        (state / "grading.json").write_text(text, "utf-8")
+        return
     shutil.rmtree(state / "work")
     (state / "roster").unlink()
     index = (book / "index.html").read_text("utf-8")

@@ -1,11 +1,13 @@
 """A correction belongs to the work that staff saw. Other work is in doubt until they decide."""
 
+import shutil
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.grader.terms.course import (
+    DRIVER,
     Result,
     correct,
     download,
@@ -14,7 +16,7 @@ from tests.grader.terms.course import (
     read_cells,
     solution,
 )
-from tests.intake.forms import golden
+from tests.intake.forms import golden, written
 
 from ringscope.cli import main
 
@@ -44,7 +46,8 @@ def test_work_that_arrives_after_a_correction_stays_in_doubt(points, is_graded_b
     ("row", "cell"),
     [
         ("bob,,{confirmed},Late", "5"),
-        ("bob,,80,Late", "80"),
+        ("bob,,80 for {result},Late", "80"),
+        ("bob,,80,Late", None),
         ("", "90"),
         ("bob,,5,Another reason", None),
         ("102,mp2,5.0,Late", None),
@@ -57,7 +60,7 @@ def test_one_edit_confirms_changes_or_deletes_the_correction(row, cell, words):
     correct("bob,,5,Late")
     grade_class(bob=WEAK)
     confirmed = grade_class(*words, uploads=LATER, bob=PERFECT).confirmations["bob"]
-    correct(row.format(confirmed=confirmed))
+    correct(row.format(confirmed=confirmed, result=confirmed.split()[-1]))
     for _ in range(2):
         result = grade_class(*words, uploads=LATER, bob=PERFECT)
         assert (result.cells.get("bob"), bool(result.warnings)) == (cell, cell is None)
@@ -129,3 +132,59 @@ def test_correction_of_submitted_logs_belongs_to_those_logs():
         assert (result.exit_code, "bob" in result.cells) == (2, False)
     Path("fixes.csv").write_text(f"student,points,reason\nbob,{result.confirmations['bob']},Late")
     assert grade_logs("read", "update").cells["bob"] == "5"
+
+
+def add_row(row, book="submissions-grades"):
+    with open(f"{book}/corrections.csv", "a", encoding="utf-8") as table:
+        table.write(f"{row}\n")
+
+
+@pytest.mark.parametrize("is_graded_between", [False, True])
+@pytest.mark.parametrize("release", ["0.14", "today"])
+def test_correction_is_in_doubt_if_the_same_work_earns_other_points(is_graded_between, release):
+    written(Path("mp2"), {"driver.sh": DRIVER.replace("if grep", "if [ $test != read ] && grep")})
+    assert grade_class(bob=PERFECT).cells["bob"] == "50"
+    add_row("bob,,45,Late")
+    if is_graded_between:
+        assert grade_class(bob=PERFECT).cells["bob"] == "45"
+    if release == "0.14":
+        make_book_old(release)
+    written(Path("mp2"), {"driver.sh": DRIVER})
+    for _ in range(2):
+        result = grade_class(bob=PERFECT)
+        assert (result.cells, [*result.confirmations]) == ({"ann": "90"}, ["bob"])
+
+
+@pytest.mark.parametrize("points", [60, 95, "excused"])
+@pytest.mark.parametrize("gradings_in_copy", [0, 1, 2])
+@pytest.mark.parametrize("is_passed", [False, True])
+def test_colleagues_row_is_for_the_grading_in_their_copy(points, gradings_in_copy, is_passed):
+    grade_class(bob=WEAK)
+    shutil.copytree("submissions-grades", "far/away/copy")
+    add_row(f"bob,,{points},Appeal\nann,,81,Late", "far/away/copy")
+    for work in [{"bob": WEAK}, {"bob": PERFECT, "uploads": LATER}][:gradings_in_copy]:
+        grade_class("--book=far/away/copy", **work)
+    shutil.move("far/away/copy/corrections.csv", "sent.csv")
+    shutil.rmtree("far")
+    assert grade_class(uploads=LATER, bob=PERFECT).cells["bob"] == "90"
+    if not is_passed:
+        shutil.move("sent.csv", "submissions-grades/corrections.csv")
+    result = grade_class(*["--corrections=sent.csv"] * is_passed, uploads=LATER, bob=PERFECT)
+    assert (result.cells, [*result.confirmations]) == ({"ann": "81"}, ["bob"])
+
+
+def test_penalty_for_a_resubmission_needs_no_decision_in_the_books_own_table():
+    grade_class(bob=WEAK)
+    grade_class(uploads=LATER, bob=PERFECT)
+    add_row("bob,,81,Late")
+    result = grade_class(uploads=LATER, bob=PERFECT)
+    assert (result.cells["bob"], result.warnings) == ("81", [])
+
+
+def test_row_of_unknown_origin_is_in_doubt_only_if_it_lowers_a_grade_that_has_risen():
+    grade_class(bob=WEAK)
+    work = {"uploads": LATER, "bob": PERFECT, "cyd": PERFECT}
+    grade_class(**work)
+    correct("ann,,81,Late", "bob,,60,Appeal", "cyd,,81,Late", table="typed.csv")
+    result = grade_class("--corrections=typed.csv", **work)
+    assert (result.cells, [*result.confirmations]) == ({"ann": "81", "cyd": "81"}, ["bob"])

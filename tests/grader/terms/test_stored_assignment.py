@@ -188,7 +188,7 @@ def test_stored_options_apply_until_staff_delete_them():
 
 def test_new_book_warns_of_the_options_that_the_earlier_book_has():
     grade_mp2("--tests=mp2.toml")
-    assert "--tests" in grade_mp2(name="submissions (1).zip").stderr
+    assert "--tests" in grade_mp2(name="again.zip").stderr
 
 
 def test_corrections_without_a_book_keep_their_assignment_and_maximum():

@@ -159,15 +159,7 @@ def uploaded_log_class(
     path. Raises `IntakeError` for an unsafe or repeated name, or if the upload is one bad archive.
     """
     finder = _Finder(scenario, roster, settings)
-    tree = uploaded_tree(files, limits)
-    label = "upload"
-    if len(files) == 1:
-        [name] = files
-        label = ARCHIVE_ENDING.sub("", name)
-    if len(files) == 1 and (file := _only_file(tree, name)):
-        finder.add_file(Path(label), next(iter(tree.files)), file)
-    else:
-        finder.add_tree(Path(label), tree, lambda path: path or label)
+    finder.add_upload(files, limits)
     return finder.finish()
 
 
@@ -254,15 +246,26 @@ class _Finder:
         self._scenario = scenario
         self._roster = roster
         self._index = RosterIndex(roster)
-        self._hand_ins: list[HandIn] = []
-        self._inventory = Inventory() if roster else None
+        self.hand_ins: list[HandIn] = []
+        self.inventory = Inventory() if roster else None
+
+    def add_upload(self, files: Mapping[str, Path], limits: ZipLimits | None) -> None:
+        tree = uploaded_tree(files, limits)
+        label = "upload"
+        if len(files) == 1:
+            [name] = files
+            label = ARCHIVE_ENDING.sub("", name)
+        if len(files) == 1 and (file := _only_file(tree, name)):
+            self.add_file(Path(label), next(iter(tree.files)), file)
+        else:
+            self.add_tree(Path(label), tree, lambda path: path or label)
 
     def add_unreadable(self, origin: Path, problem: str) -> None:
         is_archive = bool(ARCHIVE_ENDING.search(origin.name))
         path = origin.as_posix()
         owner = self._owner(origin)
         unread = {origin.name: problem}
-        self._hand_ins.append(HandIn(origin, path, owner, (), unread, (), is_archive))
+        self.hand_ins.append(HandIn(origin, path, owner, (), unread, (), is_archive))
 
     def add_file(self, origin: Path, path: str, file: UserFile) -> None:
         kind = kind_of(head_of(file, KIND_BYTES))
@@ -273,7 +276,7 @@ class _Finder:
             name = basename(path)
             owner = self._owner(origin)
             logs = [log._replace(submitted_as=name) for log in self._identify(logs)]
-            self._hand_ins.append(
+            self.hand_ins.append(
                 HandIn(origin, path, owner, logs, is_file=True, files={name: file})
             )
 
@@ -291,20 +294,20 @@ class _Finder:
         `show` converts a path in the tree to the name that is shown in reports.
         """
         tree = LogTree(origin, files, show, self._scenario, self._index)
-        self._hand_ins += tree.list_hand_ins(self._identify, has_roster=self._roster is not None)
+        self.hand_ins += tree.list_hand_ins(self._identify, has_roster=self._roster is not None)
         inventory = tree.take_inventory()
         if self._roster or tree.looks_like_class(inventory):
-            self._inventory = (self._inventory or Inventory()).plus(inventory)
+            self.inventory = (self.inventory or Inventory()).plus(inventory)
 
     def finish(self) -> LogClass:
         """Return the collected logs, grouped by student and assignment."""
         students = self._identify_students()
-        inventory = self._inventory or Inventory()
+        inventory = self.inventory or Inventory()
         inventory, known = inventory.with_roster(self._roster, students.values())
 
         hand_ins = defaultdict(list)
         names = defaultdict(list)
-        for hand_in in self._hand_ins:
+        for hand_in in self.hand_ins:
             student = known[students[hand_in.origin, hand_in.student]]
             hand_ins[student.key].append(hand_in._replace(student=student))
             name = basename(student.home) or hand_in.student.name or hand_in.path
@@ -319,11 +322,11 @@ class _Finder:
             distinct = drop_repeated(parts, attrgetter("student", "files", "unread"))
             for attempt in group_attempts(distinct):
                 sets += _Attempt(attempt, owner, is_course).build_sets(self._scenario, self._kinds)
-        return LogClass(sets, inventory if self._inventory else None, self._roster)
+        return LogClass(sets, inventory if self.inventory else None, self._roster)
 
     def _identify_students(self) -> dict[tuple[Path, Student], Student]:
         submissions = []
-        for hand_in in self._hand_ins:
+        for hand_in in self.hand_ins:
             tests = [log.test for log in hand_in.logs] or [None]
             for test in tests:
                 kind = ASSIGNMENT_OF.get(test or "")
@@ -332,13 +335,13 @@ class _Finder:
 
     def _is_class(self) -> bool:
         # There is no inventory for `class/*`, or if staff keep a script beside the projects.
-        has_several_inputs = len({part.origin for part in self._hand_ins}) > 1
+        has_several_inputs = len({part.origin for part in self.hand_ins}) > 1
         names = [
             basename(part.student.name)
-            for part in self._hand_ins
+            for part in self.hand_ins
             if not part.is_file and (has_several_inputs or any(map(is_source, part.files)))
         ]
-        return self._inventory is not None or count_names(names) > 1
+        return self.inventory is not None or count_names(names) > 1
 
 
 class _Attempt:

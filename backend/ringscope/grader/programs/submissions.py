@@ -65,6 +65,10 @@ __all__ = [
 BOOK_STATE = ".ringscope-book"
 
 
+class _NoProgramError(IntakeError):
+    """An input has no program. A skeleton may reveal one."""
+
+
 def find_class(
     folders: Sequence[Path],
     skeleton: Path | None,
@@ -215,18 +219,29 @@ def class_in(
     `tree` holds the files that were read from the path `origin`. The other arguments mean the same
     as in `find_class`.
     """
+    found = _unmatched_class_in(tree, origin, skeleton, student, language, roster)
+    return found.with_roster(roster)
+
+
+def _unmatched_class_in(
+    tree: FileTree,
+    origin: Path,
+    skeleton: Skeleton,
+    student: str | None,
+    language: Language,
+    roster: Roster | None,
+) -> FoundClass:
     layout = Layout(tree, skeleton, student)
     if student is None and not layout.programs[""]:
         raise _refuse_empty(origin, skeleton)
     submissions, inventory, _ = layout.find_class(origin, language, RosterIndex(roster))
-    found = _reconcile([(origin, submission) for submission in submissions], inventory, roster)
-    return found.with_roster(roster)
+    return _reconcile([(origin, submission) for submission in submissions], inventory, roster)
 
 
 def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:
     wanted = "an MP1Node.cpp or MP2Node.cpp" if skeleton else "a Makefile"
     hint = "" if skeleton else " (--skeleton adds the assignment's own files)"
-    return IntakeError(
+    return _NoProgramError(
         f"{origin}: cannot find {wanted} or a Python node here or in any subfolder; pass a "
         f"submission's folder, or a folder of submissions{hint}; for a class that submits only "
         "logs, use `ringscope grade-log`"

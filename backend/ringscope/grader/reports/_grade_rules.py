@@ -8,13 +8,14 @@ grade" in `how-to/grade-a-class.md`. `MarkSheet._finalize` applies them in this 
 3. Work that could not be graded is a doubt: `PersonWork.describe_ungraded_work` and
    `describe_unmatched_work`. The exception is `PersonWork._has_full_marks`.
 4. A correction replaces the points: `apply_correction`. The exceptions are `doubt_unclear_person`,
-   `doubt_other_work` and `doubt_other_maximum`.
+   `doubt_other_result` and `doubt_other_maximum`.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
 from posixpath import basename
 
 from ringscope.course.official import TESTS, Assignment
+from ringscope.grader._work_digest import UNKNOWN_WORK, split_result
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import round_points
@@ -157,13 +158,23 @@ def doubt_unclear_person(grade: FinalGrade) -> FinalGrade:
     return _put_in_doubt(grade, UNCLEAR_CORRECTION)
 
 
-def doubt_other_work(grade: FinalGrade, correction: Correction, digest: str) -> FinalGrade:
-    """If other work has arrived since a correction, the grade is in doubt until staff decide."""
-    worth = "" if grade.earned is None else f". The work earns {grade.earned:g} points"
+def doubt_other_result(
+    grade: FinalGrade, correction: Correction, result: str, seen: Sequence[str]
+) -> FinalGrade:
+    """If a correction's author has `seen` other work or other points, staff must decide again."""
+    digest, _ = split_result(result)
+    points_by_work = dict(map(split_result, seen))
+    if points_by_work.get(digest) is not None:
+        cause = f"was entered when this work earned {points_by_work[digest]:g} points"
+    elif UNKNOWN_WORK in points_by_work:
+        cause = "may have been entered for other work or points, as its table does not show that"
+    else:
+        cause = "was entered for other work"
+    worth = "" if grade.earned is None else f". The work earns {grade.earned:g} points now"
     doubt = (
-        f"the correction `{correction.points}` was entered before this work arrived{worth}. "
-        f"Confirm the correction (in a table, write `{correction.points} for {digest}` as its "
-        "points), change it, or delete it"
+        f"the correction `{correction.points}` {cause}{worth}. Confirm or delete the correction. "
+        f"To confirm it in a table, write `{correction.points} for {result}` as its points. You "
+        "may change the number before `for`"
     )
     return _put_in_doubt(grade, doubt)
 

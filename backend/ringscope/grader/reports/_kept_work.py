@@ -11,7 +11,7 @@ import zipfile
 from collections.abc import Iterator, Mapping, Sequence
 from io import BytesIO
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -41,6 +41,7 @@ class Attempt(NamedTuple):
         works: The programs. Their files are missing until `KeptWork.load` has read them.
         kinds: The assignments of the grading that this attempt was part of.
         replaced: The digests of the student's attempts that this one has taken the place of.
+        details: Further facts, which only an attempt with logs has.
         file: The zip from which the attempt comes, or None if it is in the command's inputs.
     """
 
@@ -48,6 +49,7 @@ class Attempt(NamedTuple):
     kinds: Sequence[Assignment] = ()
     replaced: Sequence[str] = ()
     file: Path | None = None
+    details: Any = None
 
     @property
     def student(self) -> Student:
@@ -58,6 +60,12 @@ class Attempt(NamedTuple):
     def digest(self) -> str:
         """Identifies the content of all programs."""
         return combine_digests(work.digest for work in self.works)
+
+    def may_be_for(self, kinds: Sequence[Assignment]) -> bool:
+        """Return whether a grading of the assignments `kinds`, which may be unknown, needs this."""
+        if not kinds or not self.kinds:
+            return True
+        return not set(kinds).isdisjoint(self.kinds)
 
 
 class _Program(msgspec.Struct, frozen=True):
@@ -74,7 +82,7 @@ class _Program(msgspec.Struct, frozen=True):
     digest: str
 
 
-class _Manifest(msgspec.Struct, frozen=True):
+class _Manifest(msgspec.Struct, frozen=True, omit_defaults=True):
     student: Student
     programs: Sequence[_Program]
     files: Mapping[str, int]
@@ -83,6 +91,7 @@ class _Manifest(msgspec.Struct, frozen=True):
     language: Language
     kinds: Sequence[Assignment]
     replaced: Sequence[str]
+    details: Any = None
 
 
 class KeptWork:
@@ -100,7 +109,7 @@ class KeptWork:
         for path in sorted(self.folder.glob("*.zip")):
             if manifest := _read_manifest(path):
                 works = self._list_works(manifest, {})
-                yield Attempt(works, manifest.kinds, manifest.replaced, path)
+                yield Attempt(works, manifest.kinds, manifest.replaced, path, manifest.details)
 
     def load(self, attempt: Attempt) -> Attempt:
         """Return a stored `attempt` with its files."""
@@ -138,11 +147,17 @@ class KeptWork:
         self, attempts: Sequence[Attempt], grades: Sequence[ProgramGrade], obsolete: Sequence[Path]
     ) -> None:
         """Store the `attempts` that come from the inputs, and delete the zips in `obsolete`."""
-        self.folder.mkdir(0o700, exist_ok=True)
         needed: dict[str, set[str]] = {}
         for grade in grades:
             paths = (use.path for use in grade.files if use.is_used or use.is_own_work)
             needed.setdefault(grade.name, set()).update(paths)
+        self.save_files(attempts, needed, obsolete)
+
+    def save_files(
+        self, attempts: Sequence[Attempt], needed: Mapping[str, set[str]], obsolete: Sequence[Path]
+    ) -> None:
+        """Like `save`. `needed` has the files that may earn points, by the name of their work."""
+        self.folder.mkdir(0o700, exist_ok=True)
         saved = set()
         for attempt in attempts:
             if attempt.file is None:
@@ -190,6 +205,7 @@ class KeptWork:
             language=home.language,
             kinds=attempt.kinds,
             replaced=attempt.replaced,
+            details=attempt.details,
         )
         # Unlike msgspec, json accepts file names that are not valid Unicode.
         text = json.dumps(msgspec.to_builtins(manifest)).encode()

@@ -4,46 +4,113 @@ Each grading starts with the memory of the last one. A doubt that follows from t
 of the grades, so it stays until staff decide, however often a command is repeated.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
-from ringscope.grader._work_digest import NO_WORK
+from ringscope.grader._work_digest import NO_WORK, STAMP_PREFIX, UNKNOWN_WORK, split_result
 from ringscope.grader.reports._sent_grade import SentGrade
 from ringscope.grader.reports.corrections import CURRENT_WORK, Correction
 
 
 class SeenWork(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One student's work for one assignment, as staff have seen it.
+    """One student's results for one assignment, as staff have seen them.
 
     Attributes:
-        digest: The work of the last grading. It is "" if an older release did not record it.
-        corrected: For the points of each correction, the digests of the work that they are for.
+        digest: The result of the last grading. It is "" if an older release did not record it.
+        corrected: For the points of each correction, the results that they are for.
+        earlier: The other results that staff have seen, oldest first.
+        stamps: The gradings that have shown `digest`.
     """
 
     digest: str = ""
     corrected: Mapping[str, Sequence[str]] = {}
+    earlier: Sequence[str] = ()
+    stamps: Sequence[str] = ()
 
-    def list_accepted(self, correction: Correction, current: str) -> list[str]:
-        """Return the digests of the work that `correction` is for, given the `current` work."""
-        named = [current if digest == CURRENT_WORK else digest for digest in correction.work]
-        if known := self.corrected.get(str(correction.points)):
-            return list(dict.fromkeys((*known, *named)))
-        # The row is new, so staff entered it while they looked at the last grading. If they have
-        # only changed its points, it still names the work of the old points.
-        is_edited = any(set(named) <= set(digests) for digests in self.corrected.values())
-        if named and not is_edited:
-            return named
-        return list(dict.fromkeys((*named, self.digest or current)))
+    def list_accepted(self, correction: Correction, current: str, stamp: str = "") -> list[str]:
+        """Return the results that `correction` is for.
 
-    def update(self, current: str, *corrections: Correction | None) -> "SeenWork":
-        """Return the state after a grading of the `current` work, with its `corrections`."""
+        `current` is the student's result in the grading that is being made, which has `stamp`.
+        """
+        known = self.corrected.get(str(correction.points), ())
+        stamps = [name for name in correction.work if name.startswith(STAMP_PREFIX)]
+        named = [name for name in correction.work if name not in stamps]
+        named = [current if name == CURRENT_WORK else name for name in named]
+        if known:
+            seen = []
+        elif stamp in stamps:
+            seen = [current]
+        elif stamps:
+            seen = [self.digest] if set(stamps) & set(self.stamps) else []
+        elif named and not self._is_edited(named):
+            seen = []
+        else:
+            seen = self._guess_seen(correction, current)
+        shown = [*known, *self.earlier, self.digest, current]
+        accepted = [_add_points(name, shown) for name in (*known, *named, *seen)]
+        return list(dict.fromkeys(accepted)) or [UNKNOWN_WORK]
+
+    def _is_edited(self, named: Sequence[str]) -> bool:
+        """If staff change only the points of a row, it still names the result of the old points."""
+        for results in self.corrected.values():
+            if all(_add_points(name, results) in results for name in named):
+                return True
+        return False
+
+    def _guess_seen(self, correction: Correction, current: str) -> list[str]:
+        """Return the last result for a new row whose table does not show its author's grading.
+
+        The result is empty if the row would lower a grade that has risen. The row may be a penalty
+        for the new work, or an old appeal from a colleague, and only staff can tell.
+        """
+        _, last_points = split_result(self.digest)
+        if last_points is None or (correction.given or 0) >= last_points:
+            return [self.digest or current]
+        for result in self.earlier:
+            _, points = split_result(result)
+            is_for_no_work = result == NO_WORK and not correction.given
+            if is_for_no_work or (points is not None and points < last_points):
+                return []
+        return [self.digest]
+
+    def update(self, current: str, *corrections: Correction | None, stamp: str = "") -> "SeenWork":
+        """Return the state after the grading `stamp`, which has the `current` result."""
         corrected = dict(self.corrected)
         for correction in corrections:
             if correction and current:
-                corrected[str(correction.points)] = self.list_accepted(correction, current)
-        return SeenWork(current, corrected)
+                corrected[str(correction.points)] = self.list_accepted(correction, current, stamp)
+        if _add_points(self.digest, [current]) in ("", current):
+            return SeenWork(current, corrected, self.earlier, self.stamps)
+        return SeenWork(current, corrected, _join(self.earlier, [self.digest]))
+
+    def merge(self, newer: "SeenWork") -> "SeenWork":
+        """Return what both records show. Where they disagree, `newer` counts."""
+        stamps = _join(self.stamps, newer.stamps) if self.digest == newer.digest else newer.stamps
+        return replace(newer, corrected={**self.corrected, **newer.corrected}, stamps=stamps)
+
+    def with_points(self, result: str) -> "SeenWork":
+        """Return a copy with `result` in place of its digest, which release 0.14 recorded alone."""
+        corrected = {
+            points: [_add_points(name, [result]) for name in names]
+            for points, names in self.corrected.items()
+        }
+        return replace(self, digest=_add_points(self.digest, [result]), corrected=corrected)
+
+
+def _add_points(name: str, results: Iterable[str]) -> str:
+    """If `name` is only a digest, return the first of `results` that is for this work."""
+    for result in results:
+        digest, points = split_result(result)
+        if digest == name and points is not None:
+            return result
+    return name
+
+
+def _join(first: Sequence[str], second: Sequence[str]) -> list[str]:
+    return list(dict.fromkeys((*first, *second)))
 
 
 class GradingMemory(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -69,14 +136,24 @@ class GradingMemory(msgspec.Struct, frozen=True, omit_defaults=True):
                 return students[name]
         return SeenWork(NO_WORK)
 
+    def with_stamp(self, stamp: str) -> "GradingMemory":
+        """Return a copy which records that the grading `stamp` shows each student's last result."""
+        seen = {
+            work_name: {
+                name: replace(work, stamps=_join(work.stamps, [stamp]))
+                for name, work in students.items()
+            }
+            for work_name, students in self.seen.items()
+        }
+        return replace(self, seen=seen)
+
     def merge(self, newer: "GradingMemory") -> "GradingMemory":
         """Return both memories in one. Where they disagree, `newer` counts."""
         seen = {work_name: dict(students) for work_name, students in self.seen.items()}
         for work_name, students in newer.seen.items():
             merged = seen.setdefault(work_name, {})
             for name, work in students.items():
-                older = merged.get(name, work)
-                merged[name] = SeenWork(work.digest, {**older.corrected, **work.corrected})
+                merged[name] = merged[name].merge(work) if name in merged else work
         sent = dict(self.sent)
         for column, grades in newer.sent.items():
             sent[column] = {**sent.get(column, {}), **grades}

@@ -47,15 +47,19 @@ def find_newest_work(
     store: KeptWork,
     kinds: Sequence[Assignment],
     rule: CountedAttempt,
+    *,
+    has_parts: bool = False,
 ) -> NewestWork:
     """Return the class that consists of the `unmatched` submissions and the work in `store`.
 
-    `unmatched` was found in `inputs`, and is graded for the assignments `kinds`.
+    `unmatched` was found in `inputs`, and is graded for the assignments `kinds`. `has_parts` means
+    that a plain folder may complete a folder in another input, as with logs, and so never
+    replaces it.
     """
-    given = _group_attempts(unmatched.submissions, kinds)
+    given = group_attempts(unmatched.submissions, kinds)
     # A book of both assignments keeps the work for MP1 while only MP2 is graded.
-    stored = [attempt for attempt in store.list_attempts() if _may_be_for(attempt, kinds)]
-    merge = _Merge(given, stored, unmatched, inputs, rule)
+    stored = [attempt for attempt in store.list_attempts() if attempt.may_be_for(kinds)]
+    merge = _Merge(given, stored, unmatched, inputs, rule, has_parts)
     attempts = merge.list_given()
     platforms = list(unmatched.inventory.platforms)
     obsolete = []
@@ -75,15 +79,8 @@ def find_newest_work(
     return NewestWork(found.with_roster(unmatched.roster), attempts, obsolete)
 
 
-def _may_be_for(attempt: Attempt, kinds: Sequence[Assignment]) -> bool:
-    if not kinds or not attempt.kinds:
-        return True
-    return not set(kinds).isdisjoint(attempt.kinds)
-
-
-def _group_attempts(
-    submissions: Iterable[Submission], kinds: Sequence[Assignment]
-) -> list[Attempt]:
+def group_attempts(submissions: Iterable[Submission], kinds: Sequence[Assignment]) -> list[Attempt]:
+    """Return the attempts that `submissions` make up, with their digests."""
     groups: dict[object, list[Submission]] = defaultdict(list)
     for work in submissions:
         groups[work.student, id(work.home)].append(work._replace(digest=get_digest(work)))
@@ -100,7 +97,9 @@ class _Merge:
         found: FoundClass,
         inputs: Sequence[Path],
         rule: CountedAttempt,
+        has_parts: bool,
     ) -> None:
+        self._has_parts = has_parts
         self._given = given
         self._rule = rule
         self._inputs = {path.resolve() for path in group_inputs(inputs, ())}
@@ -203,6 +202,8 @@ class _Merge:
             return is_later and not is_known and self._rule == "last"
         if source := self._find_input(old):
             return source == self._find_input(new) or source.is_dir()
+        if self._has_parts and not new.student.platform:
+            return False
         # The input of `old` is forgotten, or `new` is in a newer download with another name.
         path = self._find_input(new)
         is_update = any(self._find_input(other) == path for other in stored)

@@ -22,12 +22,12 @@ def _remember_work(sheet: MarkSheet) -> GradingMemory:
         for mark in sheet.everybody:
             # An overridden row counts again if staff delete the later one, so we record all rows.
             rows = sheet._matched_corrections.rows.get((mark.who, kind), ())
-            digest = mark.compute_digest(kind)
+            result = mark._identify_result(kind)
             before = sheet.memory.get_seen(work_name, mark.names)
             # Another section's book may know the work of a student who is only on our roster.
-            if digest == NO_WORK and not rows and before.digest in ("", NO_WORK):
+            if result == NO_WORK and not rows and before.digest in ("", NO_WORK):
                 continue
-            after = before.update(digest, *rows)
+            after = before.update(result, *rows, stamp=sheet._stamp)
             # A name that several students share, such as their group's, identifies nobody.
             students.update((name, after) for name in mark.names if uses[name] == 1)
     return GradingMemory(seen)

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from ringscope.course.official import Assignment
+from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.platform_tables import NEW_COLUMN, check_columns, find_same_column
 from ringscope.grader.reports.stored_book import ASSIGNMENT_FILE, ROSTER_COPY, StoredBook
@@ -37,27 +38,41 @@ def list_columns_to_store(book: StoredBook, sheet: MarkSheet) -> tuple[str, ...]
 
 
 def _find_title(book: StoredBook, kind: Assignment, title: str, roster: Roster | None) -> str:
-    """Return how `roster` calls the stored column `title`."""
+    last_roster = None
     if title.casefold() == NEW_COLUMN:
-        return _find_created_column(book, kind, roster) or title
+        with suppress(IntakeError, OSError):
+            last_roster = read_roster(book.results / ROSTER_COPY)
     try:
-        check_columns(StaffChoices(columns=[f"{kind}={title}"]), roster)
+        return find_stored_title(kind, title, roster, last_roster, book.memory)
     except IntakeError as error:
-        if renamed := find_same_column(book.memory.columns.get(kind, ""), roster):
-            return renamed
         raise IntakeError(
             f"{book.assignment}: {error}. Pass another --column, or delete the line `column` "
             f"from {ASSIGNMENT_FILE}"
         ) from None
+
+
+def find_stored_title(
+    kind: Assignment,
+    title: str,
+    roster: Roster | None,
+    last_roster: Roster | None,
+    memory: GradingMemory,
+) -> str:
+    """Return how `roster` calls the column `title`, which staff chose in `last_roster`.
+
+    Raises `IntakeError` if `roster` does not have that column.
+    """
+    if title.casefold() == NEW_COLUMN:
+        # An import of our last table may have added the column.
+        if roster and last_roster:
+            for heading in roster.maxima:
+                if heading not in last_roster.maxima and heading.startswith(f"{kind.upper()} ("):
+                    return heading
+        return title
+    try:
+        check_columns(StaffChoices(columns=[f"{kind}={title}"]), roster)
+    except IntakeError:
+        if renamed := find_same_column(memory.columns.get(kind, ""), roster):
+            return renamed
+        raise
     return title
-
-
-def _find_created_column(book: StoredBook, kind: Assignment, roster: Roster | None) -> str | None:
-    """Return the column that an import of our table has added to the roster since the last one."""
-    with suppress(IntakeError, OSError):
-        before = read_roster(book.results / ROSTER_COPY).maxima
-        headings = roster.maxima if roster else {}
-        for heading in headings:
-            if heading not in before and heading.startswith(f"{kind.upper()} ("):
-                return heading
-    return None

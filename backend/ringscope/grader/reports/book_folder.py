@@ -43,7 +43,7 @@ class BookFolder:
 
     Attributes:
         results: The subfolder that caches results for the next grading. Pass it to `BatchOptions`.
-        corrections: The path of the table in which staff override grades. It is never overwritten.
+        corrections: The path of the table in which staff override grades. Their rows are kept.
 
     Raises:
         IntakeError: If a report file was edited, or if another grader has locked the folder.

@@ -1,16 +1,20 @@
-"""Read the table in which staff override individual grades. Regrading does not change it."""
+"""Read the table in which staff override individual grades. Regrading keeps its rows.
+
+A grade book's own table has one more column, which `_stamped_table` writes and explains.
+"""
 
 import csv
 import logging
 import re
 from collections.abc import Mapping, Sequence
+from io import StringIO
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import Annotated, Literal, NamedTuple
 
 import msgspec
 
 from ringscope.course.official import Assignment
-from ringscope.grader._work_digest import DIGEST_LENGTH, NO_WORK
+from ringscope.grader._work_digest import DIGEST_LENGTH, NO_WORK, STAMP_PREFIX
 from ringscope.grader.reports.formats import round_points
 from ringscope.intake import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
@@ -34,12 +38,17 @@ _ASSIGNMENTS: dict[str, Assignment | None] = {"": None, "mp1": "mp1", "mp2": "mp
 #: A number of points. A sign is not allowed, because a spreadsheet saves +5 as 5, so a bonus would
 #: look like a grade. 1,000 is not allowed either, because it can mean one or a thousand.
 _POINTS = re.compile(r"(?![1-9][.,]000$)(\d{1,4}([.,]\d*)?|[.,]\d+)")
-_DECIMAL_COMMA = r"\d+,\d\d?( of \d+)?( for [\w ]+)?"
+_DECIMAL_COMMA = r"\d+,\d\d?( of \d+)?( for [\w :.]+)?"
 #: Points with their maximum. A slash is not allowed, because a spreadsheet turns 3/90 into a date.
 _WITH_MAXIMUM = re.compile(r"(?i)([\d.,]+)\s*(?:out )?of\s*([1-9]\d{0,6})")
-#: Points with the work that they are for, as in `45 for 3fa9c1d2`.
-_WITH_WORK = re.compile(
-    rf"(?i)(.{{1,40}}?)\s+for((?:\s+(?:[0-9a-f]{{{DIGEST_LENGTH}}}|{NO_WORK}))+)"
+_DIGEST = rf"[0-9a-f]{{{DIGEST_LENGTH}}}"
+_RESULT = rf"(?:{_DIGEST}(?::\d{{1,7}}(?:\.\d+)?)?|{NO_WORK})"
+#: Points with the results that they are for, as in `45 for 3fa9c1d2:50`.
+_WITH_WORK = re.compile(rf"(?i)(.{{1,40}}?)\s+for((?:\s+{_RESULT})+)")
+#: A cell of the column that a grade book adds. Only the heading has no points.
+_SEEN_CELL = re.compile(
+    rf'(?<=[,;\t|])("?)seen:(?: (?P<points>[\w.]+) for)?'
+    rf"(?P<names>(?: (?:{_RESULT}|{STAMP_PREFIX}{_DIGEST}))*)\1(?=[,;\t|\r\n]|\Z)"
 )
 #: In `Correction.work`, this stands for the work of the grading to which a client sends it.
 CURRENT_WORK = "current"
@@ -56,8 +65,8 @@ class Correction(msgspec.Struct, frozen=True):
         assignment: If this is None, new points apply to the class's only assignment, and "excused"
             or "dropped" applies to all assignments.
         max: The full marks that `points` refer to, or None if that is not recorded yet.
-        work: The digests of the work for which staff confirm this correction, or "current". Without
-            them, a correction is for the work of the last grading before it was entered.
+        work: What the author of this correction has seen: "current", or the work and its points as
+            in `3fa9c1d2:50`. Without it, a correction is for the last grading before its entry.
     """
 
     student: _Text
@@ -112,25 +121,66 @@ def read_corrections(path: Path) -> list[Correction]:
     Raises `IntakeError` if the heading or a row is invalid.
     """
     try:
-        rows = rows_of(table_text(path), [key for keys in _HEADINGS.values() for key in keys])
-    except (IntakeError, csv.Error) as error:
+        text = table_text(path)
+    except IntakeError as error:
         raise IntakeError(f"{path.name}: {error}") from None
+    return [row.correction for row in _parse_table(text, path.name) if row.correction]
+
+
+class _TableRow(NamedTuple):
+    """A row that ends on `line` and fills `width` columns. The heading has no `correction`."""
+
+    line: int
+    width: int
+    correction: Correction | None = None
+
+
+def _parse_table(text: str, name: str) -> list[_TableRow]:
+    lines = StringIO(text, newline="").readlines()
+    seen_cells = {number: _SEEN_CELL.search(line) for number, line in enumerate(lines, 1)}
+    try:
+        headings = [key for keys in _HEADINGS.values() for key in keys]
+        rows = rows_of(_SEEN_CELL.sub("", text), headings)
+    except csv.Error as error:
+        raise IntakeError(f"{name}: {error}") from None
     if not rows:
         return []
     heading, *body = rows
-    layout = _Layout(heading.cells)
+    table = [_TableRow(heading.line, _count_columns(heading.cells))]
+    stamp_cell = seen_cells[heading.line]
+    layout = _Layout(heading.cells[: table[0].width] if stamp_cell else heading.cells)
     if not layout.is_complete:
-        raise IntakeError(f"{path.name}: its first row must be {NO_CORRECTIONS.strip()}")
-    corrections = []
+        raise IntakeError(f"{name}: its first row must be {NO_CORRECTIONS.strip()}")
     for line, cells in body:
-        location = f"{path.name}, line {line}"
+        location = f"{name}, line {line}"
+        width = _count_columns(cells)
         layout.join_decimal_comma(cells, location)
         layout.join_reason(cells)
         try:
-            corrections.append(layout.parse(cells))
+            correction = layout.parse(cells)
         except IntakeError as error:
             raise IntakeError(f"{location}: {error}") from None
-    return corrections
+        seen = _list_seen(correction, seen_cells[line], stamp_cell)
+        work = tuple(dict.fromkeys((*correction.work, *seen)))
+        table.append(_TableRow(line, width, msgspec.structs.replace(correction, work=work)))
+    return table
+
+
+def _count_columns(cells: Sequence[str]) -> int:
+    return max((number for number, cell in enumerate(cells, 1) if cell), default=0)
+
+
+def _list_seen(
+    row: Correction, cell: re.Match[str] | None, stamp_cell: re.Match[str] | None
+) -> list[str]:
+    """Return what the book's column says that the author of `row` has seen."""
+    if cell and cell["points"] == str(row.points):
+        return cell["names"].split()
+    # A new row that names its work was pasted from another table.
+    is_pasted = row.work and not cell
+    if stamp_cell and not is_pasted:
+        return stamp_cell["names"].split()
+    return []
 
 
 class _Layout:

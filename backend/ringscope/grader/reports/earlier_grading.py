@@ -6,13 +6,14 @@ So two gradings are compared by their assignments and their students.
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import product
 from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
-from ringscope.grader._work_digest import NO_WORK
+from ringscope.grader._work_digest import NO_WORK, UNKNOWN_WORK, name_result
 from ringscope.grader.reports._memory import GradingMemory, SeenWork, name_work
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark
@@ -20,8 +21,6 @@ from ringscope.intake import label_of
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
 _Value = TypeVar("_Value")
-#: The digest of work that is only known to differ from the current work.
-_UNKNOWN_WORK = "00000000"
 
 
 class ChangedGrade(msgspec.Struct, frozen=True):
@@ -130,6 +129,17 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         keys = [name_work(form, kind) for form in ("programs", "logs") for kind in self.maxima]
         return GradingMemory(dict.fromkeys(keys, seen))
 
+    def _add_points(self, memory: GradingMemory) -> GradingMemory:
+        """Return `memory` with the points of this grading, which release 0.14 did not put there."""
+        seen = {work_name: dict(students) for work_name, students in memory.seen.items()}
+        for names, earned, digests in zip(self.students, self.earned, self.digests, strict=False):
+            for form, kind, name in product(("programs", "logs"), earned, names):
+                students = seen.get(name_work(form, kind), {})
+                if name in students:
+                    result = name_result(digests.get(kind, ""), earned[kind])
+                    students[name] = students[name].with_points(result)
+        return replace(memory, seen=seen)
+
     def _recall_replaced_work(self, sheet: MarkSheet) -> GradingMemory:
         """Return a memory of the corrections for unrecorded work that has other points in `sheet`.
 
@@ -142,7 +152,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         }
         seen: dict[str, dict[str, SeenWork]] = defaultdict(dict)
         for row in self.corrections:
-            work = SeenWork(_UNKNOWN_WORK, {str(row.points): [_UNKNOWN_WORK]})
+            work = SeenWork(UNKNOWN_WORK, {str(row.points): [UNKNOWN_WORK]})
             for index in marks.keys() & set(self._find_owners(row)):
                 mark = marks[index]
                 for kind, points in _collect_earned(sheet, mark).items():

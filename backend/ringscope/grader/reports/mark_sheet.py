@@ -16,7 +16,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader._work_digest import NO_WORK
+from ringscope.grader._work_digest import NO_WORK, STAMP_PREFIX, compute_digest
 from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
@@ -295,19 +295,43 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return self.settings.work if self.settings else ""
 
     def list_corrected_work(self, mark: PersonMark, kind: Assignment) -> list[str]:
-        """Return the digests of the work that the correction of this grade is for."""
+        """Return the work that this grade's correction is for, with the points that it earned."""
+        return self._list_accepted(self.decisions.of[mark.who][kind], mark, kind)
+
+    def _list_accepted(self, row: Correction, mark: PersonMark, kind: Assignment) -> list[str]:
         seen = self.memory.get_seen(name_work(self.work_form, kind), mark.names)
-        return seen.list_accepted(self.decisions.of[mark.who][kind], mark.compute_digest(kind))
+        return seen.list_accepted(row, mark._identify_result(kind), self._stamp)
+
+    @cached_property
+    def _corrected_results(self) -> dict[Correction, list[str]]:
+        """The results that each matched correction is for. A group's row has several."""
+        marks = {mark.who: mark for mark in self.everybody}
+        results: dict[Correction, set[str]] = defaultdict(set)
+        for (who, kind), rows in self._matched_corrections.rows.items():
+            for row in rows:
+                if kind in self.maxima:
+                    results[row].update(self._list_accepted(row, marks[who], kind))
+        return {row: sorted(names - {""}) for row, names in results.items()}
+
+    @cached_property
+    def _stamp(self) -> str:
+        """Identifies the work and the points of the whole class, before any correction."""
+        results = []
+        for mark, kind in product(self.marks, TESTS):
+            result = mark._identify_result(kind)
+            if result not in ("", NO_WORK):
+                results.append(f"{mark.id or mark.name} {kind} {result}")
+        return STAMP_PREFIX + compute_digest(results)
 
     @cached_property
     def unconfirmed(self) -> dict[tuple[Member, Assignment | None], Correction]:
-        """The corrections that were entered for other work, by person and assignment."""
+        """The corrections that were entered for other work or points, by person and assignment."""
         unconfirmed: dict[tuple[Member, Assignment | None], Correction] = {}
         for mark in self.marks:
             for kind, correction in self.decisions.of.get(mark.who, {}).items():
                 # If the work is missing, or its content is not known, no other work has arrived.
                 accepted = ["", NO_WORK, *self.list_corrected_work(mark, kind)]
-                if mark.compute_digest(kind) not in accepted:
+                if mark._identify_result(kind) not in accepted:
                     unconfirmed[mark.who, kind] = correction
         return unconfirmed
 
@@ -370,7 +394,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         assert grade.kind is not None
         # This comes first, because points on a new scale would also confirm the new work.
         if (mark.who, grade.kind) in self.unconfirmed:
-            return rules.doubt_other_work(grade, correction, mark.compute_digest(grade.kind))
+            seen = self.list_corrected_work(mark, grade.kind)
+            result = mark._identify_result(grade.kind)
+            return rules.doubt_other_result(grade, correction, result, seen)
         if rules.is_for_other_maximum(correction, grade.max, self.maxima.get(grade.kind)):
             return rules.doubt_other_maximum(grade, correction)
         return rules.apply_correction(grade, correction)

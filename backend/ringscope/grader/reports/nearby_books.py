@@ -5,7 +5,7 @@ A book is named after the download, but a name proves nothing. So there are thre
 1. A book is continued only for its own assignment and class. Another assignment gets a new book.
 2. A correction keeps the assignment and the maximum for which it was entered.
 3. Corrections in a book with another name are reported, but not applied. That book could be for
-   another hand-in of the same assignment, so staff have to decide.
+   another hand-in of the same assignment, so staff have to decide. See `_book_choice`.
 
 A command that writes no book, such as `grade-log`, leaves a hidden receipt of its corrections
 and exports beside the download. Rules 2 and 3 apply to receipts, too. A receipt has
@@ -22,6 +22,7 @@ from contextlib import suppress
 from glob import glob
 from itertools import count
 from pathlib import Path
+from posixpath import basename
 
 from msgspec.structs import replace
 
@@ -67,7 +68,9 @@ def preview_class(found: FoundClass, kinds: Sequence[Assignment]) -> MarkSheet:
 
 def _guess_kind(work: Submission) -> Assignment | None:
     if not work.is_node:
-        return assignment_of(work.files)
+        # Without a skeleton, a solution in a subfolder has not been found as a program.
+        by_name = {basename(path): file for path, file in work.files.items()}
+        return assignment_of(work.files) or assignment_of(by_name)
     sources = (head_of(file, MAX_SOURCE) for file in work.files.values())
     return guess_node_kind(map(decode_leniently, sources))
 
@@ -102,15 +105,26 @@ class NearbyBooks:
 
     def choose(self, sheet: MarkSheet) -> StoredBook:
         """Return the named book of the assignment and class of `sheet`, or else a new book."""
-        candidates = [book for book in self.named if _can_continue(book, sheet)]
-        # After a student has moved to another section, the books of both sections may fit.
-        candidates.sort(key=lambda book: book.grading._count_shared(sheet), reverse=True)
-        for book in candidates:
-            if _has_same_assignments(book, sheet):
-                return book
-        if candidates:
-            return candidates[0]
-        return StoredBook(_first_unused(self._propose_book_names(sheet)))
+        books = self._list_fitting(sheet)
+        return books[0] if books else StoredBook(self._find_new_folder(sheet))
+
+    def _list_fitting(self, sheet: MarkSheet) -> list[StoredBook]:
+        """Return the named books that fit `sheet` best. Each hand-in of an assignment has one."""
+
+        def rate(book: StoredBook) -> tuple[bool, int]:
+            # After a student has moved to another section, the books of both sections may fit.
+            return _has_same_assignments(book, sheet), book.grading._count_shared(sheet)
+
+        books = [book for book in self.named if _can_continue(book, sheet)]
+        books.sort(key=rate, reverse=True)
+        return [book for book in books if _has_same_assignments(book, sheet)] or books[:1]
+
+    def _find_new_folder(self, sheet: MarkSheet) -> Path:
+        return _first_unused(self._propose_book_names(sheet))
+
+    def _ignore(self, book: StoredBook) -> None:
+        """Take nothing from `book`, and compare nothing with it."""
+        self._books.remove(book)
 
     def _propose_book_names(self, sheet: MarkSheet) -> Iterator[Path]:
         """Yield names without end: `hw-grades`, `hw-mp1-grades`, `hw-mp1-2-grades`, and so on."""

@@ -10,7 +10,7 @@ from typing import NamedTuple
 import msgspec
 
 from ringscope.course.official import Assignment
-from ringscope.grader._work_digest import combine_digests
+from ringscope.grader._work_digest import combine_digests, name_result
 from ringscope.grader.assignment import CountedAttempt
 from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.logs.grade import GradedLogSet
@@ -130,6 +130,10 @@ class PersonMark(msgspec.Struct, frozen=True):
         for work in works:
             digests += work.digests or [""]  # Releases up to 0.13 stored none.
         return combine_digests(digests)
+
+    def _identify_result(self, kind: Assignment) -> str:
+        """Return the person's work for `kind` with the points that it earns, as one name."""
+        return name_result(self.compute_digest(kind), self.points.get(kind, 0))
 
 
 class _Attempts(NamedTuple):

@@ -166,7 +166,7 @@ class StoredBook:
         """What the book's gradings have shown to staff, and have exported."""
         if self._record.memory is None:
             return recover_memory(self.folder, self.grading)
-        return self._record.memory
+        return self.grading._add_points(self._record.memory)
 
     def find_baseline(self, sheet: MarkSheet) -> EarlierGrading:
         """Return the grading that `sheet` is compared with: the last one that differs from it.
@@ -260,7 +260,8 @@ class StoredBook:
         grading = replace(grading, corrections=list(dict.fromkeys((*grading.corrections, *kept))))
         all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
         baseline = self.find_baseline(sheet)
-        self._save(_Record(all_kinds, grading, submitted, baseline, remember(sheet)))
+        memory = remember(sheet).with_stamp(sheet._stamp)
+        self._save(_Record(all_kinds, grading, submitted, baseline, memory))
 
     def save_memory(self, sheet: MarkSheet) -> None:
         """Record only what `sheet` shows and exports. This is for a command that writes no book."""
