@@ -592,6 +592,8 @@ export interface Grading {
  *     programs: The number of students who submitted a program.
  *     logs: The number of students who submitted any log, even one that a run left behind.
  *     needs_skeleton: Whether a program has no Makefile, so that only a skeleton can build it.
+ *     classes: The stored classes that the upload may continue, newest first. The id of each has
+ *         what its students submit.
  */
 export interface Proposal {
   settings: AssignmentSettings;
@@ -599,6 +601,7 @@ export interface Proposal {
   programs: number;
   logs: number;
   needs_skeleton: boolean;
+  classes: Readonly<Record<string, "logs" | "programs">>;
 }
 
 /**
@@ -621,6 +624,8 @@ export interface Proposal {
  *         see, or has a damaged class. They are not in `omitted`, and may be for other students.
  *     changed_grades: The points that differ from the last upload of this class and assignment.
  *     corrected_work: An entry for each of the corrections in `sheet`, in the same order.
+ *     uploads: The ids of the uploads that have continued this class, oldest first.
+ *     notes: Those of the `remarks` that are about the last of these uploads.
  */
 export interface LogGrading {
   id: string;
@@ -640,6 +645,8 @@ export interface LogGrading {
   has_hidden_corrections: boolean;
   changed_grades: readonly ChangedGrade[];
   corrected_work: readonly CorrectedWork[];
+  uploads: readonly string[];
+  notes: readonly string[];
 }
 
 /** Consecutive lines of a log, starting at line number `first`. The log has `total` lines. */
@@ -963,9 +970,9 @@ export interface StepResult {
 /**
  * The progress of a job that grades programs: `done` of `total` programs are graded.
  *
- * When the job has finished, `book` and `exports` hold the grades. The id `job` can then also be
- * used to fetch the programs' graded logs. The grades are not final while `omitted` has
- * corrections from earlier uploads of the class.
+ * When the job has finished, `book` and `exports` hold the grades, and `grading` is the id of
+ * their `LogGrading`. That equals `job`, unless the upload continues a class. The grades are not
+ * final while `omitted` has corrections from earlier uploads of the class.
  */
 export interface ProgramGrading {
   job: string;
@@ -976,6 +983,7 @@ export interface ProgramGrading {
   book: GradeBook | null;
   exports: readonly PlatformTable[];
   omitted: readonly Correction[];
+  grading: string;
 }
 
 /**
@@ -2094,8 +2102,8 @@ export interface MarkSheet {
  *     assignment: If this is None, new points apply to the class's only assignment, and "excused"
  *         or "dropped" applies to all assignments.
  *     max: The full marks that `points` refer to, or None if that is not recorded yet.
- *     work: The digests of the work for which staff confirm this correction, or "current". Without
- *         them, a correction is for the work of the last grading before it was entered.
+ *     work: What the author of this correction has seen: "current", or the work and its points as
+ *         in `3fa9c1d2:50`. Without it, a correction is for the last grading before its entry.
  */
 export interface Correction {
   student: string;
@@ -2123,9 +2131,10 @@ export interface ChangedGrade {
  * The work that a correction is for.
  *
  * Attributes:
- *     digests: Identify that work. "none" means no submission. It is empty if nothing is known.
- *     is_unconfirmed: Whether other work has arrived, so that the grade is in doubt. To confirm
- *         the correction, send it again with `work` set to `["current"]`.
+ *     digests: Identify that work and the points that it earned. "none" means no submission. It
+ *         is empty if nothing is known.
+ *     is_unconfirmed: Whether the work or its points differ now, so that the grade is in doubt.
+ *         To confirm the correction, send it again with `work` set to `["current"]`.
  */
 export interface CorrectedWork {
   digests: readonly string[];
@@ -4950,15 +4959,19 @@ export interface MoodleWords {
 }
 
 /**
- * One student's work for one assignment, as staff have seen it.
+ * One student's results for one assignment, as staff have seen them.
  *
  * Attributes:
- *     digest: The work of the last grading. It is "" if an older release did not record it.
- *     corrected: For the points of each correction, the digests of the work that they are for.
+ *     digest: The result of the last grading. It is "" if an older release did not record it.
+ *     corrected: For the points of each correction, the results that they are for.
+ *     earlier: The other results that staff have seen, oldest first.
+ *     stamps: The gradings that have shown `digest`.
  */
 export interface SeenWork {
   digest?: string;
   corrected?: Readonly<Record<string, readonly string[]>>;
+  earlier?: readonly string[];
+  stamps?: readonly string[];
 }
 
 /**
@@ -5252,13 +5265,15 @@ export interface RunExperimentBody {
  *
  * Give the assignments to export, their columns in Canvas, and the manual corrections. They
  * replace all earlier choices. Pass the choices that you have read as `previous`, so that the
- * request fails with 409 if somebody has changed them since.
+ * request fails with 409 if somebody has changed them since. `uploads` does the same for the
+ * grades.
  */
 export interface ChooseForClassBody {
   assignments?: readonly ("mp1" | "mp2")[];
   columns?: readonly string[];
   corrections?: readonly Correction[];
   previous?: StaffChoices | null;
+  uploads?: number | null;
 }
 
 /**

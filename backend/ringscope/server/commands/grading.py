@@ -78,7 +78,26 @@ Exported = Annotated[
     Meta(description="assignment to grade, and to export in the table for a learning platform"),
 ]
 Attempt = Annotated[
-    CountedAttempt, Meta(description="which attempt counts if a student submitted several times")
+    CountedAttempt,
+    Meta(description="which attempt counts if a student submitted several times; default: last"),
+]
+_ClassId = Annotated[
+    str,
+    Meta(
+        min_length=1,
+        description=(
+            "id of the class to continue; it keeps its work, its corrections, and the files and "
+            "options that this request leaves out"
+        ),
+    ),
+]
+_Rubric = Annotated[Rubric, Meta(description="default: both, but official for a report")]
+_EditionOfLogs = Annotated[
+    EditionName,
+    Meta(description=f"edition of the course's grading scripts; default: {EDITION_OF_LOGS}"),
+]
+_UploadCount = Annotated[
+    int, Meta(ge=0, description="length of the class's `uploads` when you read its grades")
 ]
 ConfOfLogs = (
     Annotated[
@@ -265,7 +284,7 @@ def cancel_grading(server: Services, job: GradingId) -> None:
 @rest("POST /api/grade-proposal", upload=SUBMISSIONS, open_to="guests")
 def propose_grading(server: Services, file: Mapping[str, Any]) -> Proposal:
     """Propose the settings for grading uploaded programs or logs. Nothing is run or stored."""
-    return server.log_gradings.propose(file, server.caller.owner)
+    return server.log_gradings.propose(file, server.caller.owner, server.caller)
 
 
 @rest("POST /api/grade-log", location="/api/grade-log/{id}", upload=LOGS, open_to="guests")
@@ -273,13 +292,14 @@ def grade_logs(
     server: Services,
     log: Sequence[Any],
     conf: ConfOfLogs = None,
-    rubric: Rubric = "both",
-    edition: EditionName = EDITION_OF_LOGS,
+    rubric: _Rubric | None = None,
+    edition: _EditionOfLogs | None = None,
     roster: Sequence[Any] = (),
     corrections: Sequence[Any] = (),
     kind: Exported | None = None,
     column: Column | None = None,
-    attempt: Attempt = "last",
+    attempt: Attempt | None = None,
+    class_: _ClassId | None = None,
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Grade uploaded log files, such as a dbg.log, or zip archives of log files.
 
@@ -290,7 +310,7 @@ def grade_logs(
     choices = StaffChoices(kinds, [column] if column else [])
     owner = server.caller.owner
     return server.log_gradings.grade(
-        log, conf or None, rubric, owner, edition, tables, choices, attempt, server.caller
+        log, conf or None, rubric, owner, edition, tables, choices, attempt, server.caller, class_
     )
 
 
@@ -300,17 +320,20 @@ def report_logs(
     form: BookFormat,
     log: Sequence[Any],
     conf: ConfOfLogs = None,
-    rubric: Rubric = "official",
-    edition: EditionName = EDITION_OF_LOGS,
+    rubric: _Rubric | None = None,
+    edition: _EditionOfLogs | None = None,
     roster: Sequence[Any] = (),
     corrections: Sequence[Any] = (),
     kind: Exported | None = None,
     column: Column | None = None,
-    attempt: Attempt = "last",
+    attempt: Attempt | None = None,
+    class_: _ClassId | None = None,
 ) -> str:
     """Grade uploaded logs, and return a report in the format that the path names."""
+    if rubric is None and class_ is None:
+        rubric = "official"
     graded = grade_logs(
-        server, log, conf, rubric, edition, roster, corrections, kind, column, attempt
+        server, log, conf, rubric, edition, roster, corrections, kind, column, attempt, class_
     )
     return read_log_report(server, graded.id, form)
 
@@ -323,16 +346,18 @@ def choose_for_class(
     columns: Annotated[Sequence[Column], Meta(max_length=2)] = (),
     corrections: Sequence[Correction] = (),
     previous: StaffChoices | None = None,
+    uploads: _UploadCount | None = None,
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Change how the grades of a class are exported or corrected, and return the updated grades.
 
     Give the assignments to export, their columns in Canvas, and the manual corrections. They
     replace all earlier choices. Pass the choices that you have read as `previous`, so that the
-    request fails with 409 if somebody has changed them since.
+    request fails with 409 if somebody has changed them since. `uploads` does the same for the
+    grades.
     """
     columns = [column for column in columns if column]
     choices = StaffChoices(assignments, columns, corrections)
-    return server.log_gradings.choose(grading, choices, server.caller, previous)
+    return server.log_gradings.choose(grading, choices, server.caller, previous, uploads)
 
 
 @rest("POST /api/grade-log/<grading>/omitted", open_to="owner")

@@ -15,6 +15,7 @@ from ringscope.server.commands.grading import (
     Exported,
     GradingId,
     Wait,
+    _ClassId,
     check_before_report,
     reports,
 )
@@ -48,6 +49,8 @@ Edition = Annotated[
 CountsLogs = Annotated[
     bool, Meta(description="if a student submitted no program, grade the student's logs")
 ]
+_Count = Annotated[CountedRun, Meta(description="which run counts; default: median")]
+_Language = Annotated[Language, Meta(description="what students may submit; default: auto")]
 StudentName = Annotated[
     str, Meta(min_length=1, max_length=100, description="student to whom all uploaded files belong")
 ]
@@ -71,20 +74,21 @@ def grade_programs(
     file: Mapping[str, Any],
     kind: Exported | None = None,
     runs: RunsPerScenario | None = None,
-    count: CountedRun = "median",
+    count: _Count | None = None,
     edition: Edition | None = None,
     student: StudentName | None = None,
     wait: Wait = None,
-    language: Language = "auto",
+    language: _Language | None = None,
     logs: CountsLogs | None = None,
     column: Column | None = None,
-    attempt: Attempt = "last",
+    attempt: Attempt | None = None,
+    class_: _ClassId | None = None,
 ) -> ProgramGrading:
     """Start a job that builds, runs and grades one submission or those of a whole class."""
     jobs = server.program_gradings
     caller = server.caller
     rules = ProgramRules(kind, runs, count, edition, student, language, logs, column, attempt)
-    grading = jobs.start(file, rules, caller.owner, caller)
+    grading = jobs.start(file, rules, caller.owner, caller, class_)
     return jobs.wait(grading.job, wait or 0, caller.is_connected)
 
 
@@ -101,21 +105,22 @@ def report_programs(
     file: Mapping[str, Any],
     kind: Exported | None = None,
     runs: RunsPerScenario | None = None,
-    count: CountedRun = "median",
+    count: _Count | None = None,
     edition: Edition | None = None,
     student: StudentName | None = None,
     wait: Wait = None,
-    language: Language = "auto",
+    language: _Language | None = None,
     logs: CountsLogs | None = None,
     column: Column | None = None,
-    attempt: Attempt = "last",
+    attempt: Attempt | None = None,
+    class_: _ClassId | None = None,
 ) -> Iterator[bytes]:
     """Grade programs, and return a report in the format that the path names.
 
     The path `progress.jsonl` streams the state of the job instead, as one JSON object per line.
     """
     rules = kind, runs, count, edition, student, None, language, logs, column, attempt
-    job = grade_programs(server, file, *rules).job
+    job = grade_programs(server, file, *rules, class_).job
     for state in server.program_gradings.progress(
         job, wait or MAX_WAIT, server.caller.is_connected
     ):
@@ -135,7 +140,7 @@ def read_program_grading(server: Services, job: GradingId) -> ProgramGrading:
 def read_program_report(server: Services, job: GradingId, form: BookFormat) -> str:
     """Get the grades of programs as a report, in the format that the path names."""
     stored = server.program_gradings.book(job)
-    check_before_report(server.log_gradings.find(job).content)
+    check_before_report(server.program_gradings._find_content(job))
     report = book_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 

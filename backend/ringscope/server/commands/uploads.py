@@ -29,8 +29,9 @@ _URL_ENCODED = "application/x-www-form-urlencoded"
 #: The arguments that give a scenario without a file.
 SCENARIO_FIELDS = "scenario", "scenarios", "text"
 #: If an empty `node` were ignored, the built-in store could pass in place of the caller's code.
-#: An empty `allow` replaces the scenario's ALLOW setting with "none".
-_MEANINGFUL_IF_EMPTY = {"node", "allow"}
+#: An empty `allow` replaces the scenario's ALLOW setting with "none". If an empty `class` were
+#: ignored, the grades would lack the work of earlier uploads.
+_MEANINGFUL_IF_EMPTY = {"node", "allow", "class"}
 _json = msgspec.json.Decoder(float_hook=_number)
 
 
@@ -218,6 +219,10 @@ def drop_unused_fields(request: Request, arguments: Collection[str]) -> None:
     drop_empty_fields(request, sorted({"file", *arguments} - _MEANINGFUL_IF_EMPTY))
 
 
+def _list_optional(*fields: str) -> list[str]:
+    return [field for field in fields if field not in _MEANINGFUL_IF_EMPTY]
+
+
 def _is_form(request: Request) -> bool:
     return bool(re.fullmatch(rb"[a-z_]+=[^\r\n]*", content(request)))
 
@@ -299,7 +304,7 @@ ANY_FILE = Upload(_read_any_file, (), ("multipart/form-data",), many=False)
 
 #: The form fields in which staff can upload the class roster and grade corrections.
 _TABLES = "roster", "corrections"
-_LOG_OPTIONS = "conf", "rubric", "edition", "kind", "column", "attempt"
+_LOG_OPTIONS = "conf", "rubric", "edition", "kind", "column", "attempt", "class"
 
 
 def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
@@ -310,7 +315,7 @@ def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
         raise _unsupported(
             "Send logs or zip files of logs as multipart/form-data, each in a field named `log`."
         )
-    drop_empty_fields(request, (*_LOG_OPTIONS, *_TABLES))
+    drop_empty_fields(request, _list_optional(*_LOG_OPTIONS, *_TABLES))
     logs = [
         (file.filename or "", file.save)
         for file in _files_in_form(request, "log", *_LOG_OPTIONS, optional=_TABLES)
@@ -332,6 +337,7 @@ LOGS = Upload(_read_logs, _LOG_OPTIONS, (MULTIPART,), "log", texts=_LOG_OPTIONS,
 
 _PROGRAM_OPTIONS = (
     "kind", "runs", "count", "edition", "student", "wait", "language", "logs", "column", "attempt",
+    "class",
 )  # fmt: skip
 
 
@@ -349,7 +355,7 @@ def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
         )
     request.max_content_length = limits.program_upload
     request.max_form_parts = limits.log_files + len(_PROGRAM_OPTIONS)
-    drop_empty_fields(request, (*_PROGRAM_OPTIONS, *PROGRAMS.optional))
+    drop_empty_fields(request, _list_optional(*_PROGRAM_OPTIONS, *PROGRAMS.optional))
     fields = PROGRAMS.files, *PROGRAMS.optional
     has_unknown_field = request.form.keys() - _PROGRAM_OPTIONS or request.files.keys() - fields
     if has_unknown_field or PROGRAMS.files not in request.files:

@@ -9,13 +9,14 @@ A *log set* is the logs of one student or group for one assignment.
 import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 import msgspec
 
 from ringscope.course._subject import describe_uploads
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.course.official import EMPTY
+from ringscope.course.official import EMPTY, Assignment
 from ringscope.grader import (
     AssignmentSettings,
     CountedAttempt,
@@ -33,17 +34,19 @@ from ringscope.grader import (
     compute_maxima,
     grade_log_set,
     logged_run,
-    uploaded_log_class,
 )
 from ringscope.intake import Roster
 from ringscope.phrasing import escape_undecoded
 from ringscope.runs.engine import RunGrade
 from ringscope.scenario import parse_scenario
 from ringscope.server.ids import new_id
-from ringscope.server.jobs.staff_choices import to_store, uploaded_tables
+from ringscope.server.jobs._class_book import ClassBook, Files
+from ringscope.server.jobs._continued_class import EarlierRow, match_rows
+from ringscope.server.jobs.staff_choices import to_store
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid
+from ringscope.server.storage._class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import (
     ArchivedLog,
@@ -71,6 +74,7 @@ class LogUpload(msgspec.Struct, frozen=True):
         tables: For the form fields `roster` and `corrections`, the saved paths by file name.
         can_add_class: Whether there is space for a class. If not, it is refused before grading.
         is_conf_replaced: Whether `conf` is an upload in place of another scenario of its name.
+        continued: The class that the upload continues, or None.
     """
 
     id: str
@@ -84,6 +88,7 @@ class LogUpload(msgspec.Struct, frozen=True):
     attempt: CountedAttempt = "last"
     can_add_class: bool = True
     is_conf_replaced: bool = False
+    continued: ContinuedClass | None = None
 
     @property
     def settings(self) -> AssignmentSettings:
@@ -96,8 +101,18 @@ class LogUpload(msgspec.Struct, frozen=True):
 @task("logs")
 def grade_logs(
     context: TaskContext, upload: LogUpload, limits: ServerLimits
-) -> Iterator[ArchivedLog | GradedUpload]:
-    """Grade an upload. Yield each log in its stored form, and finally the grades."""
+) -> Iterator[ArchivedLog | KeptBook | GradedUpload]:
+    """Grade an upload. Yield each log in its stored form, a class's book, and then the grades."""
+    # The server removes the folder of the uploaded files, even if this process is killed.
+    with TemporaryDirectory(dir=Path(next(iter(upload.files.values()))).parent) as folder:
+        book = ClassBook(Path(folder), list(upload.files), upload.continued)
+        upload = msgspec.structs.replace(upload, conf=book.keep_text("conf", upload.conf))
+        yield from _grade_upload(context, upload, limits, book)
+
+
+def _grade_upload(
+    context: TaskContext, upload: LogUpload, limits: ServerLimits, book: ClassBook
+) -> Iterator[ArchivedLog | KeptBook | GradedUpload]:
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
 
     def grade(log_set: LogSet) -> GradedLogSet:
@@ -116,18 +131,21 @@ def grade_logs(
         return graded
 
     try:
-        roster, choices = uploaded_tables(upload.tables, upload.choices)
+        roster, choices = book.read_tables(upload.tables, upload.choices)
     except IntakeError as error:
         raise invalid(str(error)) from None
-    log_class = _log_class(upload, limits, roster)
-    if (log_class.inventory or choices.corrections) and not upload.can_add_class:
+    log_class = _log_class(upload, limits, roster, book)
+    is_class = log_class.inventory or choices.corrections or upload.continued
+    if is_class and not upload.can_add_class:
         raise no_class_capacity()
     grades = list(map(grade, log_class.sets))
     owned = zip((log_set.student for log_set in log_class.sets), grades, strict=True)
     maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")
     sheet = MarkSheet.of_logs(owned, roster, choices, log_class.inventory, maxima, upload.settings)
     # Staff may change their choices later, so the mark sheet is stored too.
-    if log_class.inventory or choices.corrections:
+    if is_class:
+        book.work.save_logs()
+        archiver._keep(book, sheet, upload.tables)
         yield from archiver.results(list(zip(log_class.sets, grades, strict=True)), sheet=sheet)
     else:
         by_grade = {
@@ -142,12 +160,15 @@ def zip_limits(limits: ServerLimits) -> ZipLimits:
     return ZipLimits(members=_MAX_ZIP_MEMBERS, unpacked=limits.log_unpacked)
 
 
-def _log_class(upload: LogUpload, limits: ServerLimits, roster: Roster | None) -> LogClass:
+def _log_class(
+    upload: LogUpload, limits: ServerLimits, roster: Roster | None, book: ClassBook
+) -> LogClass:
     max_sets = limits.log_sets
     scenario = parse_scenario(upload.conf[1], upload.conf[0]) if upload.conf else None
     files = {name: Path(path) for name, path in upload.files.items()}
     try:
-        log_class = uploaded_log_class(files, scenario, zip_limits(limits), roster, upload.settings)
+        log_class = book.work.add_logs(files, scenario, zip_limits(limits), roster, upload.settings)
+        book.check_logs(log_class)
     except IntakeError as error:
         raise invalid(str(error), "invalid-logs") from None
     if len(log_class.sets) > max_sets:
@@ -190,13 +211,23 @@ class UploadArchiver:
         self.deadline = now() + limits.log_seconds
         self._archived_logs = 0
         self._archived_bytes = 0
+        self._class_book: ClassBook | None = None
+        self._earlier: Mapping[tuple[str, Assignment | None], EarlierRow] = {}
+        self._notes: Sequence[str] = ()
+
+    def _keep(self, class_book: ClassBook, sheet: MarkSheet, files: Files) -> None:
+        """Let `results` yield `class_book`, and reuse the pages and logs of a continued class."""
+        self._class_book = class_book
+        self._notes = list(class_book.list_notes(files))
+        if class_book.earlier:
+            self._earlier = match_rows(class_book.earlier, sheet)
 
     def results(
         self,
         sets: Sequence[tuple[LogSet, GradedLogSet]],
         book: GradeBook | None = None,
         sheet: MarkSheet | None = None,
-    ) -> Iterator[ArchivedLog | GradedUpload]:
+    ) -> Iterator[ArchivedLog | KeptBook | GradedUpload]:
         """Yield the logs that can be stored, compressed, and finally the upload's grades.
 
         `sets` pairs each submission's logs with their grade. `book` holds the grades of uploaded
@@ -210,16 +241,31 @@ class UploadArchiver:
         # may contain hidden tests or a roster.
         if len(ids) == 1 and not (book or sheet):
             ids = dict.fromkeys(ids, self._id)
+        earlier_pages = {row.grade.page: path for (path, _), row in self._earlier.items()}
+        ids |= {path: page for page, path in earlier_pages.items() if page}
         grades = []
+        kept_logs = []
         for log_set, graded in sets:
             page = ids[graded.path]
             counted = log_set.with_logs(graded.counted)
-            logs = [self._read(counted, test, graded, page) for test in counted.evidence]
+            # A program that was run again has new logs, even if its points are the same.
+            has_new_logs = book and counted.logs
+            if not has_new_logs and (listed := self._find_stored_logs(graded, page)):
+                logs = list(map(_ReadLog, listed))
+                kept_logs += [log.replay for log in listed if log.replay]
+            else:
+                logs = [self._read(counted, test, graded, page) for test in counted.evidence]
             yield from (log.archived for log in logs if log.archived is not None)
             grades.append(_log_set_grade(graded, logs, page, log_set.needs_scenario))
         rules, problems = (book.rules, book.problems) if book else (None, [])
         whole = LogGrading(self._id, self._created, grades, rules, problems=problems, sheet=sheet)
-        yield to_store(whole, book)
+        if self._class_book:
+            yield self._class_book.pack(kept_logs)
+        yield to_store(msgspec.structs.replace(whole, notes=self._notes), book)
+
+    def _find_stored_logs(self, graded: GradedLogSet, page: str) -> Sequence[LogOf]:
+        row = self._earlier.get((graded.path, graded.kind))
+        return row.find_logs(graded) if row and row.grade.page == page else ()
 
     def _read(self, log_set: LogSet, test: str, graded: GradedLogSet, page: str) -> _ReadLog:
         if self._now() > self.deadline or self._archived_bytes > self._limits.log_kept:
@@ -231,7 +277,8 @@ class UploadArchiver:
             return _ReadLog(LogOf(test, None, run.lines, run.unread, run.problem))
         chunks = self._chunks(log_set.logs[test])
         self._archived_logs += 1
-        log = log_id(page, self._archived_logs)
+        # A page outlives its logs, and a client may still have an earlier log of the page.
+        log = log_id(new_id() + new_id() if self._earlier else page, self._archived_logs)
         replay = self._replay(log, log_set, test, run, graded, page).compress()
         self._archived_bytes += len(replay) + sum(len(chunk.data) for chunk in chunks)
         why = "" if chunks or not run.lines else "this log has too many lines to store"

@@ -4,12 +4,14 @@ import shutil
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import NamedTuple
 
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.grader import CountedAttempt, Proposal, Rubric, StaffChoices
+from ringscope.grader import AssignmentSettings, CountedAttempt, Proposal, Rubric, StaffChoices
 from ringscope.phrasing import escape_undecoded
 from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
+from ringscope.server.jobs._continued_class import JOB_SEPARATOR, continue_class
 from ringscope.server.jobs.log_grader import LogUpload, grade_logs
 from ringscope.server.jobs.omitted_corrections import (
     Decision,
@@ -20,12 +22,18 @@ from ringscope.server.jobs.omitted_corrections import (
 )
 from ringscope.server.jobs.proposals import propose
 from ringscope.server.jobs.reports import SMALL_REPORT_BYTES
-from ringscope.server.jobs.staff_choices import _CHANGED_MEANWHILE_MESSAGE, apply_choices
+from ringscope.server.jobs.staff_choices import (
+    _CHANGED_MEANWHILE_MESSAGE,
+    _list_uncorrected,
+    apply_choices,
+    load_class,
+)
 from ringscope.server.jobs.task import Task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import ProblemError, conflict, invalid, not_found
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found, unauthorized
+from ringscope.server.storage._class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.database import DamagedDataError
 from ringscope.server.storage.library import ScenarioLibrary
@@ -41,6 +49,7 @@ from ringscope.server.wire.submissions import LogLines, StoredClass
 _RECENT_CLASSES = 20
 #: An uploaded file: its name, which may include folders, and a function that saves it to a path.
 UploadedFile = tuple[str, Callable[[Path], object]]
+_Results = Sequence[ArchivedLog | KeptBook | GradedUpload]
 
 
 class LogGradings:
@@ -62,19 +71,21 @@ class LogGradings:
         self._limits = limits
         self._workers = workers
         self._folder = folder
+        self._continued: set[str] = set()  # The classes for which an upload is being graded.
         shutil.rmtree(folder, ignore_errors=True)
 
     def grade(
         self,
         files: Sequence[UploadedFile],
         conf: str | None,
-        rubric: Rubric,
+        rubric: Rubric | None,
         owner: str = "",
-        edition: EditionName = EDITION_OF_LOGS,
+        edition: EditionName | None = None,
         tables: Mapping[str, Sequence[UploadedFile]] | None = None,
         choices: StaffChoices | None = None,
-        attempt: CountedAttempt = "last",
+        attempt: CountedAttempt | None = None,
         caller: Caller | None = None,
+        class_id: str | None = None,
     ) -> GzippedGrading:
         """Grade uploaded logs in a worker process, then store and return the grades.
 
@@ -85,6 +96,7 @@ class LogGradings:
             owner: The uploader's guest key, or an empty string for a client with the token.
             tables: The files of the form fields `roster` and `corrections`.
             caller: The uploader, whose earlier classes may have corrections for this one.
+            class_id: The class to continue. It supplies the options that are None.
         """
         scenario = None
         is_replaced = False
@@ -93,22 +105,83 @@ class LogGradings:
             scenario = stored.name, stored.text
             is_replaced = self._library._is_hidden_by_upload(stored.name)
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
-        with self._receive({"log": files, **(tables or {})}, owner) as (worker, saved):
-            logs = saved.pop("log")
-            staff = (saved, choices or StaffChoices(), attempt)
-            upload = LogUpload(
-                new_id(), now(), logs, scenario, rubric, edition, *staff, can_add_class, is_replaced
-            )
-            results = list(worker.results(grade_logs(upload, self._limits)))
-        return self.store(results, owner, list(logs), caller)
+        with self._open_class(class_id, caller, has_programs=False) as continued:
+            stored_options = _LogOptions.read(continued)
+            with self._receive({"log": files, **(tables or {})}, owner) as (worker, saved):
+                logs = saved.pop("log")
+                upload = LogUpload(
+                    id=continued.id if continued else new_id(),
+                    created=now(),
+                    files=logs,
+                    conf=scenario,
+                    rubric=rubric or stored_options.rubric,
+                    edition=edition or stored_options.edition,
+                    tables=saved,
+                    choices=choices or StaffChoices(),
+                    attempt=attempt or stored_options.attempt,
+                    can_add_class=can_add_class,
+                    is_conf_replaced=is_replaced,
+                    continued=continued,
+                )
+                results = list(worker.results(grade_logs(upload, self._limits)))
+            if continued:
+                return self._store_continued(results, new_id())
+            return self.store(results, owner, list(logs), caller)
 
-    def propose(self, files: Mapping[str, Sequence[UploadedFile]], owner: str) -> Proposal:
+    @contextmanager
+    def _open_class(
+        self, class_id: str | None, caller: Caller | None, *, has_programs: bool
+    ) -> Iterator[ContinuedClass | None]:
+        """Yield the class that an upload continues, and keep other uploads out during the block."""
+        if class_id is None:
+            yield None
+            return
+        grading, _, _ = class_id.partition(JOB_SEPARATOR)
+        owner = self._storage.owner(grading)
+        if owner is None:
+            raise _no_grading(grading)
+        if caller and not caller.trusted and owner != caller.key:
+            raise unauthorized("you need the server's token to continue somebody else's class")
+        content = self.find(grading).content
+        if StaffDecisions.read(content).sheet is None:
+            raise invalid(f"grading {grading} cannot be continued; upload all work as a new class")
+        book = self._storage.book(grading)
+        if bool(book) != has_programs:
+            work, route = ("programs", "grade-program") if book else ("logs", "grade-log")
+            raise invalid(f"this class has {work}, so send its uploads to /api/{route}")
+        if grading in self._continued:
+            raise conflict(
+                "another upload for this class is being graded; try again when it has finished",
+                "busy",
+            )
+        self._continued.add(grading)
+        try:
+            yield ContinuedClass(grading, content, self._storage.book_files(grading), book)
+        finally:
+            self._continued.remove(grading)
+
+    def _store_continued(self, results: _Results, upload: str) -> GzippedGrading:
+        """Store the `results` of the upload with the id `upload` in the place of their class."""
+        graded, logs, kept = _split_results(results)
+        assert kept is not None
+        while True:
+            # Staff may correct the class during the grading, and even while this task runs.
+            content = self.find(graded.id).content
+            [joined] = self._workers.results(continue_class(graded, content, upload), small=True)
+            if self.find(graded.id).content == content:
+                self._storage.renew(joined, logs, kept)
+                return GzippedGrading(joined.id, joined.content)
+
+    def propose(
+        self, files: Mapping[str, Sequence[UploadedFile]], owner: str, caller: Caller | None = None
+    ) -> Proposal:
         """Return the settings that an upload suggests. `files` holds the files of each form field.
 
         Nothing is stored. Raises `ProblemError` if the upload cannot be read.
         """
+        classes, _ = self.read_classes(caller) if caller else ([], [])
         with self._receive(files, owner) as (worker, saved):
-            [proposal] = worker.results(propose(saved, self._limits))
+            [proposal] = worker.results(propose(saved, self._limits, classes))
         return proposal
 
     @contextmanager
@@ -133,7 +206,7 @@ class LogGradings:
 
     def store(
         self,
-        results: Sequence[ArchivedLog | GradedUpload],
+        results: Sequence[ArchivedLog | KeptBook | GradedUpload],
         owner: str,
         names: Sequence[str] = (),
         caller: Caller | None = None,
@@ -143,14 +216,15 @@ class LogGradings:
         `names` are the files that `caller` uploaded. Raises `ProblemError` if the grades are of a
         class, and there is no space for another class.
         """
-        [graded] = [result for result in results if isinstance(result, GradedUpload)]
-        logs = [result for result in results if isinstance(result, ArchivedLog)]
+        graded, logs, kept = _split_results(results)
         caller = caller or Caller()
         graded = self._mark_omitted(graded, caller)
         origin = ClassOrigin.of(names, caller.key)
         limits = self._limits.log_gradings, self._limits.log_room
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
-        self._storage.save(graded, logs, *limits, owner, origin, can_add_class=can_add_class)
+        self._storage.save(
+            graded, logs, *limits, owner, origin, can_add_class=can_add_class, kept=kept
+        )
         return GzippedGrading(graded.id, graded.content)
 
     def _mark_omitted(self, graded: GradedUpload, caller: Caller) -> GradedUpload:
@@ -201,16 +275,17 @@ class LogGradings:
         choices: StaffChoices,
         caller: Caller | None = None,
         previous: StaffChoices | None = None,
+        uploads: int | None = None,
     ) -> GzippedGrading:
         """Replace the staff's choices, such as corrections, and return the updated grades.
 
         New corrections are offered to the later uploads that `caller` may list. Raises
         `ProblemError` if the grading does not exist or is not of a class, if the choices are
-        invalid, or if `previous` is given and differs from the stored choices.
+        invalid, or if `previous` or the number of `uploads` is given and differs from the class's.
         """
         content = self.find(grading).content
         book = self._storage.book(grading)
-        updated = self._update(apply_choices(content, book, choices, previous), content)
+        updated = self._update(apply_choices(content, book, choices, previous, uploads), content)
         classes = [stored.id for stored in self._storage.classes.list_for(caller or Caller())]
         if grading not in classes:
             return updated
@@ -275,6 +350,35 @@ class LogGradings:
         for _ in self._storage.chunks(log):
             pass
         return (data for _, data in self._storage.chunks(log))
+
+
+class _LogOptions(NamedTuple):
+    """The options for an upload of logs that has none of its own."""
+
+    rubric: Rubric = "both"
+    edition: EditionName = EDITION_OF_LOGS
+    attempt: CountedAttempt = "last"
+
+    @classmethod
+    def read(cls, continued: ContinuedClass | None) -> "_LogOptions":
+        if continued is None:
+            return cls()
+        grading, _ = load_class(continued.content, b"")
+        settings = grading.assignment or AssignmentSettings("logs")
+        grades = _list_uncorrected(grading)
+        has_official = any(grade.official for grade in grades)
+        has_strict = any(grade.strict for grade in grades)
+        rubric: Rubric = "both"
+        if has_official != has_strict:
+            rubric = "official" if has_official else "strict"
+        return cls(rubric, settings.edition or EDITION_OF_LOGS, settings.attempt)
+
+
+def _split_results(results: _Results) -> tuple[GradedUpload, list[ArchivedLog], KeptBook | None]:
+    [graded] = [result for result in results if isinstance(result, GradedUpload)]
+    logs = [result for result in results if isinstance(result, ArchivedLog)]
+    books = [result for result in results if isinstance(result, KeptBook)]
+    return graded, logs, books[0] if books else None
 
 
 def save_files(files: Sequence[UploadedFile], folder: Path) -> dict[str, str]:

@@ -34,6 +34,7 @@ class StaffDecisions(msgspec.Struct, frozen=True):
     declined: Sequence[Correction] = ()
     warnings: Sequence[str] = ()
     changed_grades: Sequence[ChangedGrade] = ()
+    uploads: Sequence[str] = ()
 
     @classmethod
     def read(cls, content: bytes) -> "StaffDecisions":

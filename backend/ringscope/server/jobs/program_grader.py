@@ -1,7 +1,7 @@
 """The task that builds, runs and grades uploaded programs."""
 
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 from typing import Literal
@@ -27,7 +27,6 @@ from ringscope.grader import (
     LogSet,
     OwnTests,
     StaffChoices,
-    class_in,
     counting_logs,
     find_script_edition,
     log_path,
@@ -43,31 +42,37 @@ from ringscope.intake import (
     uploaded_tree,
 )
 from ringscope.phrasing import join_words
+from ringscope.server.jobs._class_book import ClassBook
 from ringscope.server.jobs._class_edition import with_edition
 from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
-from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, invalid
+from ringscope.server.storage._class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload
 
 #: How many file names stand for a skeleton that was uploaded as separate files.
 _MAX_NAMES = 3
+_DEFAULT_RUNS = 5
+_Kind = Literal["mp1", "mp2", "both"]
 
 
 class ProgramRules(msgspec.Struct, frozen=True):
-    """The options of `ringscope grade-program` that a client may set for an upload."""
+    """The options of `ringscope grade-program` that a client may set for an upload.
 
-    kind: Literal["mp1", "mp2", "both"] | None
+    An option that is None has the value of the class that is continued, or else its default.
+    """
+
+    kind: _Kind | None
     runs: int | None
-    count: CountedRun
+    count: CountedRun | None
     edition: EditionName | None
     student: str | None
-    language: Language = "auto"
+    language: Language | None = None
     logs: bool | None = None
     column: str | None = None
-    attempt: CountedAttempt = "last"
+    attempt: CountedAttempt | None = None
 
 
 class ProgramUpload(msgspec.Struct, frozen=True):
@@ -80,6 +85,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
         secrets: Files and folders of the server that the programs must not be able to read.
         can_add_class: Whether there is space for a class. If not, it is refused before grading.
         classes: The stored content of the uploader's classes, newest first.
+        continued: The class that the upload continues, or None.
     """
 
     id: str
@@ -91,6 +97,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
     secrets: Sequence[str] = ()
     can_add_class: bool = True
     classes: Sequence[bytes] = ()
+    continued: ContinuedClass | None = None
 
 
 class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
@@ -103,11 +110,11 @@ class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
 @task("programs")
 def grade_programs(
     context: TaskContext, upload: ProgramUpload, limits: ServerLimits
-) -> Iterator[GradedSoFar | ArchivedLog | GradedUpload]:
+) -> Iterator[GradedSoFar | ArchivedLog | KeptBook | GradedUpload]:
     """Build, run and grade uploaded programs.
 
-    Yields progress reports, then the logs of the runs that count for the grade, and then the
-    grades.
+    Yields progress reports, then the logs of the runs that count for the grade, the book of a
+    class, and then the grades.
     """
     folder = Path(upload.folder)
     tempfile.tempdir = upload.folder
@@ -126,13 +133,17 @@ def grade_programs(
 
 def _graded(
     context: TaskContext, upload: ProgramUpload, limits: ServerLimits
-) -> Iterator[GradedSoFar | ArchivedLog | GradedUpload]:
+) -> Iterator[GradedSoFar | ArchivedLog | KeptBook | GradedUpload]:
     logs = Path(tempfile.mkdtemp())
-    found_class, options, choices, settings = _read(upload, limits)
-    options = options._replace(logs=logs)
+    class_book = ClassBook(Path(tempfile.mkdtemp()), list(upload.files["file"]), upload.continued)
+    found_class, options, choices, settings = _read(upload, limits, class_book)
+    results = class_book.work.results
+    if class_book.earlier_book and class_book.earlier_book.counted != options.counted:
+        _delete_results(results, ())  # The server has only the logs of the runs that counted.
+    options = options._replace(logs=logs, results=results)
     submissions = found_class.submissions
     is_class = found_class.students > 1 or found_class.roster or choices.corrections
-    if is_class and not upload.can_add_class:
+    if (is_class or upload.continued) and not upload.can_add_class:
         raise no_class_capacity()
     # The parent folder is hidden too, because it contains the other uploads.
     secrets = Path(upload.folder).parent, *map(Path, upload.secrets)
@@ -145,18 +156,52 @@ def _graded(
     yield GradedSoFar(0, len(submissions))
     grades = []
     with closing(batch.grades()) as pending:
-        for grade in counting_logs(pending, submissions, options, upload.rules.logs):
+        for grade in counting_logs(pending, submissions, options, settings.logs):
             grades.append(grade)
             yield GradedSoFar(len({graded.name for graded in grades}), len(submissions))
     book = GradeBook.of(grades, submissions, options, settings).of_class(found_class, choices)
+    if upload.continued:
+        book = replace(book, inventory=found_class.inventory, roster=found_class.roster)
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
     sheet = book.sheet if book.inventory else None
+    if sheet:
+        _delete_results(results, batch._cache_files)
+        class_book.work.save_programs(grades)
+        archiver._keep(class_book, sheet, upload.files)
     yield from archiver.results(list(_counted_runs(book, logs)), book, sheet)
 
 
+def _delete_results(folder: Path, needed: Collection[Path]) -> None:
+    """Delete the cached runs in the book's hidden `folder` that are not `needed`."""
+    for path in folder.iterdir():
+        if path.is_file() and path not in needed:
+            path.unlink()
+
+
+def _complete_rules(rules: ProgramRules, earlier: GradeBook | None) -> ProgramRules:
+    """Return `rules` with the values of the `earlier` grading in place of None."""
+    if earlier is None:
+        return rules
+    settings = earlier.settings or AssignmentSettings("programs")
+    kind: _Kind | None
+    kind = "both" if len(settings.kinds) > 1 else next(iter(settings.kinds), None)
+    return replace(
+        rules,
+        kind=rules.kind or kind,
+        runs=rules.runs or (None if earlier.runs == _DEFAULT_RUNS else earlier.runs),
+        count=rules.count or earlier.counted,
+        edition=rules.edition or earlier.edition,
+        language=rules.language or settings.language,
+        logs=settings.logs if rules.logs is None else rules.logs,
+        attempt=rules.attempt or settings.attempt,
+    )
+
+
 def _read(
-    upload: ProgramUpload, limits: ServerLimits
+    upload: ProgramUpload, limits: ServerLimits, class_book: ClassBook
 ) -> tuple[FoundClass, BatchOptions, StaffChoices, AssignmentSettings]:
+    upload = replace(upload, files=class_book.keep_staff_files(upload.files))
+
     def tree(field: str) -> FileTree:
         files = {name: Path(path) for name, path in upload.files[field].items()}
         return uploaded_tree(files, zip_limits(limits))
@@ -168,36 +213,44 @@ def _read(
     name, *more = upload.files["file"]
     origin = Path("upload" if more else clean_name(name.removesuffix(".zip")))
     tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
-    rules = upload.rules
-    language = tests.language if rules.language == "auto" else rules.language
+    rules = _complete_rules(upload.rules, class_book.earlier_book)
+    count = rules.count or "median"
+    language = rules.language or "auto"
+    if language == "auto":
+        language = tests.language
     given = read_skeleton(skeleton)
     settings = AssignmentSettings(
         "programs",
         _choose_assignments(rules, [kind for kind in given if kind]),
         skeleton=join_words(list(upload.files["skeleton"]), _MAX_NAMES) if skeleton else "",
         tests=next((path.name for path in (private / "tests").rglob("*.toml")), ""),
-        attempt=rules.attempt,
+        attempt=rules.attempt or "last",
         language=language,
         logs=rules.logs,
         edition=rules.edition,
         script_edition=find_script_edition(given),
-        count=rules.count,
+        count=count,
         has_staff_mp1=bool(upload.files["staff_mp1"]),
     )
-    chosen = StaffChoices(settings.kinds, [rules.column] if rules.column else [])
-    roster, choices = uploaded_tables(upload.files, chosen)
-    found = class_in(tree("file"), origin, given, rules.student, language, roster)
+    named_kinds = _choose_assignments(upload.rules, [])
+    kinds = named_kinds if upload.continued else settings.kinds
+    chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
+    roster, choices = class_book.read_tables(upload.files, chosen)
+    found = class_book.work.add_programs(
+        tree("file"), origin, given, rules.student, roster, settings
+    )
+    class_book.check_programs(found, named_kinds)
     _check_class_size(len(found.submissions), upload.most)
 
     settings = with_edition(settings, found, upload.classes)
     assert settings.edition is not None
     only_kind = None if rules.kind == "both" else rules.kind
-    options = BatchOptions.of(only_kind, rules.runs or 5, skeleton, None)
+    options = BatchOptions.of(only_kind, rules.runs or _DEFAULT_RUNS, skeleton, None)
     all_runs = rules.runs is not None or found.students == 1
     if upload.files["staff_mp1"]:
         options = options._replace(staff_mp1=private / "staff_mp1")
     options = options._replace(
-        counted=rules.count, edition=settings.edition, tests=tests, all_runs=all_runs
+        counted=count, edition=settings.edition, tests=tests, all_runs=all_runs
     )
     return found, options, choices, settings
 

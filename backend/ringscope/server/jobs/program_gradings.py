@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from ringscope.grader import GradeBook, platform_tables, remove
 from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
+from ringscope.server.jobs._continued_class import JOB_SEPARATOR
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.log_gradings import LogGradings, UploadedFile, save_files
 from ringscope.server.jobs.omitted_corrections import StaffDecisions
@@ -31,10 +32,11 @@ from ringscope.server.problems import (
     unauthorized,
 )
 from ringscope.server.runtime import Runtime
+from ringscope.server.storage._class_books import KeptBook
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, LogStorage
 from ringscope.server.wire.submissions import ProgramGrading
 
-_Results = Iterator[GradedSoFar | ArchivedLog | GradedUpload]
+_Results = Iterator[GradedSoFar | ArchivedLog | KeptBook | GradedUpload]
 
 
 class ProgramGradingJobs(Jobs[ProgramGrading]):
@@ -71,15 +73,16 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         rules: ProgramRules,
         owner: str,
         caller: Caller | None = None,
+        class_id: str | None = None,
     ) -> ProgramGrading:
         """Save the uploaded files, start grading them, and return the job's initial state.
 
         `files` holds the files of each form field. `owner` is the uploader's guest key, or empty
-        for a client with the token. `caller` is the uploader in both cases.
+        for a client with the token. `caller` is the uploader in both cases. `class_id` is the
+        class to continue, or None.
 
         Raises `ProblemError` if the upload is invalid or not allowed.
         """
-        job = new_id()
         limits = self._limits
         if owner and not limits.grades_guests:
             raise unauthorized(
@@ -89,6 +92,10 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         if owner and files["tests"]:
             raise unauthorized("you need the server's token to upload your own tests")
         with ExitStack() as cleanup:
+            opened = self._logs._open_class(class_id, caller, has_programs=True)
+            continued = cleanup.enter_context(opened)
+            target = continued.id if continued else new_id()
+            job = f"{target}{JOB_SEPARATOR}{new_id()}" if continued else target
             # Programs run as other users, which cannot access the server's own folder.
             folder = Path(tempfile.mkdtemp(prefix=self._prefix))
             cleanup.callback(remove, folder)
@@ -102,13 +109,13 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             max_programs = limits.guest_programs if owner else limits.programs
             can_add_class = self._storage.classes.has_capacity(owner, limits)
             # `LogGradings.store` adds the warning about damaged classes.
-            classes, _ = self._logs.read_classes(caller or Caller())
+            classes, _ = ([], []) if continued else self._logs.read_classes(caller or Caller())
             upload = ProgramUpload(
-                job, now(), str(folder), saved, rules, max_programs, self._secrets, can_add_class,
-                classes,
+                target, now(), str(folder), saved, rules, max_programs, self._secrets,
+                can_add_class, classes, continued,
             )  # fmt: skip
             results = self._workers.results_in_turn(worker, grade_programs(upload, limits))
-            grading = ProgramGrading(job, "running", 0, 0)
+            grading = ProgramGrading(job, "running", 0, 0, grading=target)
             # The first result shows that the upload is valid. During the compilation it would come
             # too late for the request, so an invalid upload then makes the job fail instead.
             if self._workers.compilation.progress is None:
@@ -127,13 +134,24 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         if grading := self._find_in_memory(job):
             reason = grading.error or f"it has graded {grading.done} of {grading.total} programs"
             raise conflict(f"grading {job} is {grading.state}: {reason}", "not-done")
-        if stored := self._storage.book(job):
-            return stored
+        class_id, _, is_continued = job.partition(JOB_SEPARATOR)
+        if stored := self._storage.book(class_id):
+            # The class has its earlier grades if the server stopped during this job.
+            if not is_continued or job in self._read_decisions(job).uploads:
+                return stored
         raise not_found(
             f"there is no grading {job[:64]!r}; the server may have stopped, or the grading may "
             "have been deleted",
             "unknown-grading",
         )
+
+    def _find_content(self, job: str) -> bytes:
+        """Return the `LogGrading` of a finished job, as gzipped JSON."""
+        class_id, _, _ = job.partition(JOB_SEPARATOR)
+        return self._logs.find(class_id).content
+
+    def _read_decisions(self, job: str) -> StaffDecisions:
+        return StaffDecisions.read(self._find_content(job))
 
     def _states(
         self,
@@ -153,14 +171,17 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                 yield replace(grading, done=result.done, total=result.total)
             else:
                 graded.append(result)
-        self._logs.store(graded, owner, names, caller)
+        if grading.grading == grading.job:
+            self._logs.store(graded, owner, names, caller)
+        else:
+            self._logs._store_continued(graded, grading.job)
 
     def _store(self, ended: ProgramGrading) -> bool:
         return ended.state == "done"  # `_states` has already stored a successful job.
 
     def _load(self, job: str) -> ProgramGrading:
         book = msgspec.json.decode(gzip.decompress(self.book(job)), type=GradeBook)
-        omitted = StaffDecisions.read(self._logs.find(job).content).omitted
+        decisions = self._read_decisions(job)
         total = len({grade.name for grade in book.grades})
         return ProgramGrading(
             job,
@@ -169,5 +190,6 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             total,
             book=book,
             exports=platform_tables(book.sheet),
-            omitted=omitted,
+            omitted=decisions.omitted,
+            grading=decisions.id,
         )

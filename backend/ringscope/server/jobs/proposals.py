@@ -1,10 +1,11 @@
 """The task that proposes how to grade an upload. It opens archives, so it runs in a worker."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from ringscope.grader import IntakeError, Proposal, StaffChoices, propose_settings
 from ringscope.server.jobs.log_grader import zip_limits
+from ringscope.server.jobs.omitted_corrections import StaffDecisions
 from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
@@ -13,12 +14,20 @@ from ringscope.server.problems import invalid
 
 @task("logs")
 def propose(
-    context: TaskContext, saved: Mapping[str, Mapping[str, str]], limits: ServerLimits
+    context: TaskContext,
+    saved: Mapping[str, Mapping[str, str]],
+    limits: ServerLimits,
+    classes: Sequence[bytes] = (),
 ) -> Iterator[Proposal]:
-    """Yield the proposal. `saved` has the saved paths by file name, for each form field."""
+    """Yield the proposal. `saved` has the saved paths by file name, for each form field.
+
+    `classes` has the stored content of the uploader's classes, newest first.
+    """
+    stored = map(StaffDecisions.read, classes)
+    sheets = {decisions.id: decisions.sheet for decisions in stored if decisions.sheet}
     files = {name: Path(path) for name, path in saved["file"].items()}
     try:
         roster, _ = uploaded_tables(saved, StaffChoices())
-        yield propose_settings(files, zip_limits(limits), roster)
+        yield propose_settings(files, zip_limits(limits), roster, sheets)
     except IntakeError as error:
         raise invalid(str(error)) from None

@@ -2,7 +2,6 @@
 
 import gzip
 import hashlib
-from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
@@ -51,13 +50,13 @@ _HIDDEN_CORRECTIONS_WARNING = (
 
 
 def uploaded_tables(
-    files: Mapping[str, Mapping[str, str]], choices: StaffChoices
+    files: Mapping[str, Mapping[str, str]], choices: StaffChoices, roster: Roster | None = None
 ) -> tuple[Roster | None, StaffChoices]:
     """Read the uploaded class roster and grade corrections, if there are any.
 
     `files` maps each form field to its uploads, as {file name: saved path}. The saved files are
-    renamed to `roster` and `corrections`. Returns the roster or None, and `choices` with the
-    uploaded corrections. Raises `IntakeError` if a file is invalid.
+    renamed to `roster` and `corrections`. Returns the uploaded roster or else `roster`, and
+    `choices` with the uploaded corrections. Raises `IntakeError` if a file is invalid.
     """
     paths = {}
     for field in "roster", "corrections":
@@ -66,7 +65,8 @@ def uploaded_tables(
         for path in map(Path, uploads.values()):
             # Error messages show the file name, so it should be meaningful.
             paths[field] = path.rename(path.with_name(field))
-    roster = read_roster(paths["roster"]) if "roster" in paths else None
+    if "roster" in paths:
+        roster = read_roster(paths["roster"])
     check_columns(choices, roster)
     if "corrections" in paths:
         choices = replace(choices, corrections=read_corrections(paths["corrections"]))
@@ -80,18 +80,25 @@ def apply_choices(
     stored_book: bytes,
     choices: StaffChoices,
     previous: StaffChoices | None = None,
+    uploads: int | None = None,
 ) -> Iterator[GradedUpload]:
     """Yield a stored grading again, with the staff's choices replaced by `choices`.
 
     `content` is a `LogGrading` and `stored_book` is a `GradeBook`, both as gzipped JSON.
     `stored_book` is empty if logs were graded and not programs. Raises `ProblemError` if the stored
-    choices differ from `previous`, unless that is None.
+    choices differ from `previous`, or if the number of the class's uploads is not `uploads`. None
+    skips a comparison.
     """
     grading, book = load_class(content, stored_book)
     assert grading.sheet is not None
     if previous and msgspec.json.encode(previous) != msgspec.json.encode(grading.sheet.choices):
         raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
-    yield with_choices(grading, book, choices)
+    if uploads not in (None, len(grading.uploads)):
+        raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
+    # These rows are sent to one class, so their author has seen its grades.
+    stamp = (grading.sheet._stamp,)
+    rows = [replace(row, work=row.work or stamp) for row in choices.corrections]
+    yield with_choices(grading, book, replace(choices, corrections=rows))
 
 
 def load_class(content: bytes, stored_book: bytes) -> tuple[LogGrading, GradeBook | None]:
@@ -121,7 +128,10 @@ def with_choices(
     bound = dict(
         zip(grading.sheet.choices.corrections, grading.sheet.bound_corrections, strict=True)
     )
-    choices = replace(choices, corrections=[bound.get(row, row) for row in choices.corrections])
+    rows = [
+        replace(bound.get(replace(row, work=()), row), work=row.work) for row in choices.corrections
+    ]
+    choices = replace(choices, corrections=rows)
     memory = recall(grading.sheet)
     book = book and replace(book, choices=choices, memory=memory)
     sheet = book.sheet if book else replace(_with_paths(grading), choices=choices, memory=memory)
@@ -141,7 +151,7 @@ def with_choices(
 def recall(sheet: MarkSheet) -> GradingMemory:
     """Return the memory of a stored class. It is computed for classes of releases up to 0.13."""
     if sheet.memory.seen:
-        return sheet.memory
+        return EarlierGrading.of(sheet)._add_points(sheet.memory)
     return EarlierGrading.of(sheet).recall_submitters().merge(remember(sheet))
 
 
@@ -180,7 +190,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     entered = grading.sheet.choices.corrections if grading.sheet else ()
     if sheet := grading.sheet:
         choices = replace(sheet.choices, corrections=sheet.bound_corrections)
-        memory = remember(sheet)
+        memory = remember(sheet).with_stamp(sheet._stamp)
         sheet = replace(sheet, choices=choices, memory=memory)
         if book:
             book = replace(book, choices=choices, memory=memory)
@@ -203,7 +213,7 @@ def _with_final_grades(grading: LogGrading, sheet: MarkSheet, book: GradeBook | 
     return replace(
         grading,
         sets=list(_list_final(grading, book)),
-        remarks=_list_remarks(sheet, book, describe_improved_grades(grading.changed_grades)),
+        remarks=_list_remarks(grading, sheet, book),
         corrected_work=_list_corrected_work(sheet),
         problems=problems,
         tables=["excel.csv", *(f"{table.form}.csv" for table in exports if not table.problem)],
@@ -237,23 +247,19 @@ def _describe_other_uploads(grading: LogGrading) -> Iterator[str]:
         yield describe_changed_grades(changes, "an earlier upload of this class")
 
 
-def _list_remarks(sheet: MarkSheet, book: GradeBook | None, routine: Sequence[str]) -> list[str]:
+def _list_remarks(grading: LogGrading, sheet: MarkSheet, book: GradeBook | None) -> list[str]:
+    routine = describe_improved_grades(grading.changed_grades)
     if book:
-        return replace(book, routine=routine).remarks
+        return replace(book, notes=grading.notes, routine=routine).remarks
     if not sheet.inventory.is_notable:
         routine = [*sheet.inventory.remarks, *routine]
-    return sheet.list_notes((), routine)
+    return sheet.list_notes(grading.notes, routine)
 
 
 def _list_corrected_work(sheet: MarkSheet) -> list[CorrectedWork]:
-    digests: dict[Correction, set[str]] = defaultdict(set)
-    for mark in sheet.everybody:
-        for kind, correction in sheet.decisions.of.get(mark.who, {}).items():
-            if kind in sheet.maxima:
-                digests[correction].update(sheet.list_corrected_work(mark, kind))
     unconfirmed = set(sheet.unconfirmed.values())
     return [
-        CorrectedWork(sorted(digests[row] - {""}), row in unconfirmed)
+        CorrectedWork(sheet._corrected_results.get(row, []), row in unconfirmed)
         for row in sheet.choices.corrections
     ]
 

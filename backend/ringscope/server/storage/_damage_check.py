@@ -19,9 +19,9 @@ from ringscope.server.storage.database import DamagedDataError, Database
 #: Reading a row takes about as long as decoding this many bytes.
 _ROW_COST_BYTES = 500
 _MIN_ROWID = -(2**63)
-_FOUND_BY_ID = "classes", "log_gradings", "logs", "runs", "student_pages"
+_FOUND_BY_ID = "class_books", "classes", "log_gradings", "logs", "runs", "student_pages"
 #: These tables hold most of the bytes, but no grades, so they are checked last.
-_LOG_TABLES = "logs", "log_pieces"
+_LARGE_TABLES = "class_books", "logs", "log_pieces"
 
 
 def _check_json(content: bytes) -> None:
@@ -68,8 +68,8 @@ def check_database(database: Database) -> Iterator[int]:
     After each step, this yields the step's cost in bytes, so that the caller can pause. The
     database may change during a pause.
     """
-    query = "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name IN (?, ?)"
-    for (table,) in database.rows(query, *_LOG_TABLES):
+    query = "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name IN (?, ?, ?)"
+    for (table,) in database.rows(query, *_LARGE_TABLES):
         # Damage has been reported already. Our queries may not fit a table of another program.
         with suppress(DamagedDataError, sqlite3.OperationalError):
             yield from _check_rows(database, table)

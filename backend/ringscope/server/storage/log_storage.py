@@ -13,6 +13,7 @@ import msgspec
 
 from ringscope.grader import Correction, LoggedRun
 from ringscope.runs.engine import RunGrade
+from ringscope.server.storage._class_books import KeptBook
 from ringscope.server.storage._damage_check import check_gzipped_json
 from ringscope.server.storage.class_storage import ClassOrigin, ClassStorage, no_class_capacity
 from ringscope.server.storage.class_summary import ClassSummary
@@ -113,6 +114,7 @@ class LogStorage:
         origin: ClassOrigin | None = None,
         *,
         can_add_class: bool = True,
+        kept: KeptBook | None = None,
     ) -> None:
         """Store a grading with its logs, and delete the oldest gradings if a limit is exceeded.
 
@@ -124,11 +126,13 @@ class LogStorage:
             room: Their maximum total size in bytes.
             owner: The hashed key of the guest who uploaded it, or "" if it is not from a guest.
             can_add_class: If it is false, a class is refused with a `ProblemError`.
+            kept: What a class keeps for its next upload.
         """
         if grading.summary and not can_add_class:
             raise no_class_capacity()
         size = _size_without_logs(grading) + sum(len(log.replay) for log in logs)
         size += sum(len(chunk.data) for log in logs for chunk in log.chunks)
+        size += len(kept.files) if kept else 0
         write = self._database.write
         with self._database.transaction():
             write(
@@ -137,11 +141,7 @@ class LogStorage:
             )  # fmt: skip
             for page, content in grading.pages.items():
                 write("INSERT INTO student_pages VALUES (?, ?, ?)", page, grading.id, content)
-            for log in logs:
-                write("INSERT INTO logs VALUES (?, ?, ?)", log.id, grading.id, log.replay)
-                for chunk in log.chunks:
-                    row = log.id, chunk.first, chunk.lines, chunk.data
-                    write("INSERT INTO log_pieces VALUES (?, ?, ?, ?)", *row)
+            self._add_files(grading.id, logs, kept)
             if grading.summary:
                 self.classes.save(
                     grading.id, grading.summary, origin or ClassOrigin(uploader=owner)
@@ -149,28 +149,55 @@ class LogStorage:
             else:
                 self._make_room(max_gradings, room, bool(owner))
 
+    def _add_files(self, grading: str, logs: Sequence[ArchivedLog], kept: KeptBook | None) -> None:
+        write = self._database.write
+        for log in logs:
+            write("INSERT INTO logs VALUES (?, ?, ?)", log.id, grading, log.replay)
+            for chunk in log.chunks:
+                row = log.id, chunk.first, chunk.lines, chunk.data
+                write("INSERT INTO log_pieces VALUES (?, ?, ?, ?)", *row)
+        if kept:
+            write("REPLACE INTO class_books VALUES (?, ?)", grading, kept.files)
+
+    def renew(self, grading: GradedUpload, logs: Sequence[ArchivedLog], kept: KeptBook) -> None:
+        """Replace an existing class with the result of an upload that continues it."""
+        with self._database.transaction():
+            stored = self._database.rows("SELECT id FROM logs WHERE grading = ?", grading.id)
+            for log in {log for (log,) in stored}.difference(kept.logs):
+                self._database.write("DELETE FROM logs WHERE id = ?", log)
+            self._add_files(grading.id, logs, kept)
+            self._write_grades(grading)
+
+    def book_files(self, grading: str) -> bytes:
+        """Return the files of a class's `KeptBook`, or empty bytes if it has none."""
+        return self._database.value("SELECT files FROM class_books WHERE id = ?", grading) or b""
+
     def replace(self, grading: GradedUpload) -> None:
         """Replace the grades, grade book and student pages of a grading, but keep its logs."""
-        write = self._database.write
         with self._database.transaction():
-            if self.owner(grading.id) is None:  # It was deleted while the grades were computed.
-                return
-            if grading.summary:
-                self.classes.save(grading.id, grading.summary)
-            # We count everything again, because earlier releases may have stored a wrong size.
-            size = _size_without_logs(grading) + self._size_of_logs(grading.id)
-            write(
-                "UPDATE log_gradings SET size = ?, grading = ?, book = ? WHERE id = ?",
-                size, grading.content, grading.book, grading.id,
-            )  # fmt: skip
-            write("DELETE FROM student_pages WHERE grading = ?", grading.id)
-            for page, content in grading.pages.items():
-                write("INSERT INTO student_pages VALUES (?, ?, ?)", page, grading.id, content)
+            # It may have been deleted while the grades were computed.
+            if self.owner(grading.id) is not None:
+                self._write_grades(grading)
 
-    def _size_of_logs(self, grading: str) -> int:
+    def _write_grades(self, grading: GradedUpload) -> None:
+        write = self._database.write
+        if grading.summary:
+            self.classes.save(grading.id, grading.summary)
+        # We count everything again, because earlier releases may have stored a wrong size.
+        size = _size_without_logs(grading) + self._size_of_files(grading.id)
+        write(
+            "UPDATE log_gradings SET size = ?, grading = ?, book = ? WHERE id = ?",
+            size, grading.content, grading.book, grading.id,
+        )  # fmt: skip
+        write("DELETE FROM student_pages WHERE grading = ?", grading.id)
+        for page, content in grading.pages.items():
+            write("INSERT INTO student_pages VALUES (?, ?, ?)", page, grading.id, content)
+
+    def _size_of_files(self, grading: str) -> int:
         chunks = "SELECT total(length(data)) FROM log_pieces WHERE log = logs.id"
         query = f"SELECT total(length(shown) + ({chunks})) FROM logs WHERE grading = ?"
-        return int(self._database.value(query, grading))
+        book = "SELECT total(length(files)) FROM class_books WHERE id = ?"
+        return int(self._database.value(query, grading) + self._database.value(book, grading))
 
     def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
         same_group = (

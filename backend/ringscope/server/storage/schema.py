@@ -98,6 +98,11 @@ CREATE TABLE IF NOT EXISTS run_summaries (
 CREATE INDEX IF NOT EXISTS runs_of_owner ON runs (owner);
 CREATE INDEX IF NOT EXISTS runs_of_parent ON runs (parent);
 """
+_CLASS_BOOKS = """
+CREATE TABLE IF NOT EXISTS class_books (
+    id TEXT PRIMARY KEY REFERENCES log_gradings (id) ON DELETE CASCADE, files BLOB NOT NULL
+);
+"""
 _CLEAR_RUN_TEXT = """
 UPDATE runs SET scenario = '', size = length(CAST(scenario AS BLOB))
     + (SELECT total(length(CAST(line AS BLOB))) FROM actions WHERE run = runs.id)
@@ -199,6 +204,11 @@ def _separate_run_texts(database: Database) -> None:
         )
 
 
+def _add_class_books(database: Database) -> None:
+    """Add a table for the work and the staff's files of each class. Older classes have no row."""
+    _execute(database, _CLASS_BOOKS)
+
+
 def _execute(database: Database, statements: str) -> None:
     for statement in filter(str.strip, statements.split(";")):
         database.write(statement)
@@ -224,6 +234,7 @@ MIGRATIONS: dict[int, Callable[[Database], None]] = {
     6: _mark_lesson_runs,
     7: _keep_classes,
     8: _separate_run_texts,
+    9: _add_class_books,
 }
 
 
@@ -248,9 +259,11 @@ def migrate(database: Database, file: Path) -> None:
         return
     if file.stat().st_size > _LARGE_FILE_BYTES:
         _log.warning("migrating %s to this release; this may take a few minutes", file)
-    version = database.value("PRAGMA user_version") or _infer_version(database)
+    recorded = database.value("PRAGMA user_version")
+    version = recorded or _infer_version(database)
     for number, migration in MIGRATIONS.items():
-        if number > version or number == 1:
+        # A file of a later release that lacks a table is damaged, and must not get an empty one.
+        if number > version or (number == 1 and recorded <= 1):
             migration(database)
     database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
 

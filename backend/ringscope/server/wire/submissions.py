@@ -77,9 +77,10 @@ class CorrectedWork(msgspec.Struct, frozen=True):
     """The work that a correction is for.
 
     Attributes:
-        digests: Identify that work. "none" means no submission. It is empty if nothing is known.
-        is_unconfirmed: Whether other work has arrived, so that the grade is in doubt. To confirm
-            the correction, send it again with `work` set to `["current"]`.
+        digests: Identify that work and the points that it earned. "none" means no submission. It
+            is empty if nothing is known.
+        is_unconfirmed: Whether the work or its points differ now, so that the grade is in doubt.
+            To confirm the correction, send it again with `work` set to `["current"]`.
     """
 
     digests: Sequence[str]
@@ -106,6 +107,8 @@ class LogGrading(msgspec.Struct, frozen=True):
             see, or has a damaged class. They are not in `omitted`, and may be for other students.
         changed_grades: The points that differ from the last upload of this class and assignment.
         corrected_work: An entry for each of the corrections in `sheet`, in the same order.
+        uploads: The ids of the uploads that have continued this class, oldest first.
+        notes: Those of the `remarks` that are about the last of these uploads.
     """
 
     id: str
@@ -125,6 +128,8 @@ class LogGrading(msgspec.Struct, frozen=True):
     has_hidden_corrections: bool = False
     changed_grades: Sequence[ChangedGrade] = ()
     corrected_work: Sequence[CorrectedWork] = ()
+    uploads: Sequence[str] = ()
+    notes: Sequence[str] = ()
 
 
 class StoredClass(msgspec.Struct, frozen=True):
@@ -162,9 +167,9 @@ class ClassList(msgspec.Struct, frozen=True):
 class ProgramGrading(msgspec.Struct, frozen=True):
     """The progress of a job that grades programs: `done` of `total` programs are graded.
 
-    When the job has finished, `book` and `exports` hold the grades. The id `job` can then also be
-    used to fetch the programs' graded logs. The grades are not final while `omitted` has
-    corrections from earlier uploads of the class.
+    When the job has finished, `book` and `exports` hold the grades, and `grading` is the id of
+    their `LogGrading`. That equals `job`, unless the upload continues a class. The grades are not
+    final while `omitted` has corrections from earlier uploads of the class.
     """
 
     job: str
@@ -175,6 +180,7 @@ class ProgramGrading(msgspec.Struct, frozen=True):
     book: GradeBook | None = None
     exports: Sequence[PlatformTable] = ()
     omitted: Sequence[Correction] = ()
+    grading: str = ""
 
 
 class LogLines(msgspec.Struct, frozen=True):

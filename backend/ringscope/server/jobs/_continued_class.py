@@ -1,0 +1,150 @@
+"""Store an upload in the place of the class that it continues.
+
+The class keeps its address, its students' links, its corrections and its memory of exports.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.official import Assignment
+from ringscope.grader import Correction, EarlierGrading, GradedLogSet, MarkSheet
+from ringscope.intake import Member, label_of
+from ringscope.server.jobs._class_book import keep_columns
+from ringscope.server.jobs.omitted_corrections import StaffDecisions, _list_changed_grades
+from ringscope.server.jobs.staff_choices import _list_uncorrected, load_class, recall, with_choices
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.storage.log_storage import GradedUpload
+from ringscope.server.wire.submissions import LogGrading, LogOf, LogSetGrade
+
+#: The id of a job that continues a class is the class's id, this sign, and an id of its own.
+JOB_SEPARATOR = "-"
+#: The path and the assignment of a row of grades.
+_Row = tuple[str, Assignment | None]
+
+
+class EarlierRow(NamedTuple):
+    """The row that the same people had before an upload, and whether it was for the same work."""
+
+    grade: LogSetGrade
+    is_same_work: bool
+
+    def find_logs(self, graded: GradedLogSet) -> Sequence[LogOf]:
+        """Return the stored logs if they are also those of the new grade `graded`."""
+        before = msgspec.json.encode((self.grade.official, self.grade.strict))
+        is_same_grade = before == msgspec.json.encode((graded.official, graded.strict))
+        return self.grade.logs if self.is_same_work and is_same_grade else ()
+
+
+def match_rows(earlier: LogGrading, sheet: MarkSheet) -> dict[_Row, EarlierRow]:
+    """Return the `earlier` row for each row of the new `sheet` that has one."""
+    assert earlier.sheet is not None
+    old_people = _match_people(earlier.sheet, sheet)
+    stored = {(grade.path, grade.kind): grade for grade in _list_uncorrected(earlier)}
+    old_rows: dict[frozenset[Member | None], list[LogSetGrade]] = defaultdict(list)
+    for row, owners in _list_owners(earlier.sheet, has_programs=bool(earlier.rules)).items():
+        if grade := stored.get(row) or stored.get((row[0], None)):
+            old_rows[frozenset(owners)].append(grade)
+
+    old_marks = {mark.who: mark for mark in earlier.sheet.marks}
+    marks = {mark.who: mark for mark in sheet.marks}
+    matches = {}
+    for (path, kind), owners in _list_owners(sheet, has_programs=bool(earlier.rules)).items():
+        grades = old_rows[frozenset(map(old_people.get, owners))]
+        if not grades:
+            continue
+        grade = max(grades, key=lambda grade: grade.kind == kind)
+        grades.remove(grade)
+        person = owners[0]
+        digest = marks[person].compute_digest(kind) if kind else ""
+        is_same = kind and digest and digest == old_marks[old_people[person]].compute_digest(kind)
+        matches[path, kind] = EarlierRow(grade, bool(is_same))
+    return matches
+
+
+def _match_people(earlier: MarkSheet, sheet: MarkSheet) -> Mapping[Member, Member]:
+    """A link opens a student's grades, so a name counts only where the class knew no id."""
+    by_key = {mark.who.key: mark.who for mark in earlier.marks}
+    people = {}
+    for mark, index in EarlierGrading.of(earlier)._match_students(sheet):
+        if not earlier.everybody[index].id:
+            people[mark.who] = earlier.everybody[index].who
+    for mark in sheet.marks:
+        if mark.who.key in by_key:
+            people[mark.who] = by_key[mark.who.key]
+    return people
+
+
+def _list_owners(sheet: MarkSheet, *, has_programs: bool) -> dict[_Row, list[Member]]:
+    """A grade of programs has a row for each person, and one of logs for each submission."""
+    owners = defaultdict(list)
+    for who, grades in sheet.final_grades.items():
+        for final in grades.values():
+            path, kind = final.source
+            if path:
+                owners[label_of(who) if has_programs else path, kind].append(who)
+    return owners
+
+
+@task("logs")
+def continue_class(
+    context: TaskContext, graded: GradedUpload, content: bytes, upload: str
+) -> Iterator[GradedUpload]:
+    """Yield the class `content` with the grades of `graded`, whose upload has the id `upload`."""
+    earlier, _ = load_class(content, b"")
+    grading, book = load_class(graded.content, graded.book)
+    assert earlier.sheet is not None
+    assert grading.sheet is not None
+    known = EarlierGrading.of(earlier.sheet)
+    sheet = grading.sheet
+    memory = recall(earlier.sheet).merge(known._recall_replaced_work(sheet))
+    choices = replace(
+        sheet.choices,
+        columns=sheet.choices.columns or keep_columns(earlier.sheet, sheet.roster),
+        corrections=_join_corrections(earlier, known, sheet, graded.entered),
+    )
+    sheet = replace(sheet, memory=memory, choices=choices)
+    grading = replace(
+        grading,
+        created=earlier.created,
+        sheet=sheet,
+        omitted=earlier.omitted,
+        declined=earlier.declined,
+        changed_grades=_list_changed_grades(sheet, [StaffDecisions.read(content)]),
+        uploads=[*earlier.uploads, upload],
+    )
+    yield with_choices(grading, book, choices)
+
+
+def _join_corrections(
+    earlier: LogGrading, known: EarlierGrading, sheet: MarkSheet, entered: Sequence[Correction]
+) -> list[Correction]:
+    """Return the class's corrections and the `entered` rows of a table. A later row prevails."""
+
+    def identify(row: Correction) -> object:
+        return row.student, row.points
+
+    # A script sends the same table again, after staff have changed one of its rows on the page.
+    replaced = set(map(identify, earlier.declined)) - set(map(identify, known.corrections))
+    stale = [row for row in entered if identify(row) in replaced]
+    rows = list(stale)
+    fresh = [row for row in entered if identify(row) not in replaced]
+    for row in known.corrections:
+        repeats = [new for new in fresh if identify(new) == identify(row)]
+        repeats = [new for new in repeats if new.assignment in (None, row.assignment)]
+        for new in repeats:
+            fresh.remove(new)
+            row = replace(new, assignment=row.assignment, max=new.max or row.max)
+        rows += _rename(row, known, sheet)
+    return rows + fresh
+
+
+def _rename(row: Correction, known: EarlierGrading, sheet: MarkSheet) -> list[Correction]:
+    """Return `row`, under its students' new names if the old name means nobody in `sheet`."""
+    people = sheet._class_list
+    if people.find(row.student) or people.list_group(row.student):
+        return [row]
+    return replace(known, corrections=[row])._list_renamed(sheet) or [row]
