@@ -120,11 +120,49 @@ def test_staff_confirm_a_correction_for_new_work_and_keep_a_change_in_canvas(ope
     doubt = page.get_by_role("group", name="Correction for 201")
     expect(doubt).to_contain_text("20 of 90")
     assert serious_in_both_themes(page) == []
-    doubt.get_by_role("button", name="Confirm for the new work").press("Enter")
+    doubt.get_by_role("button", name="Confirm for the current work").press("Enter")
     expect(doubt).to_be_hidden()
     with page.expect_download() as saved:
         page.get_by_role("button", name="For Canvas").click()
     assert points_in(saved.value.path().read_text()) == ["20"]
+
+
+def test_staff_continue_a_class_from_its_page_or_by_choosing_it(open_page, tmp_path):
+    def download(work, upload):
+        works = {"gus_301_501_a.zip": zipped(weak), f"hal_302_{upload}02_a.zip": zipped(work)}
+        return {"submissions.zip": zipped(works)}
+
+    def grade(page, points):
+        page.get_by_role("dialog").get_by_role("button", name="Grade", exact=True).press("Enter")
+        expect(page.get_by_role("dialog")).to_be_hidden()
+        with page.expect_download() as saved:
+            page.get_by_role("button", name="For Canvas").click()
+        assert sorted(points_in(saved.value.path().read_text())) == points
+
+    weak = SOLUTION | {"MP2Node.cpp": "// delete"}
+    roster = b"Student,ID,SIS Login ID,Section\nGus,301,gus,A\nHal,302,hal,A\nIda,303,ida,A\n"
+    write(tmp_path / "starter", SKELETON)
+    write(tmp_path / "ida", SOLUTION)
+    page = open_page("/grade")
+    drop(page, download(weak, 5) | {"grades.csv": roster})
+    page.get_by_label("Skeleton folder").set_input_files(tmp_path / "starter")
+    grade(page, ["10", "10"])
+    address = page.url
+
+    page.get_by_label("Add a folder of work").set_input_files(tmp_path / "ida")
+    expect(page.get_by_role("radio", name="Continue this class")).to_be_checked()
+    grade(page, ["10", "10", "50"])
+    expect(page.get_by_role("heading", name="3 submissions")).to_be_visible()
+
+    page = open_page("/grade", viewport={"width": 360, "height": 740})
+    drop(page, download(SOLUTION, 6))
+    choice = page.get_by_role("radio", name="Continue MP2: submissions.zip")
+    expect(choice).to_be_focused()
+    expect(page.get_by_role("radio", checked=True)).to_have_count(0)
+    page.keyboard.press("Space")
+    assert serious_in_both_themes(page) == []
+    grade(page, ["10", "50", "50"])
+    assert page.url == address
 
 
 def test_own_project_is_graded_without_a_question(open_page):

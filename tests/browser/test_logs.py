@@ -52,8 +52,13 @@ def drop(page: Page, files: Mapping[str, str | bytes]) -> None:
 
 
 def confirm(page: Page) -> None:
-    """Confirm the settings of a dropped class."""
-    page.get_by_role("dialog").get_by_role("button", name="Grade", exact=True).click()
+    """Confirm the settings of a dropped class. It is new, even if another test has uploaded it."""
+    dialog = page.get_by_role("dialog")
+    button = dialog.get_by_role("button", name="Grade", exact=True)
+    button.wait_for()
+    for choice in dialog.get_by_label("Begin a new class").all():
+        choice.check()
+    button.click()
 
 
 def without(log: str, *words: str) -> str:

@@ -17,7 +17,7 @@
   /** Put the `replacements` in the place of the correction `old`. */
   function replace(old: Correction, ...replacements: Correction[]) {
     const rows = corrections.flatMap((row) => (row === old ? replacements : [row]));
-    chooseForClass(grading.id, grading.sheet!.choices, { corrections: rows }).then(onchange, showFailure);
+    chooseForClass(grading, { corrections: rows }).then(onchange, showFailure);
   }
 </script>
 
@@ -35,7 +35,7 @@
     {#each unconfirmed as correction, index (index)}
       <div class="row" role="group" aria-label="Correction for {correction.student}">
         <span class="wrap">{correction.student}: <b>{pointsOf(correction)}</b>. {correction.reason}</span>
-        <button onclick={() => replace(correction, confirmed(correction))}>Confirm for the new work</button>
+        <button onclick={() => replace(correction, confirmed(correction))}>Confirm for the current work</button>
         <button onclick={() => replace(correction)}>Delete the correction</button>
       </div>
     {/each}

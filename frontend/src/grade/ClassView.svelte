@@ -6,6 +6,7 @@
   import { formatCount, plural } from "../run/phrasing";
   import type { LogGrading } from "../wire";
   import Account from "./Account.svelte";
+  import AddWork from "./AddWork.svelte";
   import Assignment from "./Assignment.svelte";
   import ChooseLogs from "./ChooseLogs.svelte";
   import { filterSubmissions } from "./classStats";
@@ -44,7 +45,7 @@
         {formatCount(ungradedCount)} of them could not be graded. Their rows say why.
       </p>{/if}
   </div>
-  <ChooseLogs />
+  {#if grading.sheet}<AddWork {grading} />{:else}<ChooseLogs />{/if}
 </div>
 
 <Assignment {grading} />

@@ -71,7 +71,9 @@
             <span class="wrap">
               {correction.student}{correction.assignment ? `, ${correction.assignment.toUpperCase()}` : ""}:
               <b>{pointsOf(correction)}</b>. {correction.reason}
-              {#if work[index]?.is_unconfirmed}<span class="doubtful">Not applied: other work has arrived.</span>{/if}
+              {#if work[index]?.is_unconfirmed}<span class="doubtful">
+                  Not applied: it is for other work or points.
+                </span>{/if}
             </span>
             <button
               aria-label="Undo the correction for {correction.student}"

@@ -28,7 +28,8 @@
   const { sheet, exports = [] } = $derived(grading);
   const tables = $derived((grading.tables ?? []).filter((file) => !exports.some(({ form }) => file === `${form}.csv`)));
   const id = $derived(route.grading!);
-  const job = $derived(isProgramGrading ? readProgramGrading(id) : null);
+  const jobId = $derived(grading.uploads?.at(-1) ?? id);
+  const job = $derived(isProgramGrading ? readProgramGrading(jobId) : null);
 
   const save = (file: string) =>
     readReport(isProgramGrading ? "grade-program" : "grade-log", id, file).then(
@@ -39,7 +40,7 @@
   /** Send changed corrections or export settings to the server. Resolves to false, with a toast, if that fails. */
   async function choose(choices: Partial<StaffChoices>): Promise<boolean> {
     try {
-      onchange(await chooseForClass(id, sheet!.choices, choices));
+      onchange(await chooseForClass(grading, choices));
       return true;
     } catch (error) {
       showToast((error as Error).message, "Not changed", "bad");

@@ -10,6 +10,7 @@
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { LogGrading, Problem } from "../wire";
   import Account from "./Account.svelte";
+  import AddWork from "./AddWork.svelte";
   import Assignment from "./Assignment.svelte";
   import ChooseLogs from "./ChooseLogs.svelte";
   import ClassView from "./ClassView.svelte";
@@ -40,6 +41,11 @@
         problem = reason.status === NOT_FOUND ? { ...reason, title: "These logs have been deleted" } : reason;
       },
     );
+  });
+
+  // An upload that continues the shown class does not change the route.
+  $effect(() => {
+    if (upload.newest?.id === gradingId) grading = upload.newest;
   });
 
   const submissions = $derived(grading ? submissionsOf(grading.sets) : []);
@@ -110,7 +116,10 @@
     <div class="skeleton" style:height="4rem" aria-hidden="true"></div>
     <div class="skeleton" style:height="24rem" aria-hidden="true"></div>
   {:else if chosen}
-    {#if submissions.length === 1}<Assignment {grading} /><Account {grading} {onchange} />{/if}
+    {#if submissions.length === 1}{#if grading.sheet}<AddWork {grading} />{/if}<Assignment {grading} /><Account
+        {grading}
+        {onchange}
+      />{/if}
     {#key `${grading.id} ${chosen.number}`}<SubmissionView
         submission={chosen}
         all={submissions}

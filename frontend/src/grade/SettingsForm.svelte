@@ -4,12 +4,21 @@
   import { ASSIGNMENT_IDS } from "../run/submissions";
   import type { Problem } from "../wire";
   import FileField from "./FileField.svelte";
+  import { optionsOf } from "./settings";
   import { upload } from "./upload.svelte";
 
   let { refusal }: { refusal: Problem | null } = $props();
 
-  const { proposal, canBuild, settings } = upload.draft!;
+  const { proposal, canBuild, settings, classes } = upload.draft!;
+  const isContinued = $derived(!!settings.continued);
+  /** The hint for a file that a continued class has kept. */
+  const kept = $derived(isContinued ? "; only if it has changed" : "");
   const isPrograms = $derived(settings.work === "programs");
+
+  /** Begin with the options of the chosen class, or with the proposed ones for a new class. */
+  function resetOptions() {
+    Object.assign(settings, optionsOf(proposal, classes.find(({ id }) => id === settings.continued)?.work));
+  }
 
   function submit(event: SubmitEvent) {
     event.preventDefault();
@@ -20,26 +29,50 @@
 <form class="stack" onsubmit={submit}>
   {#if refusal}<p class="notice bad wrap" role="alert">{refusal.detail || refusal.title}</p>{/if}
   <p>Found programs from {plural(proposal.programs, "student")}, and logs from {proposal.logs}.</p>
+  {#if classes.length}
+    <fieldset
+      class="stack classes"
+      {@attach (group) => (group.querySelector<HTMLElement>(":checked") ?? group.querySelector("input"))!.focus()}
+    >
+      <legend class="quiet small">A continued class keeps its work, files, corrections and links.</legend>
+      {#each [...classes, { id: "", title: "" }] as { id, title } (id)}
+        <label class="wrap">
+          <input
+            type="radio"
+            name="class"
+            value={id}
+            bind:group={settings.continued}
+            onchange={resetOptions}
+            required
+          />
+          {id ? `Continue ${title}` : "Begin a new class, for another hand-in"}
+        </label>
+      {/each}
+    </fieldset>
+  {/if}
   <div class="fields">
-    <label>
-      Assignment (--kind)
-      <select bind:value={settings.kind} {@attach (select) => select.focus()}>
-        {#each ASSIGNMENT_IDS as kind (kind)}<option value={kind}>{kind.toUpperCase()}</option>{/each}
-        <option value="both">Both</option>
-        <option value="">Detect from the files</option>
-      </select>
-    </label>
-    <label>
-      Students submit
-      <select bind:value={settings.work}>
-        <option value="programs">Programs</option>
-        <option value="logs">Logs</option>
-      </select>
-    </label>
+    {#if !isContinued}
+      <label>
+        Assignment (--kind)
+        <select bind:value={settings.kind} {@attach (select) => void (classes.length || select.focus())}>
+          {#each ASSIGNMENT_IDS as kind (kind)}<option value={kind}>{kind.toUpperCase()}</option>{/each}
+          <option value="both">Both</option>
+          <option value="">Detect from the files</option>
+        </select>
+      </label>
+      <label>
+        Students submit
+        <select bind:value={settings.work}>
+          <option value="programs">Programs</option>
+          <option value="logs">Logs</option>
+        </select>
+      </label>
+    {/if}
     {#if isPrograms && canBuild}
       <label>
         Language (--language)
         <select bind:value={settings.language}>
+          {#if isContinued}<option value="">As before</option>{/if}
           <option value="auto">Follow skeleton and tests</option>
           <option value="cpp">C++</option>
           <option value="python">Python</option>
@@ -49,7 +82,7 @@
       <label>
         Logs in place of a program
         <select bind:value={settings.logs}>
-          <option value="">Not decided</option>
+          <option value="">{isContinued ? "As before" : "Not decided"}</option>
           <option value="true">Grade them (--logs)</option>
           <option value="false">Ignore them (--no-logs)</option>
         </select>
@@ -58,6 +91,7 @@
     <label>
       Attempt that counts (--attempt)
       <select bind:value={settings.attempt}>
+        {#if isContinued}<option value="">As before</option>{/if}
         <option value="last">The last</option>
         <option value="best">The best</option>
       </select>
@@ -66,7 +100,9 @@
       <label class="edition">
         Edition of the grading scripts (--edition)
         <select bind:value={settings.edition}>
-          <option value="">{isPrograms ? "As before, or follow the skeleton" : "Default (2015)"}</option>
+          <option value="">
+            {#if isContinued}As before{:else if isPrograms}As before, or follow the skeleton{:else}Default (2015){/if}
+          </option>
           <option value="2023">2023: an MP2 crash gets 0 points</option>
           <option value="2015">2015: only the log counts</option>
           <option value="2015-accuracy">2015-accuracy: MP1 has 100 points</option>
@@ -79,12 +115,12 @@
   {#if isPrograms && canBuild}
     <FileField
       name="Skeleton"
-      hint="your starter code (--skeleton)"
+      hint="your starter code (--skeleton){kept}"
       button="Choose a zip"
       many
       bind:files={settings.skeleton}
     />
-    {#if !settings.skeleton.length && settings.language !== "python"}
+    {#if !isContinued && !settings.skeleton.length && settings.language !== "python"}
       <p class="notice doubtful">
         {#if proposal.needs_skeleton}Submissions without a Makefile need the skeleton.{/if}
         Without a skeleton, students control the driver of their C++ program, so they can forge their points.
@@ -92,7 +128,7 @@
     {/if}
     <FileField
       name="Tests"
-      hint="your own .toml file and its scenarios (--tests)"
+      hint="your own .toml file and its scenarios (--tests){kept}"
       button="Choose files"
       many
       bind:files={settings.tests}
@@ -102,12 +138,12 @@
       Ringscope cannot build programs here. Run “ringscope grade-program FOLDER” on your own machine, or use a server
       that was started with --grade-programs.
     </p>
-  {:else if proposal.programs}
+  {:else if proposal.programs && !isContinued}
     <p class="notice doubtful">No program will be run. Choose Logs only if you asked the students to submit logs.</p>
   {/if}
   <FileField
     name="Roster"
-    hint="the list of students (--roster)"
+    hint="the list of students (--roster){kept}"
     button="Choose a table"
     bind:files={settings.roster}
   />
@@ -128,6 +164,20 @@
     display: grid;
     grid-template-columns: repeat(auto-fill, minmax(min(13rem, 100%), 1fr));
     gap: 0.75rem;
+  }
+  .classes {
+    --gap: 0.375rem;
+  }
+  .classes legend {
+    padding: 0 0 0.375rem;
+  }
+  .classes label {
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr);
+    gap: 0.5rem;
+    align-items: start;
+    color: inherit;
+    font-size: inherit;
   }
   .edition {
     grid-column: 1 / -1;

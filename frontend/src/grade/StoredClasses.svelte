@@ -4,10 +4,10 @@
   import { gradeRoute } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { ApiError, deleteGrading, listClasses } from "../run/api";
-  import { plural } from "../run/phrasing";
   import { askToken } from "../run/TokenDialog.svelte";
   import Modal from "../ui/Modal.svelte";
   import type { ClassList, StoredClass } from "../wire";
+  import { detailsOf, titleOf } from "./classNames";
   import { staff } from "./staff.svelte";
   import { upload } from "./upload.svelte";
 
@@ -19,19 +19,6 @@
   let chosen = $state.raw<StoredClass | null>(null);
   let deleteError = $state("");
   let heading: HTMLElement | undefined = $state();
-
-  const titleOf = ({ name, assignments }: StoredClass) =>
-    [assignments.join(" + ").toUpperCase(), name].filter(Boolean).join(": ") || "Class";
-
-  const detailsOf = ({ created, students, corrections, bytes }: StoredClass) =>
-    [
-      created ? new Date(created).toLocaleString([], { dateStyle: "medium", timeStyle: "short" }) : "Unknown date",
-      plural(students, "student"),
-      plural(corrections, "correction"),
-      bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`,
-    ]
-      .map((detail) => detail.replaceAll(" ", "\u00a0"))
-      .join(" · ");
 
   async function load() {
     try {

@@ -2,8 +2,12 @@
 import type { AssignmentSettings, Proposal } from "../wire";
 import type { FileWithPath } from "./files";
 
-/** The values of the settings form. An empty string leaves an option at its default, as in the shell. */
-export interface Settings extends Pick<AssignmentSettings, "work" | "language" | "attempt"> {
+/** The values of the settings form. An empty string leaves an option as the class has it, or at its default. */
+export interface Settings extends Pick<AssignmentSettings, "work"> {
+  /** The id of the class to continue, "" for a new class, or null until staff have chosen. */
+  continued: string | null;
+  language: "" | AssignmentSettings["language"];
+  attempt: "" | AssignmentSettings["attempt"];
   kind: "" | "mp1" | "mp2" | "both";
   edition: "" | NonNullable<AssignmentSettings["edition"]>;
   logs: "" | "true" | "false";
@@ -19,18 +23,26 @@ export const NO_PROGRAMS =
 
 /** Return the form's values for a proposal. A student's own work is graded for every assignment that it contains. */
 export function settingsOf(proposal: Proposal, tables: Pick<Settings, "roster" | "corrections">): Settings {
+  const continued = proposal.is_class && Object.keys(proposal.classes).length ? null : "";
+  return { ...optionsOf(proposal), continued, skeleton: [], tests: [], ...tables };
+}
+
+/** Return the options that the form begins with. `classWork` is set if the upload continues a class. */
+export function optionsOf(proposal: Proposal, classWork?: Settings["work"]) {
+  const unset = { kind: "", language: "", attempt: "", edition: "", logs: "" } as const;
+  if (classWork) return { ...unset, work: classWork };
   const { work, kinds, language, attempt } = proposal.settings;
-  const kind = !proposal.is_class ? "" : kinds.length > 1 ? "both" : (kinds[0] ?? "");
-  return { work, kind, language, attempt, edition: "", logs: "", skeleton: [], tests: [], ...tables };
+  const kind: Settings["kind"] = !proposal.is_class ? "" : kinds.length > 1 ? "both" : (kinds[0] ?? "");
+  return { ...unset, work, kind, language, attempt };
 }
 
 /** Return the path and the files, by form field, of the request that grades `files`. */
 export function requestOf(
   files: readonly FileWithPath[],
-  { work, kind, attempt, edition, language, logs, skeleton, tests, roster, corrections }: Settings,
+  { continued, work, kind, attempt, edition, language, logs, skeleton, tests, roster, corrections }: Settings,
 ): [path: string, fields: Record<string, readonly FileWithPath[]>] {
   const query = (options: Record<string, string>) =>
-    new URLSearchParams(Object.entries(options).filter(([, value]) => value));
+    new URLSearchParams(Object.entries({ ...options, class: continued ?? "" }).filter(([, value]) => value));
   return work === "logs"
     ? [`/grade-log?${query({ kind, attempt, edition })}`, { log: files, roster, corrections }]
     : [

@@ -9,6 +9,8 @@ import type { Submission } from "../run/submissions";
 class Staff {
   /** The class that this tab opened last, or null. */
   opened: { readonly route: GradeRoute; readonly submissions: readonly Submission[] } | null = $state.raw(null);
+  /** The id of the class whose page is shown now, or null. */
+  shownClass: string | null = null;
 }
 
 export const staff = new Staff();

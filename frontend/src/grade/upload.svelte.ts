@@ -4,6 +4,7 @@ import { router } from "../routing/router.svelte";
 import {
   ApiError,
   cancelProgramGrading,
+  listClasses,
   mayGradePrograms,
   problem,
   readGrading,
@@ -13,8 +14,10 @@ import {
 } from "../run/api";
 import { showToast } from "../ui/toasts.svelte";
 import type { LogGrading, Problem, ProgramGrading, Proposal } from "../wire";
+import { detailsOf, titleOf } from "./classNames";
 import { type FileWithPath, folderOf, labelOf, splitTables, withoutBuildOutputs, withoutHidden, zip } from "./files";
-import { NO_PROGRAMS, requestOf, type Settings, settingsOf } from "./settings";
+import { NO_PROGRAMS, optionsOf, requestOf, type Settings, settingsOf } from "./settings";
+import { staff } from "./staff.svelte";
 
 export type Phase =
   | { readonly name: "idle" }
@@ -24,6 +27,13 @@ export type Phase =
   | { readonly name: "confirming"; readonly refusal: Problem | null }
   | { readonly name: "rejected"; readonly problem: Problem };
 
+/** A stored class, as the form offers it. */
+export interface ClassChoice {
+  readonly id: string;
+  readonly title: string;
+  readonly work: Settings["work"];
+}
+
 /** An upload whose settings are confirmed in a form. */
 interface Draft {
   readonly files: readonly FileWithPath[];
@@ -31,6 +41,8 @@ interface Draft {
   /** Whether the server builds programs. */
   readonly canBuild: boolean;
   readonly settings: Settings;
+  /** The classes that the upload may continue, newest first. */
+  readonly classes: readonly ClassChoice[];
   /** The id of the result, once the files have been graded. */
   readonly grading?: string;
 }
@@ -43,6 +55,22 @@ const UNREADABLE = "The files could not be read. Choose them again.";
 const NO_LOGS = "There is no log or program among the files.";
 
 const refusal = (title: string, detail: string) => new ApiError(problem(NO_STATUS, title, detail));
+
+const choiceOf = ({ id, rules }: LogGrading): ClassChoice => ({
+  id,
+  title: "this class",
+  work: rules ? "programs" : "logs",
+});
+
+/** Return the stored classes that have the students and the assignment of `proposal`. */
+async function listChoices({ is_class, classes: works }: Proposal): Promise<ClassChoice[]> {
+  if (!is_class || !Object.keys(works).length) return [];
+  const { classes } = await listClasses();
+  return classes.flatMap((stored) => {
+    const work = works[stored.id];
+    return work ? [{ id: stored.id, title: `${titleOf(stored)} (${detailsOf(stored)})`, work }] : [];
+  });
+}
 
 class Upload {
   phase: Phase = $state.raw({ name: "idle" });
@@ -63,9 +91,9 @@ class Upload {
    * Upload files and open their grades. Does nothing if an upload is already in progress.
    *
    * The server proposes how to grade the files. For a class, staff must `confirm` that. Errors are reported through
-   * `phase`.
+   * `phase`. If staff add the files to the class `target`, even one student's work is confirmed.
    */
-  async start(dropped: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
+  async start(dropped: Promise<readonly FileWithPath[]> | readonly FileWithPath[], target?: LogGrading): Promise<void> {
     if (!["idle", "rejected"].includes(this.phase.name)) return;
     this.draft = null;
     await this.attempt(async (signal) => {
@@ -81,11 +109,15 @@ class Upload {
       const form = await this.form({ file: files, roster: tables.roster }, signal);
       const proposal: Proposal = await this.send("/grade-proposal", form, signal, "reading");
       const canBuild = await mayGradePrograms();
+      const classes = target ? [choiceOf(target)] : await listChoices(proposal);
       signal.throwIfAborted();
       const settings = $state(settingsOf(proposal, tables));
+      // A download that is dropped on the page of its class most likely continues that class.
+      const chosen = target ? classes[0] : classes.find(({ id }) => id === staff.shownClass);
+      if (chosen) Object.assign(settings, optionsOf(proposal, chosen.work), { continued: chosen.id });
       const isPrograms = settings.work === "programs";
-      if (proposal.is_class || (isPrograms && canBuild && proposal.needs_skeleton)) {
-        this.draft = { files, proposal, canBuild, settings };
+      if (target || proposal.is_class || (isPrograms && canBuild && proposal.needs_skeleton)) {
+        this.draft = { files, proposal, canBuild, settings, classes };
         return this.reopen();
       }
       if (isPrograms && !canBuild) {
@@ -164,7 +196,7 @@ class Upload {
       if (signal.aborted) return void (await cancelProgramGrading(grading.job));
     }
     if (grading.state !== "done") throw refusal("Not graded", grading.error ?? "The grading was cancelled.");
-    this.finish(await readGrading(grading.job));
+    this.finish(await readGrading(grading.grading));
   }
 
   private finish(grading: LogGrading): void {

@@ -327,13 +327,12 @@ export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log
 export const deleteGrading = (id: string): Promise<null> =>
   call(`/grade-log/${encodeURIComponent(id)}`, { method: "DELETE" });
 export const listClasses = (): Promise<ClassList> => call("/classes");
-/** Change the staff's decisions about the class `id`. It fails if somebody else has changed the `previous` ones. */
-export const chooseForClass = (
-  id: string,
-  previous: StaffChoices,
-  changes: Partial<StaffChoices>,
-): Promise<LogGrading> => post(`/grade-log/${encodeURIComponent(id)}/choices`, { ...previous, ...changes, previous });
-/** Apply or decline the corrections of earlier uploads that the class `id` lacks, and return the updated grading. */
+/** Change the staff's decisions about a class. It fails if somebody has changed the class since it was read. */
+export function chooseForClass(grading: LogGrading, changes: Partial<StaffChoices>): Promise<LogGrading> {
+  const previous = grading.sheet!.choices;
+  const body = { ...previous, ...changes, previous, uploads: grading.uploads?.length ?? 0 };
+  return post(`/grade-log/${encodeURIComponent(grading.id)}/choices`, body);
+}
 export const settleOmitted = (id: string, decision: "apply" | "decline"): Promise<LogGrading> =>
   post(`/grade-log/${encodeURIComponent(id)}/omitted`, { decision });
 /** Fetch the whole `dbg.log` that the replay with this id was built from. */
