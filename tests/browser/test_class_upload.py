@@ -21,7 +21,7 @@ from tests.server.jobs.test_class_settings import (
 from ringscope.cli import main
 
 from .test_access import serious_in_both_themes, tab_to
-from .test_logs import confirm, drop
+from .test_logs import begin_new_class, confirm, drop
 
 pytestmark = NEEDS_MAKE
 
@@ -72,6 +72,8 @@ def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, m
     monkeypatch.chdir(tmp_path)
     page = open_page("/grade", viewport={"width": 360, "height": 740})
     page.get_by_label("Choose a folder of logs").set_input_files("class")
+    expect(page.get_by_label("Attempt that counts")).to_be_visible()
+    begin_new_class(page)
     page.get_by_label("Attempt that counts").select_option("best")
     page.get_by_label("Roster file").set_input_files("grades.csv")
     tab_to(page, page.get_by_role("button", name="Grade", exact=True))

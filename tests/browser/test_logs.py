@@ -51,13 +51,17 @@ def drop(page: Page, files: Mapping[str, str | bytes]) -> None:
     page.evaluate(DROP, [[n, base64.b64encode(c).decode()] for n, c in content.items()])
 
 
-def confirm(page: Page) -> None:
-    """Confirm the settings of a dropped class. It is new, even if another test has uploaded it."""
-    dialog = page.get_by_role("dialog")
-    button = dialog.get_by_role("button", name="Grade", exact=True)
-    button.wait_for()
-    for choice in dialog.get_by_label("Begin a new class").all():
+def begin_new_class(page: Page) -> None:
+    """Answer the form's question, which it has if another test has uploaded the same students."""
+    for choice in page.get_by_label("Begin a new class").all():
         choice.check()
+
+
+def confirm(page: Page) -> None:
+    """Confirm the settings of a dropped class."""
+    button = page.get_by_role("dialog").get_by_role("button", name="Grade", exact=True)
+    button.wait_for()
+    begin_new_class(page)
     button.click()
 
 
