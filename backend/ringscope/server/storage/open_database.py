@@ -23,6 +23,8 @@ _FILE_NAME = "ringscope.sqlite"
 _READ_AT_START = ("scenarios", "runs", "run_summaries", "actions", "gradings")
 #: The migrations read these tables too.
 _READ_BY_MIGRATIONS = ("log_gradings", "lessons")
+#: A file with an older version may lack some of these tables without being damaged.
+_VERSION_WITH_ALL_TABLES = 8
 #: The smallest page of SQLite. A file that it has written is never shorter.
 _MIN_FILE_BYTES = 512
 
@@ -126,8 +128,10 @@ def _check_with_wal(file: Path) -> None:
 def _check_tables(database: Database) -> None:
     tables: tuple[str, ...] = _READ_AT_START
     if is_outdated(database):
+        tables += _READ_BY_MIGRATIONS
+    if database.value("PRAGMA user_version") < _VERSION_WITH_ALL_TABLES:
         present = {name for (name,) in database.rows("SELECT name FROM sqlite_master")}
-        tables = tuple(table for table in tables + _READ_BY_MIGRATIONS if table in present)
+        tables = tuple(table for table in tables if table in present)
     for table in tables:
         subject = f"the table {table}"
         if database.rows(f"PRAGMA quick_check({table})", subject=subject) != [("ok",)]:
