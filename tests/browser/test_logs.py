@@ -357,7 +357,7 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     with page.expect_download() as saved:
         page.get_by_role("button", name="Download corrections.csv").click()
     table = saved.value.path().read_text().replace('"', "")
-    assert re.search("mp2,67.5 of 90 for [0-9a-f]{8},on appeal", table)
+    assert re.search("mp2,67.5 of 90 for [0-9a-f]{8}:43,on appeal", table)
 
     # A class that release 0.13 has stored does not say which work its corrections are for.
     address = re.compile(r"/api/grade-log/\w+$")

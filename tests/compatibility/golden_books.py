@@ -76,7 +76,8 @@ def grade_term() -> Iterator[str]:
     yield from grade("corrections", **first)
     second = {"ann": weak, "bob": perfect, "cyd": perfect, "uploads": dict.fromkeys(first, 1)}
     yield from grade("resubmissions", **second)
-    course.correct("bob,,80,Late", "dan,,excused,Ill")
+    table = Path("submissions-grades/corrections.csv")
+    table.write_text(table.read_text("utf-8").replace("45,Appeal", "80,Late"), "utf-8")
     yield from grade("new correction", **second)
     yield from grade("older download", **first)
     course.export_roster(worth=100, cyd=77)
