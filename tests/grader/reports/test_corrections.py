@@ -162,10 +162,10 @@ def test_staff_can_delete_change_or_confirm_a_correction_for_other_work():
         assert points_of(grade_again(doubted, "new", *corrections)) == {"mp2": points}
 
 
-def test_changed_points_are_for_the_last_work_even_if_the_row_names_older_work():
+def test_changed_points_stay_in_doubt_while_the_row_names_older_work():
     digest = grade_again(None, "old").marks[0].compute_digest("mp2")
     doubted = grade_again(grade_again(None, "old", fix(70)), "new", fix(70))
-    assert points_of(grade_again(doubted, "new", fix(75, work=(digest,)))) == {"mp2": 75}
+    assert points_of(grade_again(doubted, "new", fix(75, work=(digest,)))) == {"mp2": None}
 
 
 @pytest.mark.parametrize("roster", [None, roster_of(ANN, BOB)])
@@ -295,10 +295,9 @@ def test_surplus_cells_belong_to_the_reason_only_if_it_is_the_last_column(read):
     assert read("student,reason,points", "Ann,seen,70,surplus") == [fix(70)]
 
 
-def test_row_may_confirm_its_points_for_one_of_several_earlier_works():
+def test_row_that_names_its_work_is_only_for_that_work():
     seen = SeenWork("third", {"70": ["first", "second"], "60": ["other"]})
-    assert seen.list_accepted(fix(75, work=("first",)), "fourth") == ["first", "third"]
-    assert seen.list_accepted(fix(75, work=("first", "own")), "fourth") == ["first", "own"]
+    assert seen.list_accepted(fix(75, work=("first",)), "fourth") == ["first"]
     assert seen.list_accepted(fix(75, work=("current", "own")), "fourth") == ["fourth", "own"]
 
 

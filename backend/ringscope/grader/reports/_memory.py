@@ -39,26 +39,17 @@ class SeenWork(msgspec.Struct, frozen=True, omit_defaults=True):
         stamps = [name for name in correction.work if name.startswith(STAMP_PREFIX)]
         named = [name for name in correction.work if name not in stamps]
         named = [current if name == CURRENT_WORK else name for name in named]
-        if known:
-            seen = []
-        elif stamp in stamps:
-            seen = [current]
-        elif stamps:
-            seen = [self.digest] if set(stamps) & set(self.stamps) else []
-        elif named and not self._is_edited(named):
-            seen = []
-        else:
-            seen = self._guess_seen(correction, current)
+        seen = []
+        if not known:
+            if stamp in stamps:
+                seen = [current]
+            elif set(stamps) & set(self.stamps):
+                seen = [self.digest]
+            elif not correction.work:
+                seen = self._guess_seen(correction, current)
         shown = [*known, *self.earlier, self.digest, current]
         accepted = [_add_points(name, shown) for name in (*known, *named, *seen)]
         return list(dict.fromkeys(accepted)) or [UNKNOWN_WORK]
-
-    def _is_edited(self, named: Sequence[str]) -> bool:
-        """If staff change only the points of a row, it still names the result of the old points."""
-        for results in self.corrected.values():
-            if all(_add_points(name, results) in results for name in named):
-                return True
-        return False
 
     def _guess_seen(self, correction: Correction, current: str) -> list[str]:
         """Return the last result for a new row whose table does not show its author's grading.

@@ -42,7 +42,9 @@ def stamp_table(path: Path, sheet: MarkSheet) -> None:
         content = path.read_bytes()
         stamped = _stamp_content(content, sheet)
         if stamped != content:
+            mode = path.stat().st_mode  # Colleagues may have been allowed to edit the table.
             replace_file(path, stamped)
+            path.chmod(mode)
 
 
 def _stamp_content(content: bytes, sheet: MarkSheet) -> bytes:
