@@ -12,11 +12,12 @@ from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
 from ringscope.grader import Correction, EarlierGrading, GradedLogSet, MarkSheet
-from ringscope.intake import Member, label_of
+from ringscope.intake import IntakeError, Member, label_of
 from ringscope.server.jobs._class_book import keep_columns
 from ringscope.server.jobs.omitted_corrections import StaffDecisions, _list_changed_grades
 from ringscope.server.jobs.staff_choices import _list_uncorrected, load_class, recall, with_choices
 from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.problems import invalid
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire.submissions import LogGrading, LogOf, LogSetGrade
 
@@ -101,11 +102,12 @@ def continue_class(
     known = EarlierGrading.of(earlier.sheet)
     sheet = grading.sheet
     memory = recall(earlier.sheet).merge(known._recall_replaced_work(sheet))
-    choices = replace(
-        sheet.choices,
-        columns=sheet.choices.columns or keep_columns(earlier.sheet, sheet.roster),
-        corrections=_join_corrections(earlier, known, sheet, graded.entered),
-    )
+    try:
+        columns = sheet.choices.columns or keep_columns(earlier.sheet, sheet.roster)
+    except IntakeError as error:
+        raise invalid(str(error)) from None
+    corrections = _join_corrections(earlier, known, sheet, graded.entered)
+    choices = replace(sheet.choices, columns=columns, corrections=corrections)
     sheet = replace(sheet, memory=memory, choices=choices)
     grading = replace(
         grading,

@@ -104,7 +104,8 @@ def grade_logs(
 ) -> Iterator[ArchivedLog | KeptBook | GradedUpload]:
     """Grade an upload. Yield each log in its stored form, a class's book, and then the grades."""
     # The server removes the folder of the uploaded files, even if this process is killed.
-    with TemporaryDirectory(dir=Path(next(iter(upload.files.values()))).parent) as folder:
+    uploads = Path(next(iter(upload.files.values()))).parent
+    with TemporaryDirectory(dir=uploads, ignore_cleanup_errors=True) as folder:
         book = ClassBook(Path(folder), list(upload.files), upload.continued)
         upload = msgspec.structs.replace(upload, conf=book.keep_text("conf", upload.conf))
         yield from _grade_upload(context, upload, limits, book)
@@ -134,6 +135,7 @@ def _grade_upload(
         roster, choices = book.read_tables(upload.tables, upload.choices)
     except IntakeError as error:
         raise invalid(str(error)) from None
+    upload = msgspec.structs.replace(upload, choices=choices)
     log_class = _log_class(upload, limits, roster, book)
     is_class = log_class.inventory or choices.corrections or upload.continued
     if is_class and not upload.can_add_class:
