@@ -143,7 +143,7 @@
   {/if}
   <FileField
     name="Roster"
-    hint="the list of students (--roster){kept}"
+    hint="the list of students (--roster){isContinued ? '; export it again' : ''}"
     button="Choose a table"
     bind:files={settings.roster}
   />
@@ -178,6 +178,13 @@
     align-items: start;
     color: inherit;
     font-size: inherit;
+  }
+  .classes input {
+    width: 1.125rem;
+    height: 1.125rem;
+    min-height: 0;
+    margin: 0.125rem 0;
+    accent-color: var(--accent);
   }
   .edition {
     grid-column: 1 / -1;
