@@ -4408,11 +4408,14 @@ export interface Roster {
  *         assignments that most students have submitted are exported.
  *     columns: The Canvas column of each assignment, as `TITLE` or `mp2=TITLE`. A column's id can
  *         be used instead of its title.
+ *     uploads: How many uploads have continued the class on a server. A client that sends these
+ *         choices back thereby shows which grades it has seen.
  */
 export interface StaffChoices {
   assignments: readonly ("mp1" | "mp2")[];
   columns: readonly string[];
   corrections: readonly Correction[];
+  uploads: number;
 }
 
 /**
@@ -5265,8 +5268,7 @@ export interface RunExperimentBody {
  *
  * Give the assignments to export, their columns in Canvas, and the manual corrections. They
  * replace all earlier choices. Pass the choices that you have read as `previous`, so that the
- * request fails with 409 if somebody has changed them since. `uploads` does the same for the
- * grades.
+ * request fails with 409 if somebody has changed them or has continued the class since.
  */
 export interface ChooseForClassBody {
   assignments?: readonly ("mp1" | "mp2")[];

@@ -330,7 +330,7 @@ export const listClasses = (): Promise<ClassList> => call("/classes");
 /** Change the staff's decisions about a class. It fails if somebody has changed the class since it was read. */
 export function chooseForClass(grading: LogGrading, changes: Partial<StaffChoices>): Promise<LogGrading> {
   const previous = grading.sheet!.choices;
-  const body = { ...previous, ...changes, previous, uploads: grading.uploads?.length ?? 0 };
+  const body = { ...previous, ...changes, previous };
   return post(`/grade-log/${encodeURIComponent(grading.id)}/choices`, body);
 }
 export const settleOmitted = (id: string, decision: "apply" | "decline"): Promise<LogGrading> =>

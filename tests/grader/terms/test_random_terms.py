@@ -143,10 +143,11 @@ class Server:
         return self.client.get(f"/api/grade-log/{self.id}").json
 
     def replace_rows(self, student, change):
-        rows = self.fetch()["sheet"]["choices"]["corrections"]
+        previous = self.fetch()["sheet"]["choices"]
+        rows = previous["corrections"]
         others = [row for row in rows if row["student"] != student]
         own = [row for row in rows if row["student"] == student]
-        body = {"corrections": others + change(own)}
+        body = {"corrections": others + change(own), "previous": previous}
         assert self.client.post(f"/api/grade-log/{self.id}/choices", json=body).status_code == 200
 
     def correct(self, student, points):

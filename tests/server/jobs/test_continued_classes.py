@@ -156,13 +156,18 @@ def test_corrections_stay_and_only_new_work_needs_a_decision(staff):
     assert (doubts, grading["omitted"], staff.points()) == ([False, True, False], [], ["20", "0"])
 
 
-def test_correction_for_grades_that_an_upload_has_replaced_is_refused(staff):
-    staff.upload_class()
+def test_correction_counts_only_if_its_author_has_seen_the_newest_upload(staff):
+    def correct(points, **body):
+        row = {"student": "102", "points": points, "reason": "Appeal"}
+        path = f"/api/grade-log/{staff.id}/choices"
+        return staff.client.post(path, json={"corrections": [row], **body}).status_code
+
+    before = staff.upload_class()["sheet"]["choices"]
     staff.upload({"new.zip": download(2, baybob=staff.good)})
-    path = f"/api/grade-log/{staff.id}/choices"
-    for uploads, status in (0, 409), (1, 200):
-        answer = staff.client.post(path, json={"corrections": [LATE], "uploads": uploads})
-        assert answer.status_code == status
+    assert (correct(45, previous=before), sorted(staff.points())) == (409, ["43", "50"])
+    assert (correct(45), staff.points()) == (200, ["43"])
+    assert correct(46, previous=staff.read()["sheet"]["choices"]) == 200
+    assert sorted(staff.points()) == ["43", "46"]
 
 
 def test_repeated_table_adds_no_row_and_does_not_undo_a_newer_correction(staff):

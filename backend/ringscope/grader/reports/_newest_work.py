@@ -40,6 +40,13 @@ class NewestWork(NamedTuple):
         """The attempts that only the book has."""
         return [attempt for attempt in self.attempts if attempt.file]
 
+    @property
+    def kept_names(self) -> list[str]:
+        """The people whose work is in `kept`, as the roster calls them."""
+        works = {work.name for attempt in self.kept for work in attempt.works}
+        students = (work.student for work in self.found.submissions if work.name in works)
+        return list(dict.fromkeys(who.name for student in students for who in student.people))
+
 
 def find_newest_work(
     unmatched: FoundClass,

@@ -50,11 +50,14 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             assignments that most students have submitted are exported.
         columns: The Canvas column of each assignment, as `TITLE` or `mp2=TITLE`. A column's id can
             be used instead of its title.
+        uploads: How many uploads have continued the class on a server. A client that sends these
+            choices back thereby shows which grades it has seen.
     """
 
     assignments: Sequence[Assignment] = ()
     columns: Sequence[str] = ()
     corrections: Sequence[Correction] = ()
+    uploads: int = 0
 
     @property
     def titles(self) -> dict[Assignment | None, str]:
@@ -515,7 +518,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         descriptions = []
         for (who, kind), first in self.decisions.overridden.items():
             last = self.decisions.of[who][kind]
-            if last.points != first.points:
+            final = self.final_grades.get(who, {}).get(kind)
+            if last.points != first.points and not (final and final.doubt):
                 descriptions.append(
                     f"{label_of(who)} has several corrections: {last.points} counts, not "
                     f"{first.points}."

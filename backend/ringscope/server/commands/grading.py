@@ -97,7 +97,7 @@ _EditionOfLogs = Annotated[
     Meta(description=f"edition of the course's grading scripts; default: {EDITION_OF_LOGS}"),
 ]
 _UploadCount = Annotated[
-    int, Meta(ge=0, description="length of the class's `uploads` when you read its grades")
+    int, Meta(ge=0, description="the value of `uploads` in the choices that you have read")
 ]
 ConfOfLogs = (
     Annotated[
@@ -352,8 +352,7 @@ def choose_for_class(
 
     Give the assignments to export, their columns in Canvas, and the manual corrections. They
     replace all earlier choices. Pass the choices that you have read as `previous`, so that the
-    request fails with 409 if somebody has changed them since. `uploads` does the same for the
-    grades.
+    request fails with 409 if somebody has changed them or has continued the class since.
     """
     columns = [column for column in columns if column]
     choices = StaffChoices(assignments, columns, corrections)

@@ -154,10 +154,9 @@ class ClassBook:
 
     def list_notes(self, files: Files) -> Iterator[str]:
         """Yield sentences about what the upload takes from its class."""
-        if kept := self.work.newest.kept:
-            names = join_words(dict.fromkeys(attempt.student.name for attempt in kept), _MAX_NAMES)
+        if names := self.work.newest.kept_names:
             yield blank_unprintable(
-                f"The class has kept work by {names} that is missing or older in the last upload."
+                f"The class has kept work of earlier uploads by {join_words(names, _MAX_NAMES)}."
             )
         roster = self.sheet.roster if self.sheet else None
         if roster and roster.maxima and not files.get("roster"):

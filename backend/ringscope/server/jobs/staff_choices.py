@@ -95,10 +95,12 @@ def apply_choices(
         raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
     if uploads not in (None, len(grading.uploads)):
         raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
-    # These rows are sent to one class, so their author has seen its grades.
-    stamp = (grading.sheet._stamp,)
-    rows = [replace(row, work=row.work or stamp) for row in choices.corrections]
-    yield with_choices(grading, book, replace(choices, corrections=rows))
+    has_seen_grades = previous or uploads is not None or not grading.uploads
+    if has_seen_grades:
+        stamp = (grading.sheet._stamp,)
+        rows = [replace(row, work=row.work or stamp) for row in choices.corrections]
+        choices = replace(choices, corrections=rows)
+    yield with_choices(grading, book, choices)
 
 
 def load_class(content: bytes, stored_book: bytes) -> tuple[LogGrading, GradeBook | None]:
@@ -189,7 +191,9 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     """
     entered = grading.sheet.choices.corrections if grading.sheet else ()
     if sheet := grading.sheet:
-        choices = replace(sheet.choices, corrections=sheet.bound_corrections)
+        choices = replace(
+            sheet.choices, corrections=sheet.bound_corrections, uploads=len(grading.uploads)
+        )
         memory = remember(sheet).with_stamp(sheet._stamp)
         sheet = replace(sheet, choices=choices, memory=memory)
         if book:
