@@ -38,11 +38,19 @@ from ringscope.grader.programs.visible import is_readable_by_programs
 from ringscope.grader.reports._book_choice import Download, UnclearBookError
 from ringscope.grader.reports._kept_work import KeptWork
 from ringscope.grader.reports._newest_work import NewestWork, find_newest_work
+from ringscope.grader.reports._sent_table import is_sent_table, list_new_rows
 from ringscope.grader.reports._stamped_table import stamp_table
 from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
+from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.grade_book import GradeBook
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grader.reports.nearby_books import NearbyBooks, check_same_assignment, preview_class
+from ringscope.grader.reports.nearby_books import (
+    NearbyBooks,
+    _complete_row,
+    _save_table_receipt,
+    check_same_assignment,
+    preview_class,
+)
 from ringscope.grader.reports.platform_tables import check_columns
 from ringscope.grader.reports.stored_book import StoredBook
 from ringscope.intake import IntakeError
@@ -84,6 +92,12 @@ class GradingPlan:
         self._read_first(command)
         kinds = list_assignments(command.kind, command.skeleton)
         self._choose_book(kinds)
+        self._sent_table: Path | None = None
+        self._sent_rows: Sequence[Correction] = ()
+        if self.book and command.corrections and is_sent_table(command.corrections, self.book):
+            self._sent_table = command.corrections
+            self._given.discard("corrections")
+            command = dataclasses.replace(command, corrections=None)
         self._add_stored_options(command, kinds)
 
         self._submitted = preview_class(self.found, []).assignments
@@ -257,6 +271,14 @@ class GradingPlan:
             self._preview,
             is_given="corrections" in self._given,
         )
+        if self.book and self._sent_table:
+            own = replace(self._preview.choices, corrections=corrections)
+            sheet = replace(self._preview, choices=own)
+            self._sent_rows = list_new_rows(self._sent_table, self.book, sheet)
+            corrections = [
+                *corrections,
+                *(_complete_row(row, self.book) for row in self._sent_rows),
+            ]
         choices = StaffChoices(self.settings.kinds, columns, corrections)
         check_columns(choices, self.found.roster)
         return choices
@@ -316,7 +338,13 @@ class GradingPlan:
             all_runs = self.found.students == 1 or self._has_fixed_runs
             options = options._replace(results=book.results, all_runs=all_runs)
         book_folder = book.folder if book else None
-        staff_files = [self.command.roster, self.command.corrections, book_folder, out]
+        staff_files = [
+            self.command.roster,
+            self.command.corrections,
+            self._sent_table,
+            book_folder,
+            out,
+        ]
         secrets = (*options.secrets, *self._folders, *filter(None, staff_files))
         return options._replace(secrets=secrets)
 
@@ -339,7 +367,8 @@ class GradingPlan:
         book = book.of_class(self.found, self.choices)
         routine = []
         if self.is_class:
-            book = replace(book, memory=self._nearby.recall(self.book, book.sheet))
+            memory = self._nearby.recall(self.book, book.sheet, self.command.corrections)
+            book = replace(book, memory=memory)
             routine = self._compare(book.sheet).describe_improvements()
         routine += self.list_notes()
         return replace(book, notes=self.check_result(book.sheet), routine=routine)
@@ -373,8 +402,7 @@ class GradingPlan:
         return notes
 
     def _describe_kept_work(self) -> Iterator[str]:
-        if self.book and (kept := self._work.kept):
-            names = dict.fromkeys(attempt.student.name for attempt in kept)
+        if self.book and (names := self._work.kept_names):
             yield (
                 f"The book has kept work by {join_words(names, _MAX_NAMES)} that is missing or "
                 "older in these files. To grade without it, delete the student's zip in "
@@ -414,11 +442,13 @@ class GradingPlan:
         if self.is_class:
             KeptWork(self.book.results).save(self._work.attempts, grades, self._work.obsolete)
         command = dataclasses.replace(self.command, columns=list_columns_to_store(self.book, sheet))
+        if not stamp_table(self.book.corrections, sheet, self._sent_rows) and self._sent_rows:
+            command = dataclasses.replace(command, corrections=self._sent_table)
         self.book.save_assignment(sheet, dataclasses.asdict(command), self._given)
         self.book.save_record(sheet, self._preview.assignments, self._submitted)
-        stamp_table(self.book.corrections, sheet)
         if self.is_class:
             self._nearby.save_location(self.book)
+            _save_table_receipt(self.command.corrections, sheet)
 
     def save_receipt(self, sheet: MarkSheet, *, is_export: bool = False) -> None:
         """Remember the corrections and the exported grades of a command that writes no book."""
@@ -428,6 +458,7 @@ class GradingPlan:
         if self.book and has_book:
             with suppress(OSError):  # The book may be read-only.
                 self.book.save_memory(sheet)
+        _save_table_receipt(self.command.corrections, sheet)
         has_table = "corrections" in self._given
         if has_table or (is_export and sheet.roster and not has_book):
             self._nearby.save_receipt(sheet, has_table=has_table)

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.grader.reports.nearby_books import NearbyBooks
+from ringscope.grader.reports.nearby_books import NearbyBooks, _save_table_receipt
 from ringscope.grader.reports.stored_book import StoredBook
 from ringscope.phrasing import join_words
 
@@ -31,7 +31,7 @@ class LogBooks:
         """Return `sheet` with what earlier commands recorded of its corrections and exports."""
         rows = self._nearby.collect_corrections(None, self._table, sheet)
         choices = replace(sheet.choices, corrections=rows)
-        return replace(sheet, choices=choices, memory=self._nearby.recall(None, sheet))
+        return replace(sheet, choices=choices, memory=self._nearby.recall(None, sheet, self._table))
 
     def list_warnings(self, sheet: MarkSheet) -> Iterator[str]:
         """Yield warnings about what the books have, but the completed `sheet` has not."""
@@ -44,6 +44,7 @@ class LogBooks:
         """Remember the corrections and the exported grades, if there are any."""
         if self._table or (is_export and sheet.roster):
             self._nearby.save_receipt(sheet, has_table=self._table is not None)
+        _save_table_receipt(self._table, sheet)
 
 
 def describe_omitted(book: StoredBook, omitted: Sequence[Correction]) -> str:

@@ -15,10 +15,12 @@ from tests.grader.terms.course import (
     make_book_old,
     read_cells,
     solution,
+    starter,
 )
 from tests.intake.forms import golden, written
 
 from ringscope.cli import main
+from ringscope.grader import read_corrections
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow, pytest.mark.usefixtures("in_course")]
 PERFECT, WEAK = solution("mp2"), solution("mp2", 2)
@@ -188,3 +190,45 @@ def test_row_of_unknown_origin_is_in_doubt_only_if_it_lowers_a_grade_that_has_ri
     correct("ann,,81,Late", "bob,,60,Appeal", "cyd,,81,Late", table="typed.csv")
     result = grade_class("--corrections=typed.csv", **work)
     assert (result.cells, [*result.confirmations]) == ({"ann": "81", "cyd": "81"}, ["bob"])
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
+def test_book_adds_the_new_rows_of_each_colleague_to_its_table(encoding):
+    work = {"bob": WEAK, "cyd": WEAK, "dan": WEAK}
+    table = Path("submissions-grades/corrections.csv")
+    grade_class(**work)
+    add_row("ann,,81,Late")
+    grade_class(**work)
+    for name, rows in ("a.csv", 'bob,,60,"Très bien, merci"'), ("b.csv", "cyd,,30 of 90,Appeal"):
+        Path(name).write_text(f"{table.read_text('utf-8')}{rows}\n", "utf-8")
+    text = table.read_text("utf-8").replace(",81,", ",85,").replace(",", ";")
+    table.write_text(f"{text}dan;;55;Appeal", encoding)
+    grade_class(**work)
+    for name in "a.csv", "a.csv", "b.csv":
+        grade_class(f"--corrections={name}", **work)
+    Path("a.csv").unlink()
+    Path("b.csv").unlink()
+    result = grade_class(**work)
+    cells = {"ann": "85", "bob": "60", "cyd": "30", "dan": "55"}
+    assert (result.cells, result.warnings) == (cells, [])
+    reasons = [row.reason for row in read_corrections(table)]
+    assert reasons == ["Late", "Appeal", "Très bien, merci", "Appeal"]
+
+
+@pytest.mark.parametrize("command", [["grade-log"], ["grade-program", "--logs", "--kind=mp2"]])
+def test_own_table_keeps_its_work_if_each_download_has_its_own_folder(command, monkeypatch):
+    def grade_week(week, *tests):
+        Path(week).mkdir()
+        with monkeypatch.context() as patch:
+            patch.chdir(week)
+            logs = {f"{test}.log": golden(test) for test in tests}
+            name = download(
+                ann=starter("mp2") | PERFECT, bob=logs, cyd={"read.log": golden("read")}
+            )
+            line = [*command, name, "--format=canvas", "--corrections=../fixes.csv"]
+            return read_cells(CliRunner().invoke(main, line, catch_exceptions=False).stdout)
+
+    correct("bob,mp2,5,Late", "cyd,mp2,6,Late", table="fixes.csv")
+    assert grade_week("week1", "read")["bob"] == "5"
+    cells = grade_week("week2", "read", "update")
+    assert (cells.get("bob"), cells["cyd"]) == (None, "6")

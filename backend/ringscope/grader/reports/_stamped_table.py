@@ -11,8 +11,9 @@ its last cell, was entered for that grading. The other rows name their results t
 """
 
 import codecs
+import csv
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Sequence
 from contextlib import suppress
 from io import StringIO
 from pathlib import Path
@@ -22,51 +23,82 @@ from msgspec.structs import replace
 from ringscope.grader._work_digest import STAMP_PREFIX
 from ringscope.grader.reports.corrections import _SEEN_CELL, Correction, _parse_table
 from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.intake import IntakeError, decode
+from ringscope.intake import IntakeError, decode, read_file
+from ringscope.intake.tables import MAX_TABLE
 from ringscope.output import replace_file
 
 _UTF_16 = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 
-def stamp_table(path: Path, sheet: MarkSheet) -> None:
-    """Update the book's column in the table at `path`, which `sheet` was graded with.
+def is_stamped(path: Path) -> bool:
+    """Return whether the file at `path` is a table that a grade book has written."""
+    with suppress(IntakeError, OSError):
+        return path.is_file() and bool(_SEEN_CELL.search(read_file(path, MAX_TABLE).text))
+    return False
 
-    The staff's own cells keep their bytes. A table that cannot be updated keeps its old stamp,
-    which is safe: a new row is then in doubt if the student's result has changed since.
+
+def stamp_table(path: Path, sheet: MarkSheet, new_rows: Sequence[Correction] = ()) -> bool:
+    """Add `new_rows` to the table at `path`, and update its column for the grading `sheet`.
+
+    The staff's own cells keep their bytes. Returns False if the table cannot be updated. It then
+    keeps its old stamp, which is safe: a new row is in doubt if its result has changed since.
     """
     # A link leads to a table that other books may use, too.
     if path.is_symlink():
-        return
+        return False
     # Staff may have edited the table during the grading, or a spreadsheet may have locked it.
     with suppress(IntakeError, OSError, UnicodeError):
         content = path.read_bytes()
-        stamped = _stamp_content(content, sheet)
+        stamped = _stamp_content(_add_rows(content, new_rows), sheet)
         if stamped != content:
             mode = path.stat().st_mode  # Colleagues may have been allowed to edit the table.
             replace_file(path, stamped)
             path.chmod(mode)
+        return True
+    return False
+
+
+class _Table:
+    """The lines of a table's file, and their rows. Raises `IntakeError` if it is not valid."""
+
+    def __init__(self, content: bytes) -> None:
+        # Latin-1 preserves the bytes of all other encodings, even if our guess of it is wrong.
+        self.encoding = _UTF_16.get(content[:2], "latin-1")
+        self.lines = StringIO(content.decode(self.encoding), newline="").readlines()
+        self.rows = _parse_table(decode(content).text, "")
+        if not self.rows or any("\0" in line for line in self.lines):
+            raise IntakeError("the table is empty, or has an unusual encoding")
+        self.heading = self.rows[0]
+        self.delimiter = max(",;\t|", key=self.lines[self.heading.line - 1].count)
+
+
+def _add_rows(content: bytes, rows: Sequence[Correction]) -> bytes:
+    if not rows:
+        return content
+    table = _Table(content)
+    line_end = "\r\n" if table.lines[0].endswith("\r\n") else "\n"
+    text = StringIO()
+    if not table.lines[-1].endswith(("\r", "\n")):
+        text.write(line_end)
+    writer = csv.writer(text, delimiter=table.delimiter, lineterminator=line_end)
+    for row in rows:
+        writer.writerow([*table.heading.layout.format(row), _describe_seen(row, ())])
+    return content + text.getvalue().encode(_UTF_16.get(content[:2], "utf-8"))
 
 
 def _stamp_content(content: bytes, sheet: MarkSheet) -> bytes:
-    # We add only ASCII. So Latin-1 preserves all other encodings, even if our guess of it is wrong.
-    encoding = _UTF_16.get(content[:2], "latin-1")
-    lines = StringIO(content.decode(encoding), newline="").readlines()
-    table = _parse_table(decode(content).text, "")
-    if not table or any("\0" in line for line in lines):
-        return content
-
     results: dict[Correction, list[str]] = defaultdict(list)
     for correction, names in sheet._corrected_results.items():
         results[_as_typed(correction)] += names
-    heading = table[0]
-    delimiter = max(",;\t|", key=lines[heading.line - 1].count)
-    for row in table:
+    table = _Table(content)
+    lines = table.lines
+    for row in table.rows:
         cell = f"seen: {sheet._stamp}"
         if row.correction:
             cell = _describe_seen(row.correction, results[_as_typed(row.correction)])
-        gap = delimiter * max(1, heading.width - row.width + 1)
+        gap = table.delimiter * max(1, table.heading.width - row.width + 1)
         lines[row.line - 1] = _put_cell(lines[row.line - 1], cell, gap)
-    return "".join(lines).encode(encoding)
+    return "".join(lines).encode(table.encoding)
 
 
 def _as_typed(row: Correction) -> Correction:
@@ -74,7 +106,7 @@ def _as_typed(row: Correction) -> Correction:
     return replace(row, assignment=None, max=None)
 
 
-def _describe_seen(row: Correction, results: Iterable[str]) -> str:
+def _describe_seen(row: Correction, results: Sequence[str]) -> str:
     """A row that the grading has not matched with a student has no `results`, and keeps its own."""
     stamps = [name for name in row.work if name.startswith(STAMP_PREFIX)]
     names = dict.fromkeys((*(results or row.work), *stamps))

@@ -132,6 +132,7 @@ class _TableRow(NamedTuple):
 
     line: int
     width: int
+    layout: "_Layout"
     correction: Correction | None = None
 
 
@@ -146,9 +147,10 @@ def _parse_table(text: str, name: str) -> list[_TableRow]:
     if not rows:
         return []
     heading, *body = rows
-    table = [_TableRow(heading.line, _count_columns(heading.cells))]
     stamp_cell = seen_cells[heading.line]
-    layout = _Layout(heading.cells[: table[0].width] if stamp_cell else heading.cells)
+    width = _count_columns(heading.cells)
+    layout = _Layout(heading.cells[:width] if stamp_cell else heading.cells)
+    table = [_TableRow(heading.line, width, layout)]
     if not layout.is_complete:
         raise IntakeError(f"{name}: its first row must be {NO_CORRECTIONS.strip()}")
     for line, cells in body:
@@ -162,7 +164,7 @@ def _parse_table(text: str, name: str) -> list[_TableRow]:
             raise IntakeError(f"{location}: {error}") from None
         seen = _list_seen(correction, seen_cells[line], stamp_cell)
         work = tuple(dict.fromkeys((*correction.work, *seen)))
-        table.append(_TableRow(line, width, msgspec.structs.replace(correction, work=work)))
+        table.append(_TableRow(line, width, layout, msgspec.structs.replace(correction, work=work)))
     return table
 
 
@@ -239,6 +241,20 @@ class _Layout:
         last = self._width - 1
         if self._columns["reason"] == [last]:
             cells[last:] = [", ".join(cell for cell in cells[last:] if cell)]
+
+    def format(self, row: Correction) -> list[str]:
+        """Return the cells of `row`, without its work."""
+        values = {
+            "student": row.student,
+            "assignment": row.assignment or "",
+            "points": f"{row.points} of {row.max}" if row.max else str(row.points),
+            "reason": row.reason,
+        }
+        cells = [""] * self._width
+        for field, columns in self._columns.items():
+            if columns:
+                cells[columns[0]] = values[field]
+        return cells
 
     def parse(self, cells: Sequence[str]) -> Correction:
         return _parse_correction(

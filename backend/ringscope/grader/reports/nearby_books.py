@@ -9,7 +9,8 @@ A book is named after the download, but a name proves nothing. So there are thre
 
 A command that writes no book, such as `grade-log`, leaves a hidden receipt of its corrections
 and exports beside the download. Rules 2 and 3 apply to receipts, too. A receipt has
-the same format as a book's record, so it is also read as a `StoredBook`.
+the same format as a book's record, so it is also read as a `StoredBook`. Another receipt lies
+beside a table of corrections, because the next download may be in any other folder.
 
 In this module, the *kinds* of a book are its assignments, "mp1" or "mp2", and a *row* is a
 correction. A *sheet* is the grading that is being made.
@@ -50,6 +51,8 @@ from ringscope.phrasing import join_words
 _RECEIPTS_FOLDER = ".ringscope-grading"
 #: The file among the receipts that lists the books which are not beside the download.
 _BOOK_LIST = ".books"
+#: The folder among the receipts that has one for each table of corrections.
+_TABLE_RECEIPTS = ".tables"
 
 
 def preview_class(found: FoundClass, kinds: Sequence[Assignment]) -> MarkSheet:
@@ -200,8 +203,10 @@ class NearbyBooks:
             if not _is_settled_elsewhere(row, sheet, books)
         ]
 
-    def recall(self, book: StoredBook | None, sheet: MarkSheet) -> GradingMemory:
-        """Return the memory of all gradings of the class of `sheet`.
+    def recall(
+        self, book: StoredBook | None, sheet: MarkSheet, table: Path | None = None
+    ) -> GradingMemory:
+        """Return the memory of all gradings of the class of `sheet`, also those with `table`.
 
         For corrections and columns, `book` prevails. For the exports, the newest grading does,
         because the platform has only one gradebook, whichever book wrote the table.
@@ -209,11 +214,17 @@ class NearbyBooks:
         books = self._list_others_and_receipts(book, sheet)
         if book:
             books.append(book)
+        table_receipt = _find_table_receipt(table) if table else None
+        if table_receipt and table_receipt.grading.is_same_class(sheet):
+            books.append(table_receipt)
 
         # Each merge overrides the earlier ones, so we go from the oldest grading to the newest.
         memory = GradingMemory()
         for stored in sorted(books, key=_find_time_of_record):
-            if _shares_assignment(stored, sheet):
+            if stored is table_receipt:
+                # The table may also have served another hand-in, which has its own column.
+                memory = memory.merge(GradingMemory(stored.memory.seen))
+            elif _shares_assignment(stored, sheet):
                 memory = memory.merge(stored.memory)
             else:
                 only_exports = GradingMemory(sent=stored.memory.sent)
@@ -319,6 +330,18 @@ class NearbyBooks:
             if omitted := earlier.list_omitted(sheet):
                 return other, omitted
         return None
+
+
+def _find_table_receipt(table: Path) -> StoredBook:
+    table = table.resolve()
+    return StoredBook(table.parent / _RECEIPTS_FOLDER / _TABLE_RECEIPTS / table.name)
+
+
+def _save_table_receipt(table: Path | None, sheet: MarkSheet) -> None:
+    """Record beside the staff's own `table` which work its rows are for, if that is possible."""
+    if table and table.is_file() and not (table.parent / BOOK_STATE).exists():
+        with suppress(OSError):
+            _find_table_receipt(table).save_record(sheet)
 
 
 def _shares_assignment(book: StoredBook, sheet: MarkSheet) -> bool:
