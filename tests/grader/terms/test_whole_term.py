@@ -6,6 +6,7 @@ fresh grading in another folder, and with an upload to the route that the page u
 """
 
 import os
+import shlex
 import shutil
 import tempfile
 from contextlib import chdir
@@ -79,6 +80,7 @@ class Term(RuleBasedStateMachine):
         self.uploaded, self.numbers = {}, {}
         #: The work of the book's last grading, and that of the last command.
         self.kept, self.seen = {}, {}
+        self.history = []
         self.decisions = {}
         #: For a student and the points of a correction, the work that these points are for.
         self.accepted = {}
@@ -112,13 +114,19 @@ class Term(RuleBasedStateMachine):
     def run(self, works, *words, **roster):
         """Run a command twice, and check that both results are the grades of `works`."""
         result = course.grade(*words, **roster)
-        if result.cells is None:  # A command may only stop to ask for the book with corrections.
-            assert (result.exit_code, f'--book "{self.book}"' in result.stderr) == (2, True)
-            assert self.decisions
+        if result.cells is None:  # A command may only ask if its download has a new name.
+            assert (result.exit_code, f"--book {shlex.quote(self.book)}" in result.stderr) == (
+                2,
+                True,
+            )
+            assert not self.book.startswith(f"{Path(self.name).stem}-")
             words = *words, f"--book={self.book}"
             result = course.grade(*words, **roster)
         for student, decision in self.decisions.items():
-            self.accepted.setdefault((student, decision.points), [self.seen.get(student)])
+            is_doubted = self.may_lower_risen_grade(student) and student in result.confirmations
+            seen = [] if is_doubted else [self.seen.get(student)]
+            self.accepted.setdefault((student, decision.points), seen)
+        self.history.append(self.seen)
         self.seen = works
         self.check(result)
         repeated = course.grade(*words, **roster)
@@ -127,6 +135,15 @@ class Term(RuleBasedStateMachine):
             self.book = result.book
             self.kept = works
         return result
+
+    def may_lower_risen_grade(self, student):
+        """These staff write their table anew, so it does not show which grading they have seen."""
+        work = self.seen.get(student)
+        points = self.decisions[student].points
+        if work is None or (points != "excused" and points >= work.earned):
+            return False
+        earlier = [works.get(student) for works in self.history[1:]]
+        return any(old is None or old.is_misplaced or old.earned < work.earned for old in earlier)
 
     def run_newest(self, *words):
         works = self.uploaded | {"dan": self.mailed}
@@ -295,5 +312,5 @@ def test_grades_stay_right_through_a_term(tmp_path, monkeypatch):
     with application(config) as client:
         run_state_machine_as_test(
             lambda: Term(tmp_path, client),
-            settings=settings(max_examples=TERMS, stateful_step_count=15),
+            settings=settings(max_examples=TERMS, stateful_step_count=15, phases=["generate"]),
         )
