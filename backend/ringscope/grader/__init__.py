@@ -84,7 +84,7 @@ if TYPE_CHECKING:
     from ringscope.grader.reports._book_choice import UnclearBookError
     from ringscope.grader.reports._memory import GradingMemory
     from ringscope.grader.reports._remember import remember
-    from ringscope.grader.reports._stored_columns import find_stored_title
+    from ringscope.grader.reports._stored_columns import find_stored_title, is_other_column
     from ringscope.grader.reports.book_folder import BookFolder
     from ringscope.grader.reports.corrections import Correction, read_corrections
     from ringscope.grader.reports.earlier_grading import (
@@ -214,6 +214,7 @@ __all__ = [
     "grade_at_once",
     "grade_log_set",
     "is_for_the_course",
+    "is_other_column",
     "is_readable_by_programs",
     "kind_title",
     "list_common_kinds",

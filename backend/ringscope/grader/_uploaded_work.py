@@ -55,6 +55,12 @@ class UploadedWork:
         self._archive = "" if is_bundle else ARCHIVE_ENDING.sub("", Path(names[0]).name)
         self._hand_ins: dict[int, HandIn] = {}  # By the id of their submission's `home`.
 
+    @property
+    def has_new_work(self) -> bool:
+        """Whether the upload has an attempt that the book has not stored yet."""
+        known = {(old.student.attempt, old.digest) for old in self._store.list_attempts()}
+        return any((new.student.attempt, new.digest) not in known for new in self.newest.attempts)
+
     def list_kept(self) -> list[Submission]:
         """Return the submissions that the class had before this upload."""
         attempts = map(self._store.load, self._store.list_attempts())

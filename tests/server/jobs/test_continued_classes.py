@@ -179,6 +179,20 @@ def test_repeated_table_adds_no_row_and_does_not_undo_a_newer_correction(staff):
     for _ in range(2):
         staff.upload_class(corrections=table)
         assert staff.points() == ["25", "30"]
+    change(staff.client, grading, "choices", corrections=[])
+    staff.upload_class(corrections=table)
+    assert staff.points() == ["43", "43"]
+
+
+def test_new_work_for_another_column_does_not_continue_the_class(staff):
+    roster = b"Student,ID,Section,Checkpoint (7),Final (8)\nPoints Possible,,,90,90\n"
+    roster += b"Ann,101,A,,\nBob,102,A,,\n"
+    staff.upload_class(roster=roster, column="Checkpoint")
+    final = {"submissions.zip": download(2, baybob=staff.good)}
+    assert staff.post(final, column="Final").status_code == 422
+    staff.upload_class(roster=roster, column="Final")
+    staff.upload(final, column="8")
+    assert ("Final (8)" in staff.export(), sorted(staff.points())) == (True, ["43", "50"])
 
 
 def test_new_roster_may_rename_a_student_and_the_column(staff):
@@ -301,3 +315,11 @@ def test_guest_may_continue_only_their_own_class(tmp_path):
         staff.id = staff.post(files, {"Ringscope-Guest": "a" * 32}).json["id"]
         for key, status in ("b" * 32, 401), ("a" * 32, 200):
             assert staff.post(files, {"Ringscope-Guest": key}).status_code == status
+
+
+def test_student_who_has_left_keeps_the_link(staff):
+    ann, _ = staff.upload_class()["sets"]
+    roster = b'Student,ID,Section\n"Bay, Bob",102,A\n'
+    staff.upload({"new.zip": download(baybob=staff.weak)}, roster=roster)
+    [grade] = staff.client.get(f"/api/grade-log/{ann['page']}").json["sets"]
+    assert grade["official"]["total"] == 43

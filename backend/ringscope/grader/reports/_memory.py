@@ -127,6 +127,14 @@ class GradingMemory(msgspec.Struct, frozen=True, omit_defaults=True):
                 return students[name]
         return SeenWork(NO_WORK)
 
+    def is_news(self, row: Correction) -> bool:
+        """Return whether `row` names a result that no correction with its points has been for."""
+        named = {name for name in row.work if not name.startswith(STAMP_PREFIX)}
+        for students in self.seen.values():
+            for work in students.values():
+                named.difference_update(work.corrected.get(str(row.points), ()))
+        return bool(named)
+
     def with_stamp(self, stamp: str) -> "GradingMemory":
         """Return a copy which records that the grading `stamp` shows each student's last result."""
         seen = {

@@ -5,6 +5,7 @@ from contextlib import suppress
 
 from ringscope.course.official import Assignment
 from ringscope.grader.reports._memory import GradingMemory
+from ringscope.grader.reports._platform_columns import _extract_id, find_chosen_column, roster_of
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.platform_tables import NEW_COLUMN, check_columns, find_same_column
 from ringscope.grader.reports.stored_book import ASSIGNMENT_FILE, ROSTER_COPY, StoredBook
@@ -35,6 +36,18 @@ def list_columns_to_store(book: StoredBook, sheet: MarkSheet) -> tuple[str, ...]
         if title := chosen.get(kind) or chosen.get(None):
             titles[kind] = title
     return tuple(f"{kind}={title}" for kind, title in titles.items())
+
+
+def is_other_column(
+    kind: Assignment, title: str, roster: Roster | None, memory: GradingMemory
+) -> bool:
+    """Return whether an earlier grading sent `kind` to another Canvas column than `title`."""
+    earlier = _extract_id(memory.columns.get(kind, ""))
+    heading = title
+    with suppress(IntakeError):  # `check_columns` reports a title that the roster lacks.
+        heading = find_chosen_column(title, roster_of(roster, "canvas")) or NEW_COLUMN
+    is_known = heading == NEW_COLUMN or bool(_extract_id(heading))
+    return bool(earlier) and is_known and _extract_id(heading) != earlier
 
 
 def _find_title(book: StoredBook, kind: Assignment, title: str, roster: Roster | None) -> str:

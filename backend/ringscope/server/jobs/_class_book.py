@@ -26,6 +26,7 @@ from ringscope.grader import (
     StaffChoices,
     UploadedWork,
     find_stored_title,
+    is_other_column,
     list_common_kinds,
     preview_class,
 )
@@ -139,6 +140,21 @@ class ClassBook:
         ungraded = ((logs.student, GradedLogSet(logs.path, None)) for logs in found.sets)
         self._check_complete(self.sheet, MarkSheet.of_logs(ungraded, found.roster))
 
+    def check_columns(self, choices: StaffChoices, roster: Roster | None) -> None:
+        """Raise `IntakeError` if new work and another column suggest another hand-in."""
+        if self.sheet is None or not self._has_files:
+            return
+        for kind in self.sheet.assignments:
+            title = choices.titles.get(kind) or choices.titles.get(None)
+            is_repeated = title in self.sheet.choices.titles.values()
+            is_other = title and is_other_column(kind, title, roster, self.sheet.memory)
+            if is_other and not is_repeated and self.work.has_new_work:
+                raise IntakeError(
+                    "these submissions and `column` differ from those of the class. For another "
+                    "hand-in, leave out `class`. To continue the class, leave out `column`, and "
+                    "change the column afterwards on its page or in its `choices`"
+                )
+
     def _check_complete(self, earlier: MarkSheet, sheet: MarkSheet) -> None:
         if self._has_files:
             return
@@ -156,7 +172,8 @@ class ClassBook:
         """Yield sentences about what the upload takes from its class."""
         if names := self.work.newest.kept_names:
             yield blank_unprintable(
-                f"The class has kept work of earlier uploads by {join_words(names, _MAX_NAMES)}."
+                f"The class has kept work by {join_words(names, _MAX_NAMES)} that is missing or "
+                "older in the last upload."
             )
         roster = self.sheet.roster if self.sheet else None
         if roster and roster.maxima and not files.get("roster"):

@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
-from ringscope.grader import Correction, EarlierGrading, GradedLogSet, MarkSheet
+from ringscope.grader import Correction, EarlierGrading, GradedLogSet, GradingMemory, MarkSheet
 from ringscope.intake import IntakeError, Member, label_of
 from ringscope.server.jobs._class_book import keep_columns
 from ringscope.server.jobs.omitted_corrections import StaffDecisions, _list_changed_grades
@@ -71,7 +71,8 @@ def _match_people(earlier: MarkSheet, sheet: MarkSheet) -> Mapping[Member, Membe
     by_key = {mark.who.key: mark.who for mark in earlier.marks}
     people = {}
     for mark, index in EarlierGrading.of(earlier)._match_students(sheet):
-        if not earlier.everybody[index].id:
+        # The key changes if a roster is added, or if the student leaves it.
+        if earlier.everybody[index].id in ("", mark.id):
             people[mark.who] = earlier.everybody[index].who
     for mark in sheet.marks:
         if mark.who.key in by_key:
@@ -129,11 +130,11 @@ def _join_corrections(
     def identify(row: Correction) -> object:
         return row.student, row.points
 
-    # A script sends the same table again, after staff have changed one of its rows on the page.
+    # A script sends the same table again, after staff have changed or undone a row on the page.
     replaced = set(map(identify, earlier.declined)) - set(map(identify, known.corrections))
-    stale = [row for row in entered if identify(row) in replaced]
-    rows = list(stale)
-    fresh = [row for row in entered if identify(row) not in replaced]
+    memory = recall(earlier.sheet) if earlier.sheet else GradingMemory()
+    fresh = [row for row in entered if identify(row) not in replaced or memory.is_news(row)]
+    rows: list[Correction] = []
     for row in known.corrections:
         repeats = [new for new in fresh if identify(new) == identify(row)]
         repeats = [new for new in repeats if new.assignment in (None, row.assignment)]

@@ -171,6 +171,7 @@ def _log_class(
     try:
         log_class = book.work.add_logs(files, scenario, zip_limits(limits), roster, upload.settings)
         book.check_logs(log_class)
+        book.check_columns(upload.choices, roster)
     except IntakeError as error:
         raise invalid(str(error), "invalid-logs") from None
     if len(log_class.sets) > max_sets:

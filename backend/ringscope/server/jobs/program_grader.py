@@ -240,6 +240,7 @@ def _read(
         tree("file"), origin, given, rules.student, roster, settings
     )
     class_book.check_programs(found, named_kinds)
+    class_book.check_columns(choices, roster)
     _check_class_size(len(found.submissions), upload.most)
 
     settings = with_edition(settings, found, upload.classes)
