@@ -186,23 +186,35 @@ class GradingPlan:
         """Raise `UnclearBookError` unless it is clear that the download belongs to `book`."""
         sheet = self._preview
         download = Download(self._folders, self._unmatched, sheet, self.command.columns)
-        is_new_by_default = not (self.command.book or book.kinds)
+        others = []
         for other in self._nearby.list_others(book, sheet):
             if other.kinds.isdisjoint(sheet.assignments):
                 continue
             if download.is_for_other_column(other, book.memory.columns):
                 self._nearby._ignore(other)
-            elif is_new_by_default:
-                if reason := download.find_reason_to_continue(other, self.command.corrections):
-                    raise UnclearBookError(reason, [other.folder], book.folder)
-            elif download.is_all_new(other):
+            else:
+                others.append(other)
+        if not self.command.book:
+            self._ask_if_unclear(download, book, download.select_likely(others))
+        for other in others:
+            if download.is_all_new(other):
                 self._nearby._ignore(other)
 
-        if book.kinds and not self.command.book:
-            others = [other for other in self._nearby._list_fitting(sheet) if other is not book]
-            if reason := download.find_reason_for_new_book(book) or download.find_tie(book, others):
-                folders = [stored.folder for stored in (book, *others)]
-                raise UnclearBookError(reason, folders, self._nearby._find_new_folder(sheet))
+    def _ask_if_unclear(
+        self, download: Download, book: StoredBook, others: Sequence[StoredBook]
+    ) -> None:
+        """`book` is named after the download. The `others` are for the same assignment."""
+        folders = [other.folder for other in others]
+        if not book.kinds:
+            for other in others:
+                if reason := download.find_reason_to_continue(other, self.command.corrections):
+                    raise UnclearBookError(reason, folders, book.folder)
+            return
+        named = [other for other in self._nearby._list_fitting(self._preview) if other is not book]
+        if reason := download.find_reason_for_new_book(book) or download.find_tie(book, named):
+            new_book = self._nearby._find_new_folder(self._preview)
+            folders = [book.folder, *folders, *(other.folder for other in named)]
+            raise UnclearBookError(reason, list(dict.fromkeys(folders)), new_book)
 
     def _add_stored_options(self, command: CommandOptions, kinds: Sequence[Assignment]) -> None:
         stored = self._list_stored_options(kinds)
@@ -272,9 +284,7 @@ class GradingPlan:
             is_given="corrections" in self._given,
         )
         if self.book and self._sent_table:
-            own = replace(self._preview.choices, corrections=corrections)
-            sheet = replace(self._preview, choices=own)
-            self._sent_rows = list_new_rows(self._sent_table, self.book, sheet)
+            self._sent_rows = list_new_rows(self._sent_table, self.book, corrections)
             corrections = [
                 *corrections,
                 *(_complete_row(row, self.book) for row in self._sent_rows),

@@ -114,3 +114,25 @@ def test_class_in_which_every_upload_is_new_asks():
     grade(download(**everybody), "--skeleton=mp2")
     assert len(ask(download(uploads=LATER, **everybody))) == 2
     assert grade(download(uploads=LATER | {"ann": 0}, **everybody)).book == BOOK
+
+
+def test_folder_in_which_everybody_has_changed_overnight_continues_its_book():
+    for work in WEAK, PERFECT:
+        for student in IDS:
+            written(Path("repos", student), work)
+        assert grade("repos", "--skeleton=mp2").book == "repos-grades"
+
+
+def test_question_offers_the_book_that_has_these_uploads():
+    grade_checkpoint()
+    final = {"uploads": LATER, "ann": PERFECT, "bob": WEAK}
+    grade(download("submissions (1).zip", **final), "--skeleton=mp2", "--book=final")
+    for name, books in ("submissions (2).zip", ["final"]), ("submissions.zip", [BOOK, "final"]):
+        *continued, _ = ask(download(name, **final), "--skeleton=mp2")
+        assert [command[-1] for command in continued] == books
+
+
+def test_download_with_its_own_name_and_only_new_uploads_gets_its_own_book():
+    grade_checkpoint()
+    result = grade(download("final.zip", LATER, ann=PERFECT, bob=WEAK), "--skeleton=mp2")
+    assert (result.book, result.cells) == ("final-grades", {"ann": "90", "bob": "10"})

@@ -215,6 +215,19 @@ def test_book_adds_the_new_rows_of_each_colleague_to_its_table(encoding):
     assert reasons == ["Late", "Appeal", "Très bien, merci", "Appeal"]
 
 
+def test_colleagues_table_does_not_bring_back_a_deleted_row():
+    table = Path("submissions-grades/corrections.csv")
+    grade_class(bob=WEAK)
+    add_row("ann,,81,Late")
+    grade_class(bob=WEAK)
+    heading, row = table.read_text("utf-8").splitlines()
+    Path("sent.csv").write_text(f"{heading}\n{row}\nbob,,60,Appeal\n")
+    for cells in {"ann": "90", "bob": "60"}, {"ann": "90", "bob": "10"}:
+        table.write_text(f"{heading}\n")
+        grade_class(bob=WEAK)
+        assert grade_class("--corrections=sent.csv", bob=WEAK).cells == cells
+
+
 @pytest.mark.parametrize("command", [["grade-log"], ["grade-program", "--logs", "--kind=mp2"]])
 def test_own_table_keeps_its_work_if_each_download_has_its_own_folder(command, monkeypatch):
     def grade_week(week, *tests):

@@ -15,12 +15,7 @@ from ringscope.course.official import Assignment
 from ringscope.grader.programs.submissions import FoundClass
 from ringscope.grader.reports._kept_work import Attempt, KeptWork
 from ringscope.grader.reports._newest_work import group_attempts
-from ringscope.grader.reports._platform_columns import (
-    NEW_COLUMN,
-    find_chosen_column,
-    name_column,
-    roster_of,
-)
+from ringscope.grader.reports._stored_columns import is_other_column
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.stored_book import StoredBook
 from ringscope.intake import IntakeError
@@ -79,6 +74,11 @@ class Download:
         has_column = not self._has_other_column(book, {})
         return has_column, self._count_unchanged(book), book.grading._count_shared(self._sheet)
 
+    def select_likely(self, books: Sequence[StoredBook]) -> list[StoredBook]:
+        """Return the `books` that have some of this work, or else all. The likeliest is first."""
+        books = sorted(books, key=self.rate, reverse=True)
+        return [book for book in books if self._count_unchanged(book)] or books
+
     def find_tie(self, book: StoredBook, others: Sequence[StoredBook]) -> str:
         """Return a sentence if this download fits one of the `others` as well as `book`, or ""."""
         is_tie = any(self.rate(other) == self.rate(book) for other in others)
@@ -116,6 +116,9 @@ class Download:
         """Return whether most students of `book` have submitted again, and no work is the same."""
         shared = self._count_shared_submitters(book)
         if not self._list_kept(book) or 2 * shared <= len(book.grading._submitters):
+            return False
+        # Folders and repositories have no upload ids, and everybody may change them overnight.
+        if not self._unmatched.inventory.platforms:
             return False
         # A platform's newer download would have everybody again.
         is_incomplete = shared > 1 and self._lacks_uploader(book)
@@ -186,18 +189,15 @@ class Download:
 
     def _has_other_column(self, book: StoredBook, filled: Mapping[Assignment, str]) -> bool:
         """Return whether the grades go into another column of Canvas than those of `book`."""
-        roster = roster_of(self._sheet.roster, "canvas")
         stored_titles = StaffChoices(columns=book.options.get("columns", ())).titles
         for kind in self._sheet.assignments:
-            earlier = name_column("", (), book.memory.columns.get(kind, ""))
-            title = self._titles.get(kind) or self._titles.get(None)
-            if not earlier or (title and title == stored_titles.get(kind)):
-                continue
-            if title and roster.maxima:
-                heading = find_chosen_column(title, roster) or NEW_COLUMN
-            else:
-                heading = filled.get(kind, "")
-            if heading and name_column("", (), heading) != earlier:
+            title = self._titles.get(kind) or self._titles.get(None) or filled.get(kind)
+            is_repeated = title == stored_titles.get(kind)
+            if (
+                title
+                and not is_repeated
+                and is_other_column(kind, title, self._sheet.roster, book.memory)
+            ):
                 return True
         return False
 

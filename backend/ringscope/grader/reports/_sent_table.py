@@ -7,13 +7,9 @@ book is different: several colleagues may each send one, and staff delete it aft
 from collections.abc import Sequence
 from pathlib import Path
 
-from msgspec.structs import replace
-
-from ringscope.grader.reports._memory import name_work
 from ringscope.grader.reports._stamped_table import is_stamped
 from ringscope.grader.reports.corrections import Correction, read_corrections
-from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.grader.reports.stored_book import StoredBook, _name_row
 
 
 def is_sent_table(table: Path, book: StoredBook) -> bool:
@@ -22,24 +18,11 @@ def is_sent_table(table: Path, book: StoredBook) -> bool:
     return bool(book.kinds) and table.resolve() not in own_tables and is_stamped(table)
 
 
-def list_new_rows(table: Path, book: StoredBook, sheet: MarkSheet) -> list[Correction]:
-    """Return the rows of `table` that are news to `book`, whose own rows are in `sheet`."""
-    own = {(row.student, row.points) for row in sheet.choices.corrections}
-    rows = [row for row in read_corrections(table) if (row.student, row.points) not in own]
-    outdated = _list_outdated(rows, book, sheet)
-    return [row for row in rows if row not in outdated]
+def list_new_rows(table: Path, book: StoredBook, own: Sequence[Correction]) -> list[Correction]:
+    """Return the rows of `table` that `book`, whose rows are `own`, has never had.
 
-
-def _list_outdated(
-    rows: Sequence[Correction], book: StoredBook, sheet: MarkSheet
-) -> set[Correction]:
-    """Return the rows that `book` had when it was copied, and that staff have changed since."""
-    sent = replace(sheet, choices=replace(sheet.choices, corrections=rows))
-    outdated = set()
-    for mark in sheet.everybody:
-        for kind in sheet.decisions.of.get(mark.who, {}):
-            seen = book.memory.get_seen(name_work("programs", kind), mark.names)
-            for row in sent._matched_corrections.rows.get((mark.who, kind), ()):
-                if str(row.points) in seen.corrected:
-                    outdated.add(row)
-    return outdated
+    A copy also has the rows that staff have changed or deleted since. They must not return.
+    """
+    known = book._entered | {_name_row(row) for row in own}
+    rows = read_corrections(table)
+    return [row for row in rows if _name_row(row) not in known or book.memory.is_news(row)]

@@ -90,6 +90,7 @@ class _Record(msgspec.Struct, frozen=True):
     Attributes:
         baseline: What `grading` was compared with. A repeated command is compared with it, too.
         memory: It is None in the books of releases up to 0.13, like `baseline`.
+        entered: The corrections of all gradings so far, as `_name_row` names them.
     """
 
     kinds: Sequence[Assignment] = ()
@@ -97,6 +98,11 @@ class _Record(msgspec.Struct, frozen=True):
     submitted: Sequence[Assignment] = ()
     baseline: EarlierGrading | None = None
     memory: GradingMemory | None = None
+    entered: Sequence[str] = ()
+
+
+def _name_row(row: Correction) -> str:
+    return f"{row.student} {row.points}"
 
 
 class _Line(msgspec.Struct, frozen=True):
@@ -160,6 +166,7 @@ class StoredBook:
         self.grading = record.grading
         self.submitted = set(record.submitted)
         self._record = record
+        self._entered = {*record.entered, *map(_name_row, record.grading.corrections)}
 
     @cached_property
     def memory(self) -> GradingMemory:
@@ -261,7 +268,8 @@ class StoredBook:
         all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
         baseline = self.find_baseline(sheet)
         memory = remember(sheet).with_stamp(sheet._stamp)
-        self._save(_Record(all_kinds, grading, submitted, baseline, memory))
+        entered = sorted(self._entered.union(map(_name_row, grading.corrections)))
+        self._save(_Record(all_kinds, grading, submitted, baseline, memory, entered))
 
     def save_memory(self, sheet: MarkSheet) -> None:
         """Record only what `sheet` shows and exports. This is for a command that writes no book."""
