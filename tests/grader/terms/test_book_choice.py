@@ -89,8 +89,8 @@ def test_hand_in_with_its_own_name_and_column_gets_its_own_book(name):
 
 
 def test_script_grades_hand_ins_with_different_names():
-    for number, name in enumerate(["week1.zip", "week2.zip"]):
-        result = grade(download(name, {"bob": number}, ann=PERFECT, bob=WEAK), "--skeleton=mp2")
+    for name, others in ("week1.zip", {"cyd": WEAK}), ("week2.zip", {"uploads": {"bob": 1}}):
+        result = grade(download(name, ann=PERFECT, bob=WEAK, **others), "--skeleton=mp2")
         assert result.book == name.replace(".zip", "-grades")
 
 

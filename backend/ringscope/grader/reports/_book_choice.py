@@ -165,15 +165,17 @@ class Download:
         return any(student.platform and student.name not in names for student in students)
 
     def _lacks_work(self, book: StoredBook) -> bool:
-        """Return whether `book` has mailed, newer or other work that a new book would not get."""
+        """Return whether `book` has mailed or newer work that a new book would not get."""
         newest: dict[object, str] = {}
         for attempt in sorted(self._attempts, key=lambda attempt: attempt.student.attempt):
             newest[attempt.student.key] = attempt.student.attempt
-        students = [attempt.student for attempt in self._list_kept(book)]
-        return any(
-            student.key not in newest or newest[student.key] < student.attempt
-            for student in students
-        )
+        for student in (attempt.student for attempt in self._list_kept(book)):
+            if student.key in newest:
+                if newest[student.key] < student.attempt:
+                    return True
+            elif not student.platform:  # A platform leaves out students who have left the course.
+                return True
+        return False
 
     def _is_named_like_copy(self, book: StoredBook) -> bool:
         """Return whether only a browser's number tells an input from one of the book's."""
