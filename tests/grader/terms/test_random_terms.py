@@ -22,7 +22,7 @@ from tests.waiting import PATIENCE
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 
-TERMS = int(os.environ.get("RINGSCOPE_TERMS", "2"))
+TERMS = int(os.environ.get("RINGSCOPE_TERMS", "4"))
 GRADINGS = 7
 BOOK = "submissions-grades"
 #: With this driver, nobody earns the points of `update`.
@@ -229,7 +229,10 @@ class Term:
                 course.grade(self.download, f"--book={BOOK}")
 
     def receive_work(self):
-        for student in self.chance.sample(["ann", "bob", "cyd"], self.chance.randint(0, 2)):
+        students = self.chance.sample(["ann", "bob", "cyd"], self.chance.randint(0, 2))
+        if self.colleague and self.happens(0.6):
+            students = [*self.colleague]  # The colleague's row becomes outdated.
+        for student in students:
             self.uploads = self.uploads | {student: self.write_work()}
         mailed = {}
         if self.happens(0.3):
@@ -240,7 +243,7 @@ class Term:
             driver = BROKEN_DRIVER if self.model.is_skeleton_broken else course.DRIVER
             written(Path("mp2"), {"driver.sh": driver})
         table = None
-        if self.colleague and self.happens(0.6):
+        if self.colleague and self.happens(0.4):
             table = f"../colleague/{BOOK}/corrections.csv"
             self.model.corrections |= self.colleague
             self.colleague = None
