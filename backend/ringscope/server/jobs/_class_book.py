@@ -14,6 +14,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+# The rules for kept work and columns are imported on first use, so that the server starts sooner.
+from ringscope import grader
 from ringscope.course.official import Assignment
 from ringscope.grader import (
     EarlierGrading,
@@ -24,9 +26,6 @@ from ringscope.grader import (
     LogClass,
     MarkSheet,
     StaffChoices,
-    UploadedWork,
-    find_stored_title,
-    is_other_column,
     list_common_kinds,
     preview_class,
 )
@@ -62,7 +61,7 @@ class ClassBook:
         if continued:
             self.earlier, self.earlier_book = load_class(continued.content, continued.book)
             self._has_files = _unpack(continued.files, folder)
-        self.work = UploadedWork(folder, names)
+        self.work = grader.UploadedWork(folder, names)
 
     @property
     def sheet(self) -> MarkSheet | None:
@@ -147,7 +146,7 @@ class ClassBook:
         for kind in self.sheet.assignments:
             title = choices.titles.get(kind) or choices.titles.get(None)
             is_repeated = title in self.sheet.choices.titles.values()
-            is_other = title and is_other_column(kind, title, roster, self.sheet.memory)
+            is_other = title and grader.is_other_column(kind, title, roster, self.sheet.memory)
             if is_other and not is_repeated and self.work.has_new_work:
                 raise IntakeError(
                     "these submissions and `column` differ from those of the class. For another "
@@ -204,7 +203,7 @@ def keep_columns(sheet: MarkSheet, roster: Roster | None) -> Sequence[str]:
     for chosen_kind, title in sheet.choices.titles.items():
         for kind in [chosen_kind] if chosen_kind else sheet.assignments:
             try:
-                found = find_stored_title(kind, title, roster, sheet.roster, sheet.memory)
+                found = grader.find_stored_title(kind, title, roster, sheet.roster, sheet.memory)
             except IntakeError as error:
                 raise IntakeError(f"{error}. Choose another column for this class") from None
             columns.append(f"{kind}={found}")
