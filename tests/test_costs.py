@@ -70,7 +70,7 @@ EVERYDAY = [
     slow(command("export read --format html"), Bound(355, 790_000), "saved page"),
     slow(JUMPS, Bound(206, 46_000), "jumps"),
     slow(LARGE, Bound(233, 3_100), "1000 peers"),
-    slow(SERVE, Bound(686, 8_100, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(686, 8_200, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

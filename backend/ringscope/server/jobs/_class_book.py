@@ -201,7 +201,8 @@ def keep_columns(sheet: MarkSheet, roster: Roster | None) -> Sequence[str]:
     """
     columns = []
     for chosen_kind, title in sheet.choices.titles.items():
-        for kind in [chosen_kind] if chosen_kind else sheet.assignments:
+        kinds = [chosen_kind] if chosen_kind else sheet.assignments
+        for kind in kinds:
             try:
                 found = grader.find_stored_title(kind, title, roster, sheet.roster, sheet.memory)
             except IntakeError as error:
