@@ -38,8 +38,7 @@ from ringscope.grader.programs.visible import is_readable_by_programs
 from ringscope.grader.reports._book_choice import Download, UnclearBookError
 from ringscope.grader.reports._kept_work import KeptWork
 from ringscope.grader.reports._newest_work import NewestWork, find_newest_work
-from ringscope.grader.reports._sent_table import is_sent_table, list_new_rows
-from ringscope.grader.reports._stamped_table import stamp_table
+from ringscope.grader.reports._stamped_table import is_sent_table, list_new_rows, stamp_table
 from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.grade_book import GradeBook

@@ -8,6 +8,8 @@ After each grading, the book fills one more column:
 
 The heading has the stamp of the book's last grading. A new row, or one with other points than in
 its last cell, was entered for that grading. The other rows name their results themselves.
+
+Several colleagues may each send such a table, so the book adds their new rows to its own.
 """
 
 import codecs
@@ -21,8 +23,14 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from ringscope.grader._work_digest import STAMP_PREFIX
-from ringscope.grader.reports.corrections import _SEEN_CELL, Correction, _parse_table
+from ringscope.grader.reports.corrections import (
+    _SEEN_CELL,
+    Correction,
+    _parse_table,
+    read_corrections,
+)
 from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.reports.stored_book import StoredBook, _name_row
 from ringscope.intake import IntakeError, decode, read_file
 from ringscope.intake.tables import MAX_TABLE
 from ringscope.output import replace_file
@@ -30,7 +38,23 @@ from ringscope.output import replace_file
 _UTF_16 = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 
-def is_stamped(path: Path) -> bool:
+def is_sent_table(table: Path, book: StoredBook) -> bool:
+    """Return whether another book has written `table`, and `book` does not use it yet."""
+    own_tables = book.corrections.resolve(), book.options.get("corrections")
+    return bool(book.kinds) and table.resolve() not in own_tables and _is_stamped(table)
+
+
+def list_new_rows(table: Path, book: StoredBook, own: Sequence[Correction]) -> list[Correction]:
+    """Return the rows of `table` that `book`, whose rows are `own`, has never had.
+
+    A copy also has the rows that staff have changed or deleted since. They must not return.
+    """
+    known = book._entered | {_name_row(row) for row in own}
+    rows = read_corrections(table)
+    return [row for row in rows if _name_row(row) not in known or book.memory.is_news(row)]
+
+
+def _is_stamped(path: Path) -> bool:
     """Return whether the file at `path` is a table that a grade book has written."""
     with suppress(IntakeError, OSError):
         return path.is_file() and bool(_SEEN_CELL.search(read_file(path, MAX_TABLE).text))
