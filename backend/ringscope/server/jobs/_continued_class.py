@@ -60,9 +60,12 @@ def match_rows(earlier: LogGrading, sheet: MarkSheet) -> dict[_Row, EarlierRow]:
         grade = max(grades, key=lambda grade: grade.kind == kind)
         grades.remove(grade)
         person = owners[0]
-        digest = marks[person].compute_digest(kind) if kind else ""
-        is_same = kind and digest and digest == old_marks[old_people[person]].compute_digest(kind)
-        matches[path, kind] = EarlierRow(grade, bool(is_same))
+        is_same_work = False
+        if kind:
+            digest = marks[person].compute_digest(kind)
+            old_digest = old_marks[old_people[person]].compute_digest(kind)
+            is_same_work = digest != "" and digest == old_digest
+        matches[path, kind] = EarlierRow(grade, is_same_work)
     return matches
 
 

@@ -108,8 +108,10 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             }
             max_programs = limits.guest_programs if owner else limits.programs
             can_add_class = self._storage.classes.has_capacity(owner, limits)
-            # `LogGradings.store` adds the warning about damaged classes.
-            classes, _ = ([], []) if continued else self._logs.read_classes(caller or Caller())
+            classes: list[bytes] = []
+            if not continued:
+                # `LogGradings.store` adds the warning about damaged classes.
+                classes, _ = self._logs.read_classes(caller or Caller())
             upload = ProgramUpload(
                 target, now(), str(folder), saved, rules, max_programs, self._secrets,
                 can_add_class, classes, continued,
