@@ -13,7 +13,7 @@ import pytest
 
 from ringscope.emulnet.effect import Effect
 from ringscope.emulnet.fates import FIELDS, compile_effects, delay_messages
-from ringscope.kernel import COMPILED, extension
+from ringscope.kernel import COMPILED, Kernel, extension
 from ringscope.kernel.digest import digest_of
 from ringscope.randomness import _fill, draw_below, draw_many
 
@@ -250,13 +250,32 @@ def test_kernel_works_on_arrays_of_another_type_or_layout() -> None:
         np.frombuffer(bytearray(33), np.int64, offset=1), [0], 1, None,
     ],
 )  # fmt: skip
-def test_extension_refuses_arguments_of_another_type(other: object) -> None:
-    built = extension.find(_fill.digest, "i8[::1], i8, i8")
-    if built is None:
-        pytest.skip("no extension is built")
-    built(np.zeros(4, np.int64), 7, 0)
-    with pytest.raises(BufferError):
-        built(other, 7, 0)
+def test_prebuilt_code_never_gets_an_argument_of_another_type(other, monkeypatch) -> None:
+    """It does not check its arguments, and would write to memory that is not theirs."""
+    prebuilt = {"i8[::1]": lambda _: "prebuilt"}
+    monkeypatch.setattr(extension, "find", lambda _, signature: prebuilt.get(signature))
+    monkeypatch.setattr("ringscope.kernel.has_numba", lambda: False)
+    way = Kernel(lambda _: "plain")
+    arguments = np.zeros(4, np.int64), other, np.zeros(9, np.int64)
+    assert [way(argument) for argument in arguments] == ["prebuilt", "plain", "prebuilt"]
+
+
+def test_named_and_omitted_arguments_reach_prebuilt_code_in_order(monkeypatch) -> None:
+    monkeypatch.setattr(extension, "find", lambda *_: lambda *arguments: arguments)
+    three = Kernel(lambda first, second, third=3: None)
+    assert [three(1, 2), three(second=2, first=1), three(1, 2, third=4)] == [
+        (1, 2, 3), (1, 2, 3), (1, 2, 4),
+    ]  # fmt: skip
+
+
+def test_deferred_kernel_runs_as_plain_python_only_until_its_code_is_there(monkeypatch) -> None:
+    monkeypatch.setattr(extension, "find", lambda *_: lambda _: "prebuilt")
+    way = Kernel(lambda _: "plain")
+    ways = []
+    for is_deferred in True, False, True:
+        monkeypatch.setattr(Kernel, "is_deferred", is_deferred)
+        ways.append(way(1))
+    assert ways == ["plain", "prebuilt", "prebuilt"]
 
 
 def test_failed_allocation_in_a_kernel_raises_memory_error() -> None:

@@ -152,7 +152,7 @@ def test_uncompiled_runs_give_the_same_files_and_print_one_notice(tmp_path: Path
     missing = run_in(tmp_path / "missing", conf, "-c", without_numba)
     assert plain.stderr == missing.stderr
     notice, *rest = plain.stderr.splitlines()
-    assert notice.startswith("numba is missing or switched off, so nothing is compiled: ")
+    assert notice.startswith("numba is missing, switched off or too new, so nothing is compiled: ")
     assert rest == compiled.stderr.splitlines()
     assert "numba" not in compiled.stderr
     for name in FILES:

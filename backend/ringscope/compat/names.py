@@ -420,6 +420,7 @@ ALIASES = {
         "RosterIndex.places": "find_indexes",
     },
     "ringscope.intake.unwrapping": {"taken_off": "describe_removal"},
+    "ringscope.kernel.compiler": {"write_extension": "kernel._tricks:write_extension"},
     "ringscope.nodes.assumptions": {"assumptions_of(beside)": "module_globals"},
     "ringscope.nodes.claims": {
         "Claims.__new__(...)": "compat.wrappers.calls:convert_claims",

@@ -1,19 +1,22 @@
 """Run the inner loops as machine code if possible, and as plain Python otherwise.
 
-A *kernel* is an ordinary Python function over arrays and integers, decorated with `@kernel`. Its
-machine code comes from an `extension` module that was built `ahead` of time. If it is not there,
-numba compiles it at the first call (`jit`). Without either, the same function runs uncompiled, so
-no rule needs a second implementation.
+A *kernel* is an ordinary Python function over arrays and integers, decorated with `@kernel`. It
+runs in the first of these ways that works, and the results are the same in each:
 
-Begin with `Kernel.__call__`. The module `digest` makes sure that outdated code is never used.
+1. As machine code from the `extension` module, which was built `ahead` of time.
+2. As machine code that numba compiles at the first call (`jit`).
+3. As plain Python, so no rule needs a second implementation.
+
+Begin with `Kernel.__call__`. The module `digest` makes sure that outdated code is never used, and
+`_tricks` has every use of numba's private parts.
 """
 
 import os
 from collections.abc import Callable
-from contextlib import suppress
-from functools import cached_property, update_wrapper
+from functools import cache, cached_property, update_wrapper
 from importlib import import_module
 from importlib.util import find_spec
+from inspect import signature
 from types import FunctionType
 from typing import Any, ClassVar, ParamSpec, TypeVar, cast
 
@@ -27,10 +30,15 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
-def _has_numba() -> bool:
-    with suppress(ImportError):
-        return not import_module("numba").config.DISABLE_JIT
-    return False
+@cache
+def has_numba() -> bool:
+    """Return whether numba is installed, switched on, and has the documented names that we use."""
+    try:
+        import_module("ringscope.kernel.jit")
+        # If numba is switched off, its decorator returns the function unchanged.
+        return not isinstance(import_module("numba").njit(lambda: 0), FunctionType)
+    except Exception:  # A numba that does not suit this Python or numpy can raise anything.
+        return False
 
 
 #: Whether kernels are meant to run as machine code. We only look for numba, because importing it
@@ -42,11 +50,11 @@ COMPILED = os.environ.get("NUMBA_DISABLE_JIT", "0") == "0" and (
 
 def uncompiled_notice() -> str | None:
     """Return a warning for the user if the inner loops run as slow plain Python, or else None."""
-    if COMPILED and (extension.installed() is not None or _has_numba()):
+    if COMPILED and (extension.installed() is not None or has_numba()):
         return None
     return (
-        "numba is missing or switched off, so nothing is compiled: the results are the same, but "
-        "runs with many peers take hundreds of times as long"
+        "numba is missing, switched off or too new, so nothing is compiled: the results are the "
+        "same, but runs with many peers take hundreds of times as long"
     )
 
 
@@ -81,31 +89,41 @@ class Kernel:
     def __init__(self, function: Callable[..., Any]) -> None:
         update_wrapper(self, function)
         self.py_func = function
+        self._parameter_count = function.__code__.co_argcount
         self._by_types: dict[tuple[object, ...], Callable[..., Any]] = {}
-        self._usual: Callable[..., Any] | None = None
 
     def __call__(self, *arguments: Any, **named: Any) -> Any:
-        """Call the prebuilt machine code if it fits the arguments, or else compile with numba."""
-        if self._usual is None and Kernel.is_deferred:
-            return self.py_func(*arguments, **named)
-        if named:
-            return self.jitted(*arguments, **named)
-        if self._usual is not None:
-            try:
-                return self._usual(*arguments)
-            except BufferError:  # The code was built for other array types, and has not run.
-                pass
+        """Run the kernel in the fastest way that works for the types of these arguments."""
+        if named or len(arguments) < self._parameter_count:
+            arguments = self._as_positional(arguments, named)
+        # Prebuilt code would misread an array of another type, so this check is not optional.
         types = tuple([
             (value.dtype, value.ndim, value.flags.num) if type(value) is ndarray else type(value)
             for value in arguments
         ])  # fmt: skip
         code = self._by_types.get(types)
         if code is None:
-            built = extension.find(self.digest, extension.signature_of(arguments))
-            code = self._by_types[types] = built or self.jitted
-            if built or extension.installed() is None:
-                self._usual = code
+            if Kernel.is_deferred:
+                return self.py_func(*arguments)
+            code = self._choose_code(arguments)
+            self._by_types[types] = code
         return code(*arguments)
+
+    def _as_positional(self, arguments: tuple[Any, ...], named: dict[str, Any]) -> tuple[Any, ...]:
+        call = signature(self.py_func).bind(*arguments, **named)
+        call.apply_defaults()
+        return tuple(call.arguments.values())
+
+    def _choose_code(self, arguments: tuple[object, ...]) -> Callable[..., Any]:
+        prebuilt = extension.find(self.digest, extension.signature_of(arguments))
+        if prebuilt is not None:
+            return prebuilt
+        if has_numba():
+            from ringscope.kernel.jit import try_compile
+
+            if try_compile(self, arguments):
+                return cast("Callable[..., Any]", self.jitted)
+        return self.py_func
 
     @cached_property
     def digest(self) -> KernelDigest:
@@ -118,18 +136,11 @@ class Kernel:
     @cached_property
     def jitted(self) -> Any:
         """The function wrapped by numba's JIT compiler, or the plain function without numba."""
-        if not _has_numba():
+        if not has_numba():
             return self.py_func
         from ringscope.kernel.jit import cached
 
         return cached(self.py_func, self.digest)
-
-    @cached_property
-    def _numba_type_(self) -> Any:
-        """The type that numba uses for this object when it compiles a kernel that calls it."""
-        from ringscope.kernel.compiler import inner_type
-
-        return inner_type(self.py_func)
 
     def __reduce__(self) -> tuple[object, ...]:
         return kernel, (self.py_func,)

@@ -10,7 +10,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from ringscope.kernel import Kernel, extension
+from ringscope.kernel import Kernel, extension, has_numba
+from ringscope.kernel._notices import describe_error
 from ringscope.kernel.digest import hashed
 from ringscope.system.files import cache_folders, holding_lock, is_writable
 
@@ -40,18 +41,23 @@ def not_built(calls: Sequence[KernelCall]) -> list[KernelCall]:
 
 
 def fill_cache(calls: Sequence[KernelCall]) -> None:
-    """Compile `calls` with numba now, unless numba's cache already has them."""
-    if calls:
-        from ringscope.kernel import progress
+    """Compile `calls` with numba now, unless numba's cache already has them.
 
-        with progress.shown(_kernels_in(calls)):
-            for kernel, signature in calls:
-                if kernel.jitted is not kernel.py_func:
-                    kernel.jitted.compile(f"({signature},)")
-        for marker in _cache_markers(calls):
-            with suppress(OSError):
-                marker.touch()
-                break
+    If numba fails, the remaining calls are left out, and `is_compiled` stays false.
+    """
+    if not calls or not has_numba():
+        return
+    from ringscope.kernel import jit, progress
+
+    with progress.shown(_kernels_in(calls)):
+        for kernel, signature in calls:
+            if not jit.try_compile(kernel, signature):
+                return
+    for marker in _cache_markers(calls):
+        with suppress(OSError):
+            marker.parent.mkdir(parents=True, exist_ok=True)
+            marker.touch()
+            break
 
 
 def is_compiled(calls: Sequence[KernelCall]) -> bool:
@@ -123,15 +129,17 @@ def _compile(calls: Sequence[KernelCall], file: Path) -> None:
     # Check this first. Otherwise the build would fail only after numba has done all its work.
     if not Path(sysconfig.get_path("include"), "Python.h").is_file():
         raise CannotBuildError("Python's C headers are not installed")
+    if not has_numba():  # This also imports `compiler`, without which no kernel can be compiled.
+        raise CannotBuildError("numba is missing, switched off or too new")
     exports = [(call.symbol, call.signature, call.kernel.py_func) for call in calls]
     try:
-        from ringscope.kernel import compiler, progress
+        from ringscope.kernel import _tricks, progress
 
         with progress.shown(_kernels_in(calls)):
-            compiler.write_extension(file, extension.PROCESSOR, exports)
+            _tricks.write_extension(file, extension.PROCESSOR, exports)
         extension.load(file)
     except Exception as error:  # After any error, the caller can fall back to numba's cache.
-        reason = str(error).strip().partition("\n")[0] or type(error).__name__
+        reason = describe_error(error)
         lacks_compiler = "without the compiler" in reason
         raise CannotBuildError("there is no C++ compiler" if lacks_compiler else reason) from None
 

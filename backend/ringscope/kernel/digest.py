@@ -1,8 +1,8 @@
 """Hash the code of a kernel (a compiled function), so that outdated machine code is not used.
 
 The hash covers the bytecode of the kernel and of the functions that it calls, the constants that
-they read, and the text of `compiler.py`. It ignores comments, line numbers and file paths. Of
-libraries such as numpy, it covers only the names that are used.
+they read, and the text of `compiler.py` and `_tricks.py`. It ignores comments, line numbers and
+file paths. Of libraries such as numpy, it covers only the names that are used.
 """
 
 from collections.abc import Callable, Iterator
@@ -48,7 +48,8 @@ def hashed(*parts: object) -> str:
 
 @cache
 def _recipe() -> str:
-    return hashed(Path(__file__).with_name("compiler.py").read_text("utf-8"))
+    folder = Path(__file__).parent
+    return hashed([(folder / name).read_text("utf-8") for name in ("compiler.py", "_tricks.py")])
 
 
 def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> object:

@@ -1,47 +1,73 @@
-"""Compile a function with numba at its first call, and cache the machine code on disk."""
+"""Compile a function with numba at its first call, and cache the machine code on disk.
+
+numba's cache checks only a function's own source file, so it would miss changes to constants and
+functions in other modules. We therefore put the kernel's digest into the path of the cached code.
+"""
 
 import os
 import sys
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterable
 from itertools import chain
 from pathlib import Path
 from shutil import rmtree
+from types import FunctionType
 from typing import Any
 
-from numba.core.caching import CompileResultCacheImpl, FunctionCache, UserProvidedCacheLocator
-from numba.core.sigutils import normalize_signature
+import numba
 
-from ringscope.kernel import compiler, progress
-from ringscope.kernel.digest import KernelDigest, digest_of, hashed, name_of
+from ringscope.kernel import Kernel, _notices, _tricks, compiler, progress
+from ringscope.kernel.digest import KernelDigest, hashed, name_of
 from ringscope.system.files import cache_folders, is_writable
+
+#: The names of the kernels that numba has failed to compile in this process.
+_failed: set[str] = set()
 
 
 def cached(function: Callable[..., Any], digest: KernelDigest) -> Any:
-    """Wrap `function` with numba's JIT compiler, using our disk cache and progress display."""
-    jitted = compiler.outer(function)
-    compile_silently = jitted.compile
-
-    def compile_(signature: object) -> object:
-        with progress.shown(digest.kernels):
-            # The cache would treat a signature string and the equivalent types as different keys.
-            return compile_silently(normalize_signature(signature)[0])
-
-    jitted.compile = compile_
+    """Wrap `function` with numba's JIT compiler, and with the best disk cache that works."""
     # Caching needs a real file, because numba imports the kernel's module by name.
-    if os.path.isfile(function.__code__.co_filename):
-        jitted._cache = _Cache(function)
-    return jitted
+    if not os.path.isfile(function.__code__.co_filename):
+        return compiler.outer(function)
+    jitted = _tricks.find_cached_in(_folder_of(function, digest), function, nogil=True)
+    if jitted is not None:
+        return jitted
+    try:
+        return compiler.outer(_named_after_digest(function, digest), is_cached=True)
+    except RuntimeError:  # numba has found no folder that it can write to.
+        return compiler.outer(function)
 
 
-def _folder_of(function: Callable[..., Any]) -> Path:
-    """Return the cache folder for this version of `function`, and delete those of older versions.
+def try_compile(kernel: Kernel, arguments: Iterable[object] | str) -> bool:
+    """Compile `kernel.jitted`, or load it from the cache, and return whether that has succeeded.
 
-    The folder's name includes a hash of everything that `function` uses. numba itself checks only
-    one source file, so it would miss changes to constants and functions in other modules.
+    The kernel is not run. The first failure in a process is reported to the user.
+
+    Args:
+        arguments: The arguments of a call, or their types in numba's notation, such as "i8, b1".
     """
+    try:
+        if isinstance(arguments, str):
+            types = compiler.parse_signature(arguments)
+        else:
+            types = tuple(map(numba.typeof, arguments))
+        with progress.shown(kernel.digest.kernels):
+            kernel.jitted.compile(types)
+    except Exception as error:  # We cannot know how a later numba will fail.
+        if not _failed:
+            _notices.say_once(
+                f"numba {numba.__version__} cannot compile {name_of(kernel)}, so it runs as plain "
+                "Python. The results are the same, but runs with many peers can take hundreds of "
+                f"times as long. ({_notices.describe_error(error)})"
+            )
+        _failed.add(name_of(kernel))
+        return False
+    return True
+
+
+def _folder_of(function: Callable[..., Any], digest: KernelDigest) -> Path:
+    """Return the cache folder for this version of `function`, and delete those of older ones."""
     name = f"{function.__name__.strip('<>')}-{hashed(name_of(function), sys.version)}"
-    folders = [home / f"{name}-{digest_of(function).text}" for home in cache_folders()]
+    folders = [home / f"{name}-{digest.text}" for home in cache_folders()]
     folder = next(chain(filter(is_writable, folders), filter(os.path.isdir, folders), folders))
     if is_writable(folder) and not folder.exists():
         for old in folder.parent.glob(f"{name}-*"):
@@ -49,40 +75,10 @@ def _folder_of(function: Callable[..., Any]) -> Path:
     return folder
 
 
-class _Folder(UserProvidedCacheLocator):
-    """Makes numba cache a kernel in a folder named after its digest, ignoring source timestamps."""
-
-    def __init__(self, function: Callable[..., Any], file: str) -> None:
-        self._py_file = file
-        self._lineno = 0
-        self._cache_path = str(_folder_of(function))
-
-    @classmethod
-    def from_function(cls, py_func: Callable[..., Any], py_file: str) -> "_Folder":
-        return cls(py_func, py_file)
-
-    def get_source_stamp(self) -> None:
-        return None
-
-
-class _Files(CompileResultCacheImpl):
-    _locator_classes = [_Folder]  # noqa: RUF012  numba's other folders may have stale code
-
-    def get_filename_base(self, fullname: str, abiflags: str) -> str:
-        # The folder already names the kernel, and Windows limits paths to 260 characters.
-        return "code"
-
-
-class _Cache(FunctionCache):
-    """numba's function cache, except that it ignores disk errors such as a full disk."""
-
-    _impl_class = _Files
-
-    def load_overload(self, *arguments: Any) -> Any:
-        with suppress(OSError):  # The folder may belong to another user.
-            return super().load_overload(*arguments)
-        return None
-
-    def save_overload(self, *arguments: Any) -> None:
-        with suppress(OSError):
-            super().save_overload(*arguments)
+def _named_after_digest(function: Any, digest: KernelDigest) -> FunctionType:
+    """Return a copy of `function` whose name has the digest. numba names its files after that."""
+    name = f"{function.__name__}_{digest.text}"
+    code = function.__code__.replace(co_name=name, co_qualname=name)
+    return FunctionType(
+        code, function.__globals__, name, function.__defaults__, function.__closure__
+    )

@@ -6,7 +6,7 @@ import logging
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
-from functools import cached_property, partial
+from functools import cache, cached_property, partial
 from html import escape
 from operator import index
 from os import PathLike
@@ -49,6 +49,7 @@ from ringscope.history.plots import PLOTS
 from ringscope.history.properties import PropertySummary, faults, summarize_properties
 from ringscope.history.run_history import History
 from ringscope.intake import NotedText
+from ringscope.kernel import COMPILED, uncompiled_notice
 from ringscope.notebook._loading import load_with_notes, with_lines
 from ringscope.notebook.errors import brief, briefly, check_types
 from ringscope.notebook.tables import table, table_of, with_summary
@@ -132,7 +133,15 @@ def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
         ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic.
         TypeError: If a keyword is not the name of a setting.
     """
+    _warn_once_if_numba_fails()
     return Run(load(scenario, timeline, **values))
+
+
+@cache
+def _warn_once_if_numba_fails() -> None:
+    """Log a warning if numba is installed and switched on, but cannot be used."""
+    if COMPILED and (notice := uncompiled_notice()):
+        logging.getLogger("ringscope").warning("%s", notice)
 
 
 def _describe_properties(properties: Sequence[PropertySummary], *, has_users_code: bool) -> str:
