@@ -170,6 +170,50 @@ def test_ambiguous_or_mistyped_lines_are_refused_with_the_cause(text: str, words
     assert words in str(caught.value)
 
 
+def respell_keeping_errors(lines: list[str]) -> tuple[list[str], list[int | None]]:
+    """Return the rewritten `lines`, and the numbers of those with an error."""
+    complaints = ErrorCollector("my.conf", keep=True)
+    plain = spelling.respell("\n".join(lines), complaints)
+    return plain.split("\n"), [error.line for error in complaints.errors]
+
+
+@pytest.mark.parametrize(
+    ("lines", "plain", "errors"),
+    [
+        (["/* a", "", "seed=7", "*/", "seed=8"], ["# /* a", "", "# seed=7", "# */", "SEED: 8"], []),
+        (["/* a */", "seed=7", "/* b */"], ["# /* a */", "SEED: 7", "# /* b */"], []),
+        (["/* never closed", "seed=7"], ["# /* never closed", "SEED: 7"], []),
+        (["# /*", "seed=7", "/* a */"], ["# /*", "SEED: 7", "# /* a */"], []),
+        (["/*", "*/ seed=7"], ["# /*", "# */ seed=7"], [2]),
+        (["SEED =", "/* a", "*/", "7"], ["SEED: ", "# /* a", "# */", "7"], []),
+        (["SEED =", "-"], ["SEED: ", "-"], []),
+        (["SEED", ":", "-", "-"], ["SEED", ":", "-", "# -"], []),
+    ],
+)
+def test_block_comments_and_settings_may_span_lines(lines, plain, errors) -> None:
+    assert respell_keeping_errors(lines) == (plain, errors)
+
+
+@pytest.mark.parametrize(
+    ("line", "is_action"),
+    [
+        ("crash peer 3", True),
+        ("crash the peer 3", False),
+        ("CRASH the peer 3", True),
+        ("fail peer 3", True),
+        ("fail the peer 3", False),
+        ("fail 3 and see what the others do next", True),
+        ("fail 3 and see what the others will do next", False),
+        ("FAIL 3 and see what the others will do next", True),
+        ("heal", True),
+        ("fail", False),
+    ],
+)
+def test_length_capitals_and_numbers_tell_an_action_from_prose(line: str, is_action: bool) -> None:
+    [_, plain], _ = respell_keeping_errors(["MAX_NNB: 10", f"120 {line}"])
+    assert plain.startswith("AT 120 ") == is_action
+
+
 def test_all_errors_are_reported_together_without_follow_up_errors() -> None:
     with pytest.raises(ScenarioError) as caught:
         run_of("MAX_NBB: 10\nTICKS: many\nAT 900 FAIL 3\nAT 5 GET k\nHEAL")
