@@ -159,4 +159,4 @@ def test_loading_a_node_waits_for_its_file_and_links_its_folder(notebook, tmp_pa
     assert (notebook.services.runtime.sleep.call_count, files.refresh.call_count) == (1, 1)
     assert notebook.post("/notebook/nodes/mp2") == {"error": None}
     assert notebook.post("/notebook/nodes/absent") == {"error": None}
-    files._link_folder.assert_called_once_with("mp2@1", Path("solution"))
+    files.link_folder.assert_called_once_with("mp2@1", Path("solution"))

@@ -62,6 +62,37 @@ def test_load_error_includes_the_faulty_line_of_the_served_file(tmp_path, source
     assert file.line == line
 
 
+def test_load_error_is_logged_once_unless_the_serve_command_prints_it(tmp_path, caplog):
+    named = tmp_path / "named.py"
+    found = tmp_path / "found.py"
+    for path in named, found:
+        path.write_text(NODE.format(1) + "1 / 0\n")
+    with closing(ServedFiles(FileOffer([named], [tmp_path]), tmp_path / "kept")) as files:
+        logged = [files.all().files[1].error]
+        assert caplog.messages == logged
+        named.write_text(NODE.format(22) + "1 / 0\n")
+        files.refresh()
+        assert caplog.messages == logged
+        named.write_text(NODE.format("= 1"))
+        files.refresh()
+        assert caplog.messages == [*logged, files.named()[0].error]
+
+
+def test_scenario_depends_on_the_file_of_its_node_even_if_that_never_loaded(tmp_path):
+    paths = [tmp_path / name for name in ("first.py", "other.py", "plain.conf", "chosen.conf")]
+    first, other, plain, chosen = paths
+    first.write_text(NODE.format(1))
+    plain.write_text("MAX_NNB: 2\n")
+    chosen.write_text("MAX_NNB: 2\nNODE: other\n")
+    with closing(ServedFiles(FileOffer(paths), tmp_path / "kept")) as files:
+        assert files.list_files_of_scenario("plain", None) == [first, plain]
+        assert files.list_files_of_run(files.scenarios[plain]) == [first, plain]
+        assert files.list_files_of_scenario("chosen", None) == [other, chosen]
+        assert files.list_files_of_scenario("chosen", "first") == [chosen]
+        assert files.list_files_of_node("plain") == []
+        assert files.find_failed(paths).file == "other.py"
+
+
 LOAD = """
 import os, pathlib, sys
 from ringscope.nodes.loading.files import load_node

@@ -87,7 +87,7 @@ class Cells:
         # The kernel writes next to the nodes, and `files.folder` is inside that folder.
         link = files.folder.parent / f"{node}.folder"
         if node and link.is_file():
-            files._link_folder(node, Path(os.fsdecode(link.read_bytes())))
+            files.link_folder(node, Path(os.fsdecode(link.read_bytes())))
 
     def _create(self, cell: str) -> Answer:
         self._cells[cell] = _Cell(**request.get_json())

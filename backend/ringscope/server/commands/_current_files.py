@@ -24,7 +24,7 @@ _POLL_SECONDS = 0.05
 def check_served_node(server: Services, node: str) -> None:
     """Raise `ProblemError` if `node` has no digest, and names a served file that does not load."""
     server.files.refresh(may_build=server.caller.trusted)
-    _check_files(server, server.files._list_files_of_node(node))
+    _check_files(server, server.files.list_files_of_node(node))
     _check_example(server, node)
 
 
@@ -35,7 +35,7 @@ def check_served_scenario(server: Services, name: str, node: str | None) -> None
     """
     server.files.refresh(may_build=False)
     if server.storage.scenario(normalize("NFC", name)) is None:
-        _check_files(server, server.files._list_files_of_scenario(name, node))
+        _check_files(server, server.files.list_files_of_scenario(name, node))
         if not node:
             _check_example(server, name)
 
@@ -43,7 +43,7 @@ def check_served_scenario(server: Services, name: str, node: str | None) -> None
 def check_files_of_run(server: Services, scenario: Scenario) -> None:
     """Raise `ProblemError` if a served file that `scenario` came from no longer loads."""
     server.files.refresh(may_build=server.caller.trusted)
-    _check_files(server, server.files._list_files_of_run(scenario))
+    _check_files(server, server.files.list_files_of_run(scenario))
 
 
 def resolve_scenario_name(server: Services, requested: str) -> str:
@@ -53,7 +53,7 @@ def resolve_scenario_name(server: Services, requested: str) -> str:
     shell, the file's name means the user's file, and the plain name gets a note.
     """
     name = requested.removesuffix(".conf")
-    file = server.files._find_renamed(name)
+    file = server.files.find_renamed(name)
     if file is None or server.storage.scenario(normalize("NFC", name)) is not None:
         return name
     if requested == file.file:
@@ -75,7 +75,7 @@ def check_node_of_text(server: Services, text: str, name: str) -> None:
 
 def _check_example(server: Services, name: str) -> None:
     """Raise `ProblemError` if the example `name` would run in place of the user's file."""
-    if path := server.files._find_lookalike(name):
+    if path := server.files.find_lookalike(name):
         raise invalid(
             f"nothing was run, because {path.name} in the served folder defines no node. It needs "
             "`from ringscope import Node` and a subclass of Node. To run Ringscope's example of "
@@ -86,14 +86,14 @@ def _check_example(server: Services, name: str) -> None:
 
 def _check_files(server: Services, paths: Sequence[Path]) -> None:
     """Wait until the latest content of `paths` has been loaded, and raise its error if any."""
-    while server.files._is_reloading(paths):
+    while server.files.is_loading_any(paths):
         if not server.caller.is_connected():
             raise conflict("the client has disconnected", "disconnected")
         # Without the token, a request leaves the compiling to the server's file watcher.
         server.files.refresh(may_build=server.caller.trusted)
-        if server.files._is_reloading(paths):
+        if server.files.is_loading_any(paths):
             server.runtime.sleep(_POLL_SECONDS)
-    file = server.files._find_failed(paths)
+    file = server.files.find_failed(paths)
     if file is None:
         return
     message = f"nothing was run, because {file.file} cannot be loaded. {sentence(str(file.error))}"
