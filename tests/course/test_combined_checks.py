@@ -5,6 +5,7 @@ from xml.etree import ElementTree
 import pytest
 from msgspec.structs import replace
 
+from ringscope.course._result import Result
 from ringscope.course.expected_failures import with_expected_failures
 from ringscope.course.junit import Suite, grading_as_junit, junit
 from ringscope.course.report import (
@@ -27,6 +28,7 @@ from ringscope.course.verdict import (
 )
 from ringscope.events import OperationStarted
 from ringscope.exports.debug_log import LogLine
+from ringscope.tolerance.report import ToleranceReport
 
 
 def check(name, passed=True, points=0, maximum=0):
@@ -72,6 +74,51 @@ def test_the_first_of_the_worst_checks_decides(graded, verdict, deciding):
 def test_the_worst_seed_has_the_worst_verdict_and_then_the_fewest_points():
     reports = [report(OPEN), report(mp1=1, mp2=9), report(mp1=4, mp2=4), report(mp1=9, mp2=1)]
     assert worst_of(reports) is reports[2]
+
+
+def tolerance(*results):
+    """Return a `Report.tolerance` that has one scenario for each of `results`."""
+    return {f"scenario-{n}": ToleranceReport(result, "", "") for n, result in enumerate(results)}
+
+
+#: For each part of the rule: a seed, and a worse one that the later parts would not choose.
+BETTER_AND_WORSE = {
+    "failed before undecided": (report(OPEN), report(FAILED, mp1=10)),
+    "failed before passed": (report(PASSED), report(FAILED, mp1=10)),
+    "undecided before passed": (report(PASSED), report(OPEN, mp1=10)),
+    "verdict before bug": (report(OPEN, tolerance=tolerance("broken")), report(FAILED)),
+    "only checks that apply": (report(PASSED, replace(FAILED, applies=False)), report(OPEN)),
+    "bug before points": (report(mp1=1), report(mp1=9, tolerance=tolerance("broken"))),
+    "bug in any scenario": (
+        report(mp1=1),
+        report(mp1=9, tolerance=tolerance("survived", "broken", "survived")),
+    ),
+    "other harm is no bug": (
+        report(mp1=9, tolerance=tolerance("survived", "beyond_limits", "unchecked")),
+        report(mp1=1),
+    ),
+    "points among bugs": (
+        report(mp1=9, tolerance=tolerance("broken", "broken")),
+        report(mp1=1, tolerance=tolerance("broken")),
+    ),
+    "sum with fewer points in MP1": (report(mp1=9, mp2=1), report(mp1=2, mp2=5)),
+    "sum with fewer points in MP2": (report(mp1=1, mp2=9), report(mp1=5, mp2=2)),
+    "sum and not the higher part": (report(mp1=5, mp2=5), report(mp1=1, mp2=8)),
+}
+
+
+@pytest.mark.parametrize("rule", BETTER_AND_WORSE)
+def test_the_result_is_that_of_the_worst_seed_by_verdict_then_bug_then_points(rule):
+    better, worse = BETTER_AND_WORSE[rule]
+    for reports in [better, worse], [worse, better]:
+        result = Result.of(reports)
+        assert result.report is worst_of(reports) is worse
+        assert result.outcome == verdict_of(reports)
+
+
+def test_the_result_is_that_of_the_first_of_equally_bad_seeds():
+    reports = [report(seed=seed, mp1=4) for seed in (2, 1, 3)]
+    assert Result.of(reports).report.seed == 2
 
 
 def test_an_invariant_is_unexercised_only_if_no_run_with_properties_exercised_it():

@@ -1,5 +1,6 @@
 """The audit finds damage that no client reads, wherever a store keeps its keys."""
 
+from typing import get_args
 from xml.etree import ElementTree
 
 import pytest
@@ -13,6 +14,7 @@ from ringscope.history.properties import judge_events, judge_run
 from ringscope.runs.engine import RunEngine
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
+from ringscope.tolerance._key_states import KeyState
 from ringscope.tolerance.blame import sort_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import excuses_of
@@ -84,6 +86,43 @@ class Sluggish(Mirror):
 def test_keys_that_no_client_reads_are_counted(node, timeline, result, keys):
     report = report_on(TWO_KEYS + timeline, node=node)
     assert (report.result, report.keys) == (result, keys)
+
+
+class ByKeyName(Mirror):
+    """Leaves each key in the state that is its name."""
+
+    def update(self, client, key, value):
+        self.reply(client)  # The old value stays.
+
+    def delete(self, client, key):
+        self.reply(client)  # The key stays.
+
+    def read(self, client, key):
+        if key == "lost":
+            self.refuse(client)
+        elif key != "unanswered":
+            super().read(client, key)
+
+
+#: For each state of a key: a node and the writes that lead to it, and the harm that it is.
+KEY_STATES = {
+    "intact": (ByKeyName, ["CREATE intact old"], []),
+    "lost": (ByKeyName, ["CREATE lost old"], ["data"]),
+    "wrong": (ByKeyName, ["CREATE wrong old", "UPDATE wrong new"], ["data"]),
+    "returned": (ByKeyName, ["CREATE returned old", "DELETE returned"], ["data"]),
+    "unanswered": (ByKeyName, ["CREATE unanswered old"], ["unreadable"]),
+    "unchecked": (Tally, ["UPDATE unchecked new"], []),
+}
+
+
+@pytest.mark.parametrize("state", get_args(KeyState))
+def test_every_state_of_a_key_is_harm_except_intact_and_unchecked(state):
+    node, writes, harms = KEY_STATES[state]
+    timeline = [f"AT {10 + 5 * index} {write} VIA 1" for index, write in enumerate(writes)]
+    report = report_on("MAX_NNB: 3\nTICKS: 120\nAT 20 FAIL 3\n", "\n".join(timeline), node=node)
+    assert report.keys == KeyCounts(**{state: 1})
+    assert [harm.kind for harm in report.ending.harms] == harms
+    assert report.key == (state if harms else None)
 
 
 @pytest.mark.parametrize(
