@@ -1,5 +1,6 @@
 """The rules that membership protocols have in common, and those of each, one by one."""
 
+from dataclasses import replace
 from itertools import permutations
 from typing import Any
 
@@ -213,11 +214,11 @@ def test_all_to_all_takes_heartbeats_of_third_peers_only_from_a_join_reply(
     assert (me.heartbeat.tolist(), me.last_seen.tolist()) == (heartbeats, seen)
 
 
-def test_all_to_all_contacts_removed_peers_and_requests_a_list_only_every_ten_ticks() -> None:
+def test_old_all_to_all_contacts_removed_peers_and_requests_a_list_only_every_ten_ticks() -> None:
     me, requests = a_peer(1, last_seen=row(0, 5, m.REMOVED, m.ABSENT, 5)), set()
     for now in range(1, 200):
         me.own[m.LAST_TURN], outbox = now - 1, box()
-        all_to_all.send_heartbeats(me, now, CONFIG, outbox)
+        legacy.send_heartbeats_and_reconnect(me, now, CONFIG, outbox)
         sent = content(outbox)
         assert [target for *_, target in sent] == ([0, 2, 4] if now % 10 == 9 else [0, 4])
         if asked := [target for kind, _, target in sent if kind == m.JOIN_REQUEST]:
@@ -225,14 +226,41 @@ def test_all_to_all_contacts_removed_peers_and_requests_a_list_only_every_ten_ti
     assert requests == {(9, 0), (9, 4)}
 
 
-@pytest.mark.parametrize(
-    ("state", "sent"), [(m.JOINING, [(m.JOIN_REQUEST, 1, 0)]), (m.LEAVING, [(m.GOODBYE, 1, 0)])]
-)
+@pytest.mark.parametrize(("state", "sent"), [(m.JOINING, []), (m.LEAVING, [(m.GOODBYE, 1, 0)])])
 def test_all_to_all_sends_no_heartbeat_while_joining_or_leaving(state, sent) -> None:
     me, outbox = a_peer(1, state, last_seen=row(0, 0, m.REMOVED)), box()
     me.own[m.LAST_TURN] = -1
     all_to_all.turn(me, 0, CONFIG, m.Inbox([], [], []), outbox)
     assert content(outbox) == sent
+
+
+@pytest.mark.parametrize(
+    ("state", "sent"), [(m.JOINING, [(m.JOIN_REQUEST, 1, 0)]), (m.MEMBER, []), (m.LEAVING, [])]
+)
+def test_under_old_rules_an_initial_peer_asks_the_introducer_only_while_joining(state, sent):
+    me, outbox = a_peer(1, state, last_seen=row(0, 0, m.REMOVED)), box()
+    me.own[m.LAST_TURN] = -1
+    legacy.seek_group_by_old_rules(me, 0, outbox)
+    assert content(outbox) == sent
+
+
+@pytest.mark.parametrize(
+    ("module", "name", "heartbeats"),
+    [(gossip, "turn", [6, 6, 5]), (legacy, "_gossip_turn", [6, 6, 8])],
+)
+def test_only_old_gossip_takes_heartbeats_of_third_peers_from_a_join_request(
+    module, name, heartbeats
+) -> None:
+    me = a_peer(heartbeat=row(5, 5, 5), last_seen=row(9, 9, 9))
+    request = m.encode(m.JOIN_REQUEST, 0, 0)
+    inbox = m.Inbox(np.array([request]), np.array([row(0, 6, 8)]), np.array([1]))
+    getattr(module, name)(me, 12, CONFIG, inbox, box())
+    assert me.heartbeat.tolist() == heartbeats
+
+
+def test_a_users_protocol_keeps_its_own_turn_under_old_rules() -> None:
+    protocol = replace(gossip.PROTOCOL, turn=lambda *arguments: None)
+    assert legacy.get_old_turn(protocol) is protocol.turn
 
 
 def test_a_late_peer_asks_the_introducer_and_then_four_times_as_many_peers_each_time() -> None:

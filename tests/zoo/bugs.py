@@ -586,7 +586,7 @@ BUGS: dict[str, Bug] = {
         "After all peers were down, each waits for a member to admit it.",
         "completeness",
         lists.handle_membership,
-        "and me.own[SEEKS]:",
+        "and may_found_group:",
         "and False:",
         faults="blackout",
     ),

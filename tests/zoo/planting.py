@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 import pytest
 
 from ringscope.emulnet import layer_queue
+from ringscope.protocol.membership.legacy import get_old_turn
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.store import stabilisation
 from ringscope.simulation import member_lists
@@ -54,7 +55,11 @@ def planted(*changes: Change) -> Iterator[None]:
             patch.setattr(
                 member_lists,
                 "_ticks",
-                lambda name: plain(member_lists.run_ticks, PROTOCOLS[name].turn),
+                lambda name: plain(
+                    member_lists.run_ticks,
+                    turn=PROTOCOLS[name].turn,
+                    _old_turn=get_old_turn(PROTOCOLS[name]),
+                ),
             )
             patch.setattr(member_lists, "LANES", 1)
             for name in ("drop_messages", "delay_messages", "clogged_mask"):
@@ -77,13 +82,11 @@ def is_kernel(function: Function) -> bool:
 
 
 def uncompiled(
-    function: Function, turn: Function | None = None, *, codes: dict[FunctionType, CodeType]
+    function: Function, *, codes: dict[FunctionType, CodeType], **turns: Function
 ) -> FunctionType:
     """Return a function that calls no compiled ones, with these ``codes`` in place of their own."""
     plain = bare(function)
-    names = dict(plain.__globals__)
-    if turn is not None:
-        names["turn"] = turn
+    names = plain.__globals__ | turns
     code = codes.get(plain, plain.__code__)
     for name in code.co_names:
         if is_kernel(names.get(name)):

@@ -37,7 +37,12 @@ from ringscope.kernel import borrowed, kernel, kernel_with
 from ringscope.protocol.membership import lists
 from ringscope.protocol.membership.gossip import has_at_most
 from ringscope.protocol.membership.joining import seek_group
-from ringscope.protocol.membership.legacy import seek_group_once
+from ringscope.protocol.membership.legacy import (
+    choose_old_search,
+    get_old_turn,
+    has_old_rules,
+    seek_group_by_old_rules,
+)
 from ringscope.protocol.membership.lists import (
     ABSENT,
     DOWN,
@@ -50,8 +55,6 @@ from ringscope.protocol.membership.lists import (
     SEEKS_AS_INITIAL,
     SEEKS_AS_NEW,
     SEEKS_AS_RETURNING,
-    SEEKS_NEVER,
-    SEEKS_ONCE,
     SINCE,
     STATE,
     SUSPECT,
@@ -107,6 +110,16 @@ def turn(
     """A placeholder for one peer's membership turn, which `run_ticks` calls.
 
     When `run_ticks` is compiled for a protocol, that protocol's function is used instead.
+    """
+
+
+@kernel
+def _old_turn(
+    me: LocalView, now: int, rules: lists.MembershipConfig, inbox: Inbox, outbox: Codes
+) -> None:
+    """A placeholder like `turn`, for the protocol's turn under rules 11 and earlier.
+
+    It is a kernel, so that `run_ticks` also compiles if only `turn` is replaced.
     """
 
 
@@ -176,11 +189,12 @@ def run_ticks(
             me = LocalView(
                 number, size, status, rows[HEARTBEAT, number], rows[LAST_SEEN, number], report
             )
-            turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
-            if status[SEEKS] > SEEKS_ONCE:
+            if not has_old_rules(me):
+                turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
                 seek_group(me, now, config, borrowed(outbox))
-            elif status[SEEKS] == SEEKS_ONCE:
-                seek_group_once(me, now, borrowed(outbox))
+            else:  # Legacy hook: rules 11 and earlier take their turns in `membership.legacy`.
+                _old_turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
+                seek_group_by_old_rules(me, now, borrowed(outbox))
             starting = status[LAST_TURN] < status[SINCE]
             if starting or reports_differ(report, before):
                 diff_reports(number, starting, report, before, facts)
@@ -431,7 +445,7 @@ class MemberLists:
 
     def state_for_hash(self) -> object:
         """Return the state to include in `state_hash`."""
-        seek = self._peers[:, SEEKS].any()  # Hashes under rules 6 do not include this column.
+        seek = self._peers[:, SEEKS].any()  # Legacy hook: hashes under rules 6 lack this column.
         peers = self._peers if seek else np.delete(self._peers, SEEKS, axis=1)
         return self._rows, peers, self._late.written, self._late.rows
 
@@ -456,8 +470,8 @@ class MemberLists:
 
     def _choose_search(self, peer: int, *, is_late: bool) -> int:
         """Return the value of `SEEKS` for `peer`. Call this before its member list is reset."""
-        if not self._has_one_search:
-            return SEEKS_ONCE if is_late else SEEKS_NEVER
+        if not self._has_one_search:  # Legacy hook: this makes `has_old_rules` true for the peer.
+            return choose_old_search(is_late=is_late)
         if not is_late:
             return SEEKS_AS_INITIAL
         return SEEKS_AS_NEW if self.last_seen[peer, peer] == ABSENT else SEEKS_AS_RETURNING
@@ -608,8 +622,10 @@ _NOT_PICKLED = {
 
 
 @lru_cache(maxsize=64)
-def _ticks(protocol: str) -> Callable[..., tuple[int, Codes, Codes]]:
-    return kernel_with(run_ticks, turn=PROTOCOLS[protocol].turn)
+def _ticks(name: str) -> Callable[..., tuple[int, Codes, Codes]]:
+    """Return `run_ticks` with the turns of the membership protocol `name` filled in."""
+    protocol = PROTOCOLS[name]
+    return kernel_with(run_ticks, turn=protocol.turn, _old_turn=get_old_turn(protocol))
 
 
 @lru_cache(maxsize=4096)

@@ -18,10 +18,10 @@ from typing import Any
 
 import numpy as np
 
-from ringscope.kernel import borrowed, kernel_with
+from ringscope.kernel import borrowed
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.randomness import WORD
-from ringscope.simulation.member_lists import run_ticks
+from ringscope.simulation import member_lists
 
 #: Operators that mean the same in both languages.
 _SIGNS = {
@@ -61,8 +61,8 @@ def all_kernels() -> Iterator[Any]:
             for definition in source.split("\n@kernel\ndef ")[1:]:
                 module = import_module(".".join(("ringscope", *parts)))
                 yield getattr(module, definition.partition("(")[0])
-    for protocol in PROTOCOLS.values():
-        yield kernel_with(run_ticks, turn=protocol.turn)
+    for name in PROTOCOLS:
+        yield member_lists._ticks(name)
 
 
 def translate(kernels: Iterable[Any]) -> str:

@@ -1,8 +1,11 @@
 """Membership protocols (the course's MP1Node), which keep each peer's list of live members.
 
 Begin with `gossip`, the default protocol. `all_to_all` is a simpler alternative. `lists` has the
-data structures and the rules that both share, and `joining` lets peers find each other. `legacy`
-keeps the earlier forms of `joining` for stored runs, and `registry` maps names to protocols.
+data structures and the rules that both share, and `joining` lets peers find each other. `registry`
+maps names to protocols.
+
+These modules state today's rules. Stored runs of rules 11 and earlier use the turns in `legacy`
+instead. The seam is one branch on `legacy.has_old_rules`, in `simulation.member_lists.run_ticks`.
 
 The protocols are compiled functions over rows of matrices, because plain objects were 34 to 66
 times slower.

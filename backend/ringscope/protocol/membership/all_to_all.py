@@ -10,7 +10,6 @@ join requests. So in `joining`, each member has to contact all missing peers its
 from ringscope.emulnet.codes import Codes
 from ringscope.kernel import kernel
 from ringscope.protocol.membership.joining import join_or_leave
-from ringscope.protocol.membership.legacy import has_old_rules, send_heartbeats_and_reconnect
 from ringscope.protocol.membership.lists import (
     JOIN_REPLY,
     MEMBER,
@@ -54,9 +53,6 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
 @kernel
 def send_heartbeats(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
     """Send this peer's heartbeat to all members."""
-    if has_old_rules(me):
-        send_heartbeats_and_reconnect(me, now, rules, outbox)
-        return
     for member in range(me.size):
         if member != me.number and me.last_seen[member] >= 0:
             send(outbox, REGULAR, me.number, member)

@@ -13,7 +13,6 @@ from math import ceil, log, log2
 from ringscope.emulnet.codes import PEER_MASK, Codes
 from ringscope.kernel import kernel
 from ringscope.protocol.membership.joining import join_or_leave
-from ringscope.protocol.membership.legacy import gossip_to_removed, has_old_rules
 from ringscope.protocol.membership.lists import (
     JOIN_REQUEST,
     MEMBER,
@@ -44,10 +43,10 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
         report = inbox.reports[index]
         if not handle_membership(me, kind, source, report, outbox):
             continue
-        if kind != JOIN_REQUEST or has_old_rules(me):
-            merge(me.heartbeat, me.last_seen, report, now)
-        else:
+        if kind == JOIN_REQUEST:
             merge_sender(me, source, report, now)
+        else:
+            merge(me.heartbeat, me.last_seen, report, now)
     advance_heartbeat(me, now, rules)
     if me.own[STATE] == MEMBER:
         gossip(me, now, rules, outbox)
@@ -64,8 +63,6 @@ def gossip(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> N
                 send(outbox, REGULAR, me.number, member)
     else:
         send_to_random(me, now, rules, outbox)
-    if has_old_rules(me):
-        gossip_to_removed(me, now, rules, outbox)
 
 
 @kernel

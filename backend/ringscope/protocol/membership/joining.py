@@ -20,7 +20,6 @@ that one lost request causes few messages.
 
 from ringscope.emulnet.codes import Codes
 from ringscope.kernel import kernel
-from ringscope.protocol.membership.legacy import send_join_request
 from ringscope.protocol.membership.lists import (
     GOODBYE,
     JOIN_REQUEST,
@@ -34,7 +33,6 @@ from ringscope.protocol.membership.lists import (
     SEEKS,
     SEEKS_AS_INITIAL,
     SEEKS_AS_RETURNING,
-    SEEKS_NEVER,
     SINCE,
     STATE,
     SUSPECT,
@@ -159,12 +157,9 @@ def _contact(
 def join_or_leave(me: LocalView, now: int, outbox: Codes) -> None:
     """Take the turn of a peer that is not a member: send the goodbye if the peer is leaving.
 
-    A joining peer has nothing to do here, except under the rules before `seek_group`.
+    A joining peer has nothing to do here, because `seek_group` sends its requests after the turn.
     """
-    if me.own[STATE] == JOINING:
-        if me.own[SEEKS] == SEEKS_NEVER:
-            send_join_request(me, now, outbox)
-    elif me.last_seen[me.number] >= 0:
+    if me.own[STATE] != JOINING and me.last_seen[me.number] >= 0:
         send_goodbye(me, outbox)
 
 

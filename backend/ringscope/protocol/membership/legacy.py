@@ -1,18 +1,28 @@
-"""How peers look for each other under rules 11 and earlier. `joining` replaces all of this.
+"""The membership protocols of rules 11 and earlier, which stored runs need.
 
-Do not change its behaviour, because stored runs must stay reproducible. There are three searches:
+Do not change their behaviour, because those runs must stay reproducible. If a peer `has_old_rules`,
+the simulation calls the turn from `get_old_turn` and then `seek_group_by_old_rules`. These replace
+the protocol's `turn` and `joining.seek_group`, and differ as follows:
 
-- A peer that starts for the first time asks one peer at a time (`send_join_request`).
+- A peer that starts for the first time asks one peer at a time (`send_join_request`). While it is
+  joining, it ignores the join requests of others.
 - From rules 7 on, a peer that restarts or joins late asks more and more peers (`seek_group_once`).
 - A member contacts the members that it has removed (for example, `gossip_to_removed`).
+- With gossip, a join request carries the whole member list of its sender.
 """
+
+from collections.abc import Callable
 
 from ringscope.emulnet.codes import PEER_BITS, Codes
 from ringscope.kernel import kernel
+from ringscope.protocol.membership import all_to_all, gossip
+from ringscope.protocol.membership.joining import join_or_leave
 from ringscope.protocol.membership.lists import (
     ABSENT,
+    JOIN_REPLY,
     JOIN_REQUEST,
     JOIN_RETRY_TICKS,
+    JOINING,
     LAST_TURN,
     LEAVING,
     MEMBER,
@@ -24,20 +34,98 @@ from ringscope.protocol.membership.lists import (
     SEEKS_ONCE,
     SINCE,
     STATE,
+    Inbox,
     LocalView,
     MembershipConfig,
+    MembershipProtocol,
     Row,
+    advance_heartbeat,
+    handle_membership,
     has_cell,
     is_due,
+    merge,
+    merge_sender,
     send,
+    unpack_message,
 )
 from ringscope.randomness import draw_below
+
+# --- the seam ------------------------------------------------------------------------------------
+
+
+def choose_old_search(*, is_late: bool) -> int:
+    """Return the value of `own[SEEKS]` that makes a starting peer follow the old rules."""
+    return SEEKS_ONCE if is_late else SEEKS_NEVER
 
 
 @kernel
 def has_old_rules(me: LocalView) -> bool:
-    """Return whether this peer uses the searches of this module."""
+    """Return whether this peer follows the rules of this module."""
     return bool(me.own[SEEKS] <= SEEKS_ONCE)
+
+
+def get_old_turn(protocol: MembershipProtocol) -> Callable[..., None]:
+    """Return the turn of `protocol` under the old rules. A user's protocol has only one turn."""
+    if protocol.turn is gossip.turn:
+        return _gossip_turn
+    if protocol.turn is all_to_all.turn:
+        return _all_to_all_turn
+    return protocol.turn
+
+
+@kernel
+def seek_group_by_old_rules(me: LocalView, now: int, outbox: Codes) -> None:
+    """Send the join requests that are due after this peer's turn."""
+    if me.own[SEEKS] == SEEKS_ONCE:
+        seek_group_once(me, now, outbox)
+    elif me.own[STATE] == JOINING:
+        send_join_request(me, now, outbox)
+
+
+# --- turns ---------------------------------------------------------------------------------------
+
+
+@kernel
+def _gossip_turn(
+    me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes
+) -> None:
+    """Like `gossip.turn`, but merge the list in a join request, and gossip to removed peers."""
+    for message in inbox.messages:
+        kind, index = unpack_message(message)
+        report = inbox.reports[index]
+        if handle_membership(me, kind, inbox.senders[index], report, outbox):
+            merge(me.heartbeat, me.last_seen, report, now)
+    advance_heartbeat(me, now, rules)
+    if me.own[STATE] == MEMBER:
+        gossip.gossip(me, now, rules, outbox)
+        gossip_to_removed(me, now, rules, outbox)
+    else:
+        join_or_leave(me, now, outbox)
+
+
+@kernel
+def _all_to_all_turn(
+    me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes
+) -> None:
+    """Like `all_to_all.turn`, but send the heartbeats with `send_heartbeats_and_reconnect`."""
+    for message in inbox.messages:
+        kind, index = unpack_message(message)
+        source = inbox.senders[index]
+        report = inbox.reports[index]
+        if not handle_membership(me, kind, source, report, outbox):
+            continue
+        if kind == JOIN_REPLY:
+            merge(me.heartbeat, me.last_seen, report, now)
+        else:
+            merge_sender(me, source, report, now)
+    advance_heartbeat(me, now, rules)
+    if me.own[STATE] == MEMBER:
+        send_heartbeats_and_reconnect(me, now, rules, outbox)
+    else:
+        join_or_leave(me, now, outbox)
+
+
+# --- searches ------------------------------------------------------------------------------------
 
 
 @kernel
