@@ -100,7 +100,7 @@ BUGS: dict[str, Bug] = {
     "shrinking-quorum": bug(
         "The quorum shrinks with the member list.",
         "consistency",
-        KeyValueNode._limit,
+        KeyValueNode._cap_quorum,
         "self._roster.limit(quorum)",
         "min(quorum, len(ring.members))",
         faults="cut,flap",

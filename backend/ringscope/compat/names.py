@@ -510,6 +510,9 @@ ALIASES = {
         "send_goodbye": "protocol.membership.joining:send_goodbye",
         "send_join_request": "protocol.membership.legacy:send_join_request",
     },
+    "ringscope.protocol.store.hand_over": {
+        "HandOver.inherit_group": "compat.wrappers._hand_over:inherit_group"
+    },
     "ringscope.protocol.store.messages": {"Logbook": "GroupView"},
     "ringscope.protocol.store.recovery": {"Recovery": "OutageRecovery"},
     "ringscope.protocol.store.roster": {"Roster": "PeerRoster"},

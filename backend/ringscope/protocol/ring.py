@@ -202,6 +202,7 @@ class Ring:
                 arcs.append((positions[-1] + 1, FULL_CIRCLE, sets[0]))
         return self._arcs_of[peer]
 
+    # Legacy hook: of the stores, only that of rules 6 calls this.
     def owned_ranges(self, peer: int) -> tuple[int, ...]:
         """Return how far the keys of `peer` extend counterclockwise from each of its positions.
 

@@ -9,8 +9,10 @@ of the `messages` to one of its parts:
 - `stabilisation` and `settling` repair copies in the background.
 - `decommission` passes on the copies of a peer that leaves.
 
-`legacy` keeps earlier versions of the protocol for stored runs, and `versions` lists them all.
 `buggy_stores` has deliberately broken variants for teaching.
+
+These modules state today's rules. Stored runs of earlier rules use the subclasses in `legacy`
+instead. The seam is `versions`, which maps each rules number to a node class.
 
 Each entry below gives our term, its source in the literature, and how Ringscope differs:
 

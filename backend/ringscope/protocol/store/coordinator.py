@@ -115,6 +115,7 @@ class PendingOperation(msgspec.Struct, gc=False):
         holders = 0
         replies = self.replies
         for peer, copy in self.held.items():
+            # Legacy hook: only under rules 6 can `peer` be missing from `replies`.
             holders += copy == newest and not (peer in replies and replies[peer].is_contested)
         return holders >= self.quorum
 
@@ -251,6 +252,7 @@ class Coordinator:
         return None
 
     def _is_preemption(self, reply: Reply, asked: Version) -> bool:
+        # Legacy hook: rules 10 and earlier have no such flag, and compare with `asked`.
         return reply.is_preempted
 
     def _declines_query(self, reply: Reply, asked: Version) -> bool:

@@ -47,6 +47,7 @@ class Decommission:
         )  # fmt: skip
         return {name: getattr(self, name) for name in names}
 
+    # Legacy hook: only rules 8 and earlier use the result.
     @property
     def heirs(self) -> int:
         """The number of acknowledgements that each of this peer's copies has at least received.

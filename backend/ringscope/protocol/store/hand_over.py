@@ -50,7 +50,6 @@ from ringscope.protocol.store.messages import (
     HandOverRequest,
     Incarnations,
     Relay,
-    SavedMembers,
     SendMessage,
     TermNotice,
 )
@@ -146,13 +145,11 @@ class HandOver:
 
     def state_for_hash(self) -> object:
         """Return the data that represents this object in the hash of a run's state."""
-        waits = self._changed_at, self._silent_since, self._reported, self._poll_at, self._defers
-        return self._hashed(self.recovery), waits, self.uninformed
-
-    def _hashed(self, memory: object) -> object:
-        group = self.ring, self.knows_group, memory, self._incarnations, self._displaced
+        group = self.ring, self.knows_group, self.recovery, self._incarnations, self._displaced
         replies = self._received, self._vouched, sorted(self._know_more)
-        return self.pending, group, self._round, self._asked, replies
+        progress = self.pending, group, self._round, self._asked, replies
+        waits = self._changed_at, self._silent_since, self._reported, self._poll_at, self._defers
+        return progress, waits, self.uninformed
 
     # --- serving ----------------------------------------------------------------------------
 
@@ -237,14 +234,6 @@ class HandOver:
         self.knows_group = True
         self._awaited = None
         self.pending = ring.differences(founding, self._peer)
-
-    def inherit_group(self, members: Iterable[int]) -> bool:
-        """Return True, which means that this peer accepts the copies of a leaving peer.
-
-        This is a hook for older protocol versions. They trust the leaving peer's member list
-        `members` to be complete, which is unsafe because it may be outdated.
-        """
-        return True
 
     def set_ring(self, now: int, ring: Ring) -> None:
         """Switch to `ring`. Keys that are new to this peer are not served until it has their data.
@@ -406,11 +395,8 @@ class HandOver:
             served=(ranges & ring.ranges(self._peer)) - self.pending,
             displaced={p: part for p, held in self._displaced.items() if (part := held & ranges)},
             knows_more=ring is not their_ring and not ring.listed <= their_ring.listed,
-            saved=None if self.knows_group else self._memory(their_ring),
+            saved=None if self.knows_group else self.recovery.report(their_ring),
         )
-
-    def _memory(self, their_ring: Ring) -> GroupView | SavedMembers:
-        return self.recovery.report(their_ring)
 
     # --- taking over ------------------------------------------------------------------------
 
@@ -450,7 +436,6 @@ class HandOver:
         If `source` is itself waiting after an outage, record what it remembers of the group.
         """
         if not self.knows_group:
-            assert not isinstance(reply.saved, SavedMembers)
             self.recovery.hear(source, reply.saved)
             self.knows_group = reply.is_of_sponsor
 

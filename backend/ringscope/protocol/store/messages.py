@@ -119,6 +119,7 @@ class GroupView(msgspec.Struct, frozen=True, gc=False):
     is_wiped: bool = False
 
 
+# Legacy hook: this is a subclass because rules 8 and earlier save a plain `GroupView`.
 class SavedView(GroupView, frozen=True, gc=False):
     """What a peer keeps on its disk about the group, including its terms.
 
@@ -272,7 +273,7 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
     Attributes:
         until: The last tick whose writes are included.
         is_reply: True in the answer to a digest that differed. The receiver does not compare again.
-        confirm: Whether to reply even if the digests are equal. Only protocol version 6 sets this.
+        confirm: Whether to reply even if the digests are equal.
     """
 
     kind: ClassVar = "digest"
@@ -282,7 +283,7 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
     value: int
     until: int
     is_reply: bool = False
-    confirm: bool = False
+    confirm: bool = False  # Legacy hook: only rules 6 use it.
 
 
 class Offer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
@@ -366,7 +367,7 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
         knows_more: Whether the sender lists members that the receiver does not.
         saved: If the sender is still waiting to be admitted, what it remembers of the group.
         promises: For each key, the minimum versions that the sender still accepts.
-        contested: The keys whose copies arrived with too old a version. Unset before protocol 11.
+        contested: The keys whose copies arrived with too old a version.
     """
 
     kind: ClassVar = "hand-over"
@@ -377,9 +378,10 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
     served: Ranges
     displaced: Mapping[int, Ranges]
     knows_more: bool
-    saved: GroupView | SavedMembers | None
+    saved: GroupView | None
     copies: tuple[tuple[str, Copy], ...] = ()
     promises: tuple[tuple[str, Promise], ...] = ()
+    # Legacy hook: rules 10 and earlier send it unset.
     contested: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
 
     @property
@@ -439,7 +441,7 @@ class LeaveTransfer(msgspec.Struct, frozen=True, gc=False):
     kind: ClassVar = "leave-transfer"
     transaction: ClassVar = 0
     since: int
-    group: tuple[int, ...]
+    group: tuple[int, ...]  # Legacy hook: only rules 8 and earlier read it.
     copies: tuple[tuple[str, Copy], ...]
 
     @property

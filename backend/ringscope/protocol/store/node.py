@@ -70,14 +70,14 @@ class LateStart(NamedTuple):
     """The initial state of a peer that starts in `tick`, when the store is already in use.
 
     Attributes:
-        saved: Its member list when it crashed. Only version 7 of the protocol uses this.
-        had_copies: Whether it had copies when it crashed. Only version 6 uses this.
-        view: What it last knew about the group, from its disk. Later versions use this.
+        saved: Its member list when it crashed.
+        had_copies: Whether it had copies when it crashed.
+        view: What it last knew about the group, from its disk.
     """
 
     tick: int = 0
-    saved: SavedMembers = SavedMembers()
-    had_copies: bool = False
+    saved: SavedMembers = SavedMembers()  # Legacy hook: only rules 7 read it.
+    had_copies: bool = False  # Legacy hook: only rules 6 read it.
     view: GroupView | None = None
 
 
@@ -90,7 +90,7 @@ class KeyValueNode:
         late: For a peer that joins or restarts in a running store, its start tick and saved state.
     """
 
-    #: The classes of the node's parts. Buggy stores and earlier rules override them.
+    #: The classes of the node's parts. A variant of the store replaces some of them.
     make_replica = Replica
     make_coordinator = Coordinator
     make_stabiliser = Stabiliser
@@ -143,7 +143,6 @@ class KeyValueNode:
         self._handlers: dict[type[StoreMessage], Callable[[int, int, Any], None]] = {
             QueryRequest: self._on_request,
             WriteRequest: self._on_write,
-            Reply: self._on_reply,
             Digest: self._on_digest,
             Offer: self._on_offer,
             OfferReply: self._on_offer_reply,
@@ -178,16 +177,13 @@ class KeyValueNode:
         """Return the data that represents this object in the hash of a run's state."""
         parts = self.replica, self.coordinator, self.stabiliser
         changes = self.hand_over, self.decommission, self._parked
-        # The hashes of older rules, which have no catch-up, must not change.
+        # Legacy hook: an idle catch-up is left out, because rules 11 and earlier have none.
         catch_up = [self._catch_up] if self._catch_up.writes else []
         return self._expire_at, self._settler, *parts, changes, *catch_up
 
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
-        """Return whether this peer would reply to a query for `key`.
-
-        `replicas` are the receivers of the query. They are ignored here, but some subclasses use
-        them.
-        """
+        """Return whether this peer would reply to a query for `key` that was sent to `replicas`."""
+        # Legacy hook: only rules 6 and a buggy store read `replicas`.
         return self.decommission is None and bool(self.hand_over.replica_set(key))
 
     def leave(self, now: int, deadline: int) -> None:
@@ -216,8 +212,8 @@ class KeyValueNode:
             ring: This peer's current ring.
             quorum: The configured quorum. It is lowered if fewer peers are in service.
         """
-        request = self._query(now, request, ring.replicas(request.key))
-        quorum = self._limit(quorum, ring)
+        request = self._complete_query(now, request, ring.replicas(request.key))
+        quorum = self._cap_quorum(quorum, ring)
         self._emit(
             OperationStarted(
                 now,
@@ -234,10 +230,14 @@ class KeyValueNode:
         self.coordinator.start(request, quorum, now)
         return self.coordinator.due
 
-    def _limit(self, quorum: int, ring: Ring) -> int:
+    def _cap_quorum(self, quorum: int, ring: Ring) -> int:
+        # Legacy hook: rules 7 and earlier count the members of `ring` instead.
         return self._roster.limit(quorum)
 
-    def _query(self, now: int, request: QueryRequest, replicas: ReplicaSet) -> QueryRequest:
+    def _complete_query(
+        self, now: int, request: QueryRequest, replicas: ReplicaSet
+    ) -> QueryRequest:
+        # Legacy hook: rules 6 set no deadline.
         return replace(request, replicas=replicas, deadline=now + self._timeout)
 
     def turn(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
@@ -247,7 +247,7 @@ class KeyValueNode:
         changes before then.
         """
         if ring is not self.stabiliser.ring:
-            self._set_ring(now, ring)
+            self.stabiliser.set_ring(now, ring)
         wake = self._receive(now, inbox, ring)
         if now >= self.coordinator.due:
             for ended in self.coordinator.expire(now):
@@ -266,9 +266,6 @@ class KeyValueNode:
             wake = min(wake, self._settle(now, ring))
         return wake if wake < self.coordinator.due else self.coordinator.due
 
-    def _set_ring(self, now: int, ring: Ring | None) -> None:
-        self.stabiliser.set_ring(now, ring)
-
     def _settle(self, now: int, ring: Ring) -> int:
         """Start the background repairs that are due. Return the tick of the next one.
 
@@ -276,7 +273,7 @@ class KeyValueNode:
         """
         for repair in self._settler.repairs(now, ring):
             if repair.transaction not in self.coordinator.pending:
-                self.coordinator.start(repair, self._limit(self._write_quorum, ring), now)
+                self.coordinator.start(repair, self._cap_quorum(self._write_quorum, ring), now)
         return self._settler.due
 
     def _receive(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
@@ -301,7 +298,7 @@ class KeyValueNode:
                 queries.append(envelope)
             elif kind is WriteRequest:
                 writes.append(envelope)
-            # This inlines `_on_reply`, because half of all messages are replies.
+            # Half of all messages are replies, so we save the call of a handler.
             elif type(envelope[2]) is Reply:
                 if ended := self.coordinator.on_reply(envelope[0], envelope[2], now):
                     self._report(now, ended)
@@ -408,13 +405,6 @@ class KeyValueNode:
         for waiting, request in self.replica.release_lease(key, now):
             self._on_request(now, waiting, request)
 
-    def _on_reply(self, now: int, source: int, reply: Reply) -> None:
-        ended = self.coordinator.on_reply(source, reply, now)
-        if ended is not None:
-            self._report(now, ended)
-        else:
-            self._catch_up.on_reply(source, reply)
-
     def _on_digest(self, now: int, source: int, digest: Digest) -> None:
         self.stabiliser.on_digest(source, digest, self._send)
 
@@ -478,7 +468,7 @@ class KeyValueNode:
     def _on_leave_transfer(self, now: int, source: int, transfer: LeaveTransfer) -> None:
         if self.decommission:
             self._send(source, LeaveReply(transfer.since, (), is_leaving=True))
-        elif not transfer.group or self.hand_over.inherit_group(transfer.group):
+        else:
             if transfer.copies:
                 self.stabiliser.round = now
             self._adopt(now, transfer.copies)

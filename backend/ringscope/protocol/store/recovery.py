@@ -81,6 +81,7 @@ class OutageRecovery:
         self.patience = patience
         self._peer = peer
         self._view = view or SavedView()
+        # Legacy hook: only under rules 8 and earlier is a view not a `SavedView`.
         self.term = self._view.term if isinstance(self._view, SavedView) else 0
         self._met = dict(self._view.met)
         #: The views of the peers that have replied and are not admitted either.

@@ -70,6 +70,7 @@ class Replica:
         promises: For each key, the minimum versions that this replica still accepts.
     """
 
+    # Legacy hook: only rules 10 and earlier change these three switches.
     #: Whether it fills in `Reply.promise`.
     shows_promises = True
     #: Whether it fills in `Reply.is_promise` and `Reply.is_preempted`.
@@ -112,12 +113,10 @@ class Replica:
 
     def state_for_hash(self) -> tuple[object, ...]:
         """Return the data that represents this object in the hash of a run's state."""
-        return *self._hashed(), self._write_due
-
-    def _hashed(self) -> tuple[object, ...]:
         answered = sorted(self._answered), sorted(self._answered_earlier)
         promises = self.promises, sorted(self.contested), sorted(self._repaired), self._declined
-        return self.copies, self.changed, self._leases, self._waiting, answered, promises
+        writers = self._leases, self._waiting
+        return self.copies, self.changed, *writers, answered, promises, self._write_due
 
     def on_request(
         self, source: int, request: QueryRequest, now: int, replicas: Incarnations

@@ -68,8 +68,9 @@ class PeerRoster:
     def remove(self, now: int, peer: int, heirs: int) -> None:
         """Remove `peer` from the roster.
 
-        `heirs` is the fewest peers that any of its copies has reached. Only `PeerRoster8` uses it.
+        `heirs` is the fewest peers that any of its copies has reached.
         """
+        # Legacy hook: only rules 8 and earlier read `heirs`.
         self.peers.discard(peer)
         self.changes += 1
         self._thin(now)

@@ -64,10 +64,11 @@ class Settler:
             self._watched[key] = newest, due if seen == newest and now < due else later
             if seen == newest and now >= due:
                 write = replica.copies[key].version[TRANSACTION]
-                version = self._make_version(now, newest, write)
+                version = self._make_repair_version(now, newest, write)
                 yield QueryRequest(
                     "read", write, key, None, version, replicas, NEVER, repairs=True, settles=True
                 )
 
-    def _make_version(self, now: int, newest: Version, write: int) -> Version:
+    def _make_repair_version(self, now: int, newest: Version, write: int) -> Version:
+        # Legacy hook: rules 10 and earlier take the version from the clock and from `write`.
         return make_repair_version(newest, now, -self._peer)

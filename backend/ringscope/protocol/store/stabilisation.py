@@ -151,15 +151,11 @@ class Stabiliser:
         if not digest.is_reply:
             value = self._digest(self.ring, replicas, digest.until)
             if value == digest.value:
-                self._on_equal_digest(source, digest, send)
                 return
             send(source, Digest(replicas, value, digest.until, is_reply=True))
         for key in self._replica.copies:
             if self.ring.replicas(key) == replicas:
                 self._offer(key, [source])
-
-    def _on_equal_digest(self, source: int, digest: Digest, send: SendMessage) -> None:
-        """Do nothing. A subclass can override this to react when `source` has the same copies."""
 
     def on_offer(self, source: int, offer: Offer, now: int, send: SendMessage) -> None:
         """Reply to a list of keys and versions: confirm those held here, and request newer ones.

@@ -1,4 +1,7 @@
-"""The version of the correct store that each rules number uses."""
+"""The seam between today's store and the older ones: the node class of each rules number.
+
+No other module of today's store imports `legacy`.
+"""
 
 from ringscope.protocol.store.legacy.rules6 import KeyValueNode6
 from ringscope.protocol.store.legacy.rules7 import KeyValueNode7

@@ -38,8 +38,8 @@ class Replica10(Replica):
 
     __slots__ = ()
 
-    def _hashed(self) -> tuple[object, ...]:
-        copies, changed, _, *rest = super()._hashed()
+    def state_for_hash(self) -> tuple[object, ...]:
+        copies, changed, _, *rest = super().state_for_hash()
         without_holders = {key: astuple(lease)[:3] for key, lease in self._leases.items()}
         return copies, changed, without_holders, *rest
 
@@ -107,7 +107,7 @@ class Coordinator10(Coordinator):
 class Settler10(Settler):
     """Rewrites doubtful copies in the background with the current time (protocol version 10)."""
 
-    def _make_version(self, now: int, newest: Version, write: int) -> Version:
+    def _make_repair_version(self, now: int, newest: Version, write: int) -> Version:
         return max(now, newest[TIME] + 1), write, self._peer
 
 
