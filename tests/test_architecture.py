@@ -122,6 +122,15 @@ def test_imports_within_the_server_point_one_way() -> None:
     ] == []
 
 
+def test_todays_protocols_do_not_import_old_rules() -> None:
+    importers = {
+        module
+        for module, other in imports()
+        if layer(module) == "protocol" and ".legacy" in other and ".legacy" not in module
+    }
+    assert importers == {"ringscope.protocol.store.versions"}
+
+
 def test_no_files_import_each_other_in_a_circle() -> None:
     graph = {module: imported(module) & set(MODULES) - {module} for module in MODULES}
     del graph["ringscope"]  # the front door imports only what is asked for
