@@ -6,6 +6,7 @@ but needs two extra rounds, so with a short timeout it would never finish.
 """
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER
@@ -23,6 +24,18 @@ SETTLE_TICKS = 20
 STAGGER_TICKS = 7
 
 
+class _Wait(NamedTuple):
+    """The time that a client gets to write a key, before its contested copy is repaired.
+
+    Attributes:
+        version: The key's newest stored or promised version. If that changes, a new wait begins.
+        until: The tick of the repair.
+    """
+
+    version: Version
+    until: int
+
+
 class Settler:
     """Schedules background repairs for one peer's contested copies.
 
@@ -33,18 +46,17 @@ class Settler:
     def __init__(self, peer: int, replica: Replica) -> None:
         self._peer = peer
         self._replica = replica
-        #: For each key, its newest stored or promised version, and the tick of its repair. A newer
-        #: version restarts the wait.
-        self._watched: dict[str, tuple[Version, int]] = {}
+        #: The wait of each key with a contested copy.
+        self._waits: dict[str, _Wait] = {}
 
     def state_for_hash(self) -> object:
         """Return the data that represents this object in the hash of a run's state."""
-        return self._watched
+        return self._waits
 
     @property
     def due(self) -> int:
         """The tick of the next scheduled repair, or `NEVER`."""
-        return min((tick for _, tick in self._watched.values()), default=NEVER)
+        return min((wait.until for wait in self._waits.values()), default=NEVER)
 
     def repairs(self, now: int, ring: Ring) -> Iterator[QueryRequest]:
         """Yield a request for each copy whose repair is due, and plan the later repairs.
@@ -52,17 +64,22 @@ class Settler:
         A repair has no client operation, so it reuses the transaction number in the copy's version.
         """
         replica = self._replica
-        before = self._watched
-        self._watched = {}
+        earlier_waits = self._waits
+        self._waits = {}
         for key in sorted(replica.contested):
             replicas = ring.replicas(key)
-            newest = replica.newest_version(key)
             if self._peer not in replicas:
                 continue
-            later = now + SETTLE_TICKS + STAGGER_TICKS * replicas.index(self._peer)
-            seen, due = before.get(key, (newest, later))
-            self._watched[key] = newest, due if seen == newest and now < due else later
-            if seen == newest and now >= due:
+            newest = replica.newest_version(key)
+            wait_ticks = SETTLE_TICKS + STAGGER_TICKS * replicas.index(self._peer)
+            new_wait = _Wait(newest, now + wait_ticks)
+            wait = earlier_waits.get(key)
+            if wait is None or wait.version != newest:
+                self._waits[key] = new_wait
+            elif now < wait.until:
+                self._waits[key] = wait
+            else:
+                self._waits[key] = new_wait  # The repair may fail, so we plan the next one.
                 write = replica.copies[key].version[TRANSACTION]
                 version = self._make_repair_version(now, newest, write)
                 yield QueryRequest(
