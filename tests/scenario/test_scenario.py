@@ -385,3 +385,22 @@ def test_changing_a_setting_cannot_bypass_validation() -> None:
         scenario.with_(fan_out=1)
     with pytest.raises((TypeError, ValueError), match="init=False"):  # by Python's version
         replace(scenario, fanout=1)
+
+
+def test_added_actions_keep_their_order_in_the_text_and_leave_no_gap() -> None:
+    restart_of_running_peer = Restart(20, 5)
+    added = [Restart(90, 3), restart_of_running_peer, Fail(30, 4)]
+    scenario = parse(f"{TEN}AT 50 FAIL 3\n").with_actions(added)
+    assert scenario.text == f"{TEN}AT 50 FAIL 3\nAT 90 RESTART 3\nAT 30 FAIL 4\n"
+    assert scenario.timeline == (Fail(30, 4), Fail(50, 3), Restart(90, 3))
+    assert scenario.lines == (4, 2, 3)
+
+
+def test_older_rules_choose_their_node_even_if_the_newest_has_too_many_errors(monkeypatch) -> None:
+    def read_timeline(reader, validator, ticks, workload):
+        monkeypatch.undo()
+        raise ScenarioError("one error too many")
+
+    monkeypatch.setattr("ringscope.scenario._conf_reader.ConfReader.read_timeline", read_timeline)
+    scenario = Scenario(f"{TEN}NODE: gossip\nRULES: 10\nAT 50 FAIL 3\n")
+    assert (scenario.node, scenario.timeline) == ("gossip@44313308d313", (Fail(50, 3),))

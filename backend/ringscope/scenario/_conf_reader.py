@@ -1,12 +1,14 @@
 """Read the values and actions of a `.conf`, and report each mistake at its line.
 
-`Scenario._read` calls these steps in order, and stores their results.
+`scenario._read_fields` calls these steps in order, and stores their results.
 """
 
 import re
 from collections.abc import Container, Iterable, Mapping, Sequence
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any
+
+import msgspec
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token
@@ -38,6 +40,13 @@ def find_unreadable_text(text: str) -> str | None:
     return None
 
 
+class PlacedAction(msgspec.Struct):
+    """An action and the number of its `AT` line, counted from 1."""
+
+    action: Action
+    line: int
+
+
 class ConfReader:
     """The content of one `.conf` in the strict syntax. All errors go to `complaints`.
 
@@ -49,6 +58,7 @@ class ConfReader:
         lines: The line of each given setting by its field, even if its value is invalid.
         values_by_name: The valid values of settings and constants, by names such as `MAX_NNB`.
         values: The valid values of the built-in settings, by fields such as `peers`.
+        invalid_fields: The fields that have a line, but no value in `values`.
     """
 
     def __init__(
@@ -71,10 +81,7 @@ class ConfReader:
                 self.values_by_name[name] = by_field[setting.field]
                 if setting is SETTINGS.get(name):  # A node's constant may have replaced it.
                     self.values[setting.field] = by_field[setting.field]
-
-    def is_invalid(self, field: str) -> bool:
-        """Return whether the text has a line for `field` that gives no built-in setting a value."""
-        return field in self.lines and field not in self.values
+        self.invalid_fields = self.lines.keys() - self.values.keys()
 
     def last_line_of(self, names: Iterable[str]) -> int:
         """Return the last line that sets one of `names`, or 0 if none does."""
@@ -144,7 +151,7 @@ class ConfReader:
 
     def read_timeline(
         self, cluster: TimelineValidator, ticks: int, workload: "DeclaredWorkload | None"
-    ) -> list[tuple[Action, int]]:
+    ) -> list[PlacedAction]:
         """Return the valid actions with their lines, and report those that contradict others.
 
         The `AT` lines are read in order of tick, because a JOIN adds a peer for the lines after it.
@@ -155,29 +162,31 @@ class ConfReader:
                 with self._complaints.at_line(entry.line):
                     tick, words = split_tick(entry.value)
                     timed.append((tick, entry.line, words))
-        placed: list[tuple[Action, int]] = []
+        timeline = []
         for tick, line, words in sorted(timed, key=itemgetter(0)):
             with self._complaints.at_line(line):
                 action = parse_tokens(words, tick, cluster.peers, ticks, workload)
                 validate(cluster, action, line)
-                placed.append((action, line))
-        self._note_similar_keys(placed)
-        return placed
+                timeline.append(PlacedAction(action, line))
+        self._note_similar_keys(timeline)
+        return timeline
 
-    def _note_similar_keys(self, placed: Sequence[tuple[Action, int]]) -> None:
+    def _note_similar_keys(self, timeline: Sequence[PlacedAction]) -> None:
         """Add a note for each key that is never created and is probably a mistake.
 
         The key may differ from a created key only in case or punctuation, or be the first word of a
         key that needs quotes.
         """
+        actions = [placed.action for placed in timeline]
         created = [
             action.key
-            for action, _ in placed
+            for action in actions
             if isinstance(action, ClientOperation) and action.stores and not action.needs_key
         ]
         exact = set(created)
         similar = {_letters_of(key): key for key in in_slices(created)}
-        for action, line in in_slices(placed):
+        for placed in in_slices(timeline):
+            action = placed.action
             key = vars(action).get("key")
             if key in exact:
                 continue
@@ -185,13 +194,13 @@ class ConfReader:
                 self._complaints.note(
                     f"the key {shown(key)} is never created, but the similar key {shown(other)} is "
                     "created",
-                    line,
+                    placed.line,
                 )
             elif isinstance(action, Read | Delete) and _may_be_key(action.value):
                 self._complaints.note(
                     f"only {shown(action.key)} is read as the key; put a key that contains spaces "
                     'in quotes, as in "my key"',
-                    line,
+                    placed.line,
                 )
 
 

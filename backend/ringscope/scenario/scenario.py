@@ -1,7 +1,7 @@
 """`Scenario`, the parsed, validated and immutable content of a `.conf` file.
 
-`Scenario._read` lists the steps of parsing. `_conf_reader` reads and checks the lines, and
-`_node_loading` loads the user's node.
+The function `_read_fields` lists the steps of parsing. `_conf_reader` reads and checks the lines,
+and `_node_loading` loads the user's node.
 """
 
 from __future__ import annotations
@@ -9,10 +9,12 @@ from __future__ import annotations
 import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import InitVar, dataclass, field, fields
+from dataclasses import InitVar, dataclass, field
 from functools import lru_cache
+from itertools import count
+from operator import attrgetter
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError
@@ -27,7 +29,7 @@ from ringscope.nodes.assumptions import Assumptions
 from ringscope.nodes.constants import ConstantValue
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import OWN_POSITIONS, ForeignPlacement, Placement
-from ringscope.scenario._conf_reader import ConfReader, find_unreadable_text
+from ringscope.scenario._conf_reader import ConfReader, PlacedAction, find_unreadable_text
 from ringscope.scenario.capabilities import (
     STORE_CAPABILITIES,
     Capabilities,
@@ -110,18 +112,22 @@ class Scenario(ScenarioSettings):
     notes: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
     idle_words: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
     supposed: Assumptions | None = field(default=None, init=False, repr=False)
-    #: The versions among which the rules choose. This is set on the instance if the user has named
-    #: the node without a digest. It is no field, because the text alone determines the run.
-    _versions: ClassVar[NodeVersions | None] = None
-    #: The actions that the library's argument `timeline=` has added. It is no field either.
-    _appended: ClassVar[frozenset[Action]] = frozenset()
+    #: The versions among which the rules choose, if the user has named the node without a digest.
+    _versions: NodeVersions | None = field(default=None, init=False, repr=False, compare=False)
+    #: The actions that the library's argument `timeline=` has added.
+    _appended: frozenset[Action] = field(default=frozenset(), init=False, repr=False, compare=False)
 
     def __post_init__(self, source: str | None, default_rules: int) -> None:
-        vars(self)["rules"] = default_rules
-        if errors := self._errors(f"{self.name}.conf" if source is None else source):
+        if source is None:
+            source = f"{self.name}.conf"
+        parsed, errors = _parse(self.text, self.name, source, default_rules)
+        if errors:
             raise _merge_errors(errors)
-        if self.node is not None:
-            vars(self)["text"] = with_value(self.text, "NODE", self.node)
+        if parsed.node is not None:
+            parsed = parsed._with_attributes(text=with_value(parsed.text, "NODE", parsed.node))
+        vars(self).update(vars(parsed))  # A frozen class does not allow assignments.
+
+    # --- modified copies -----------------------------------------------------------------------
 
     def with_(
         self, *, name: str | None = None, timeline: Iterable[Action] | None = None, **values: object
@@ -147,43 +153,6 @@ class Scenario(ScenarioSettings):
             changed = changed._with_attributes(_appended=self._appended)
         return changed.supposing(self.supposed) if self.supposed else changed
 
-    def _with_attributes(self, **attributes: object) -> Scenario:
-        """Return a copy with other attributes. Its text stays the same, and nothing is checked."""
-        scenario = object.__new__(Scenario)
-        vars(scenario).update(vars(self), **attributes)
-        return scenario
-
-    def _with_versions(self, versions: NodeVersions | None, *, chooses: bool = True) -> Scenario:
-        """Return a copy whose rules choose among `versions`, now or only when they next change."""
-        if versions is None:
-            return self
-        scenario = object.__new__(Scenario)
-        vars(scenario).update(vars(self), _versions=versions)
-        if chooses:
-            scenario._choose_version(versions)
-        return scenario
-
-    def _choose_version(self, versions: NodeVersions) -> bool:
-        """Switch to the version of the node for these rules, and return whether that is another.
-
-        Earlier releases ran their newest version under any rules. So a text may need a later
-        version, for example for its operations. The first version that fits the text is used.
-        """
-        is_newest = self.rules == NEWEST_RULES
-        references = [versions.current] if is_newest else versions.since(self.rules)
-        for reference in references:
-            if reference == self.node:
-                break
-            with suppress(ScenarioError):
-                text = with_value(self.text, "NODE", reference)
-                other = parse_scenario(text, self.name, rules=self.rules)
-                # Only the first parse has the notes about spelling.
-                notes = [note for note in self.notes if note not in self.idle_words]
-                vars(self).update(vars(other), supposed=self.supposed, _versions=versions)
-                vars(self)["notes"] = tuple(dict.fromkeys((*notes, *other.notes)))
-                return True
-        return False
-
     def supposing(self, assumptions: Assumptions) -> Scenario:
         """Return a copy in which `assumptions` replace the node's own assumptions about faults.
 
@@ -202,28 +171,77 @@ class Scenario(ScenarioSettings):
         scenario has such a fault. The failure search draws them, and most would have no effect.
         """
         text = with_final_newline(normalize_text(self.text))
-        first = text.count("\n") + 1
-        placed = list(zip(self.timeline, self.lines, strict=True))
-        placed += ((action, line) for line, action in enumerate(actions, first))
-        cluster = self.validator()
-        cluster.leaves_at_once = not (_while_leaving or disturbs_leaving_peer(self.timeline))
-        fitting = []
-        for action, line in sorted(placed, key=lambda pair: pair[0].tick):
+        first_new_line = text.count("\n") + 1
+        candidates = list(map(PlacedAction, self.timeline, self.lines))
+        candidates += map(PlacedAction, actions, count(first_new_line))
+        candidates.sort(key=attrgetter("action.tick"))
+
+        validator = self.validator()
+        validator.leaves_at_once = not (_while_leaving or disturbs_leaving_peer(self.timeline))
+        kept = []
+        for placed in candidates:
             try:
-                validate(cluster, action, line)
+                validate(validator, placed.action, placed.line)
             except ScenarioError:
                 continue
-            fitting.append((action, line))
-        added = sorted((line, action) for action, line in fitting if line >= first)
-        numbers = {line: number for number, (line, _) in enumerate(added, first)}
-        scenario = object.__new__(Scenario)
-        vars(scenario).update(
-            vars(self),
-            text=text + "".join(f"{action}\n" for _, action in added),
-            timeline=tuple(action for action, _ in fitting),
-            lines=tuple(numbers.get(line, line) for _, line in fitting),
+            kept.append(placed)
+
+        # The new lines keep the order of `actions`, and move up where an action was left out.
+        added = [placed for placed in kept if placed.line >= first_new_line]
+        added.sort(key=attrgetter("line"))
+        for line, placed in enumerate(added, first_new_line):
+            placed.line = line
+        text += "".join([f"{placed.action}\n" for placed in added])
+        return self._with_timeline(kept, text)
+
+    def _with_timeline(self, timeline: Sequence[PlacedAction], text: str) -> Scenario:
+        """Return a copy with `timeline`, and with the `text` that its line numbers refer to."""
+        return self._with_attributes(
+            text=text,
+            timeline=tuple([placed.action for placed in timeline]),
+            lines=tuple([placed.line for placed in timeline]),
         )
+
+    def _with_attributes(self, **attributes: object) -> Scenario:
+        """Return a copy with other attributes. Nothing is checked, and the text is not adapted."""
+        copy = object.__new__(Scenario)  # The constructor would parse the text again.
+        vars(copy).update(vars(self), **attributes)
+        return copy
+
+    def _with_versions(self, versions: NodeVersions | None, *, chooses: bool = True) -> Scenario:
+        """Return a copy whose rules choose among `versions`, now or only when they next change."""
+        if versions is None:
+            return self
+        scenario = self._with_attributes(_versions=versions)
+        if chooses and (switched := scenario._find_copy_for_rules(versions)):
+            return switched
         return scenario
+
+    def _find_copy_for_rules(self, versions: NodeVersions) -> Scenario | None:
+        """Return a copy with the node's version for these rules, or None to keep this version.
+
+        Earlier releases ran their newest version under any rules. So a text may need a later
+        version, for example for its operations. The first version that fits the text is used.
+        """
+        is_newest = self.rules == NEWEST_RULES
+        references = [versions.current] if is_newest else versions.since(self.rules)
+        for reference in references:
+            if reference == self.node:
+                break
+            try:
+                text = with_value(self.text, "NODE", reference)
+                reparsed = parse_scenario(text, self.name, rules=self.rules)
+            except ScenarioError:
+                continue
+            # Only the first parse has the notes about spelling.
+            first_notes = [note for note in self.notes if note not in self.idle_words]
+            notes = tuple(dict.fromkeys([*first_notes, *reparsed.notes]))
+            # Attributes that the new parse has not set, such as `supposed`, keep their values.
+            switched = self._with_attributes(**vars(reparsed))
+            return switched._with_attributes(notes=notes, _versions=versions)
+        return None
+
+    # --- what the settings and the node imply --------------------------------------------------
 
     @property
     def settings(self) -> Mapping[str, Setting]:
@@ -267,8 +285,9 @@ class Scenario(ScenarioSettings):
     @property
     def message_kinds(self) -> Sequence[str] | None:
         """The kinds of messages that can be sent, including membership ones, or None if unknown."""
-        kinds = self.capabilities.messages
-        gossip = self.capabilities.gossip
+        capabilities = self.capabilities
+        kinds = capabilities.messages
+        gossip = capabilities.gossip
         if kinds is None:
             return None
         if self.membership != "NODE":
@@ -310,6 +329,8 @@ class Scenario(ScenarioSettings):
         """Whether `CRUD_TEST`, `SINGLE_FAILURE` or `DROP_MSG` enables one of the course's tests."""
         return self.crud_test is not None or self.single_failure is not None or self.drop_messages
 
+    # --- checks --------------------------------------------------------------------------------
+
     @property
     def _node_failed_to_load(self) -> bool:
         return self.node is not None and self.code is None
@@ -324,12 +345,6 @@ class Scenario(ScenarioSettings):
             validator.has_steps = self.capabilities.has_steps
         return validator
 
-    # These names from release 0.6 are kept for compatibility.
-    extended = with_actions
-    expected = validator
-    delay = schedule_delay
-    has_schedule = has_course_schedule
-
     def check_code(self) -> None:
         """Raise `ScenarioError` if the scenario needs code that the user's node does not have.
 
@@ -339,128 +354,11 @@ class Scenario(ScenarioSettings):
         if missing := self.capabilities.missing_code:
             raise ScenarioError(missing)
 
-    # --- reading -------------------------------------------------------------------------------
-
-    def _errors(self, source: str) -> list[ScenarioError]:
-        """Parse the text into the fields, and return the errors sorted by line."""
-        complaints = ErrorCollector(source, keep=True)
-        typed = self.text
-        with suppress(ScenarioError):  # This is raised after `MAX_ERRORS` errors.
-            self._read(complaints)
-        assumed = [note for _, note in sorted(complaints.notes.items())]
-        vars(self)["notes"] = (*assumed[:_MAX_LISTED], *self.idle_words[:_MAX_LISTED])
-        # Without a RULES line, nothing shows which release the text was written for.
-        if self._versions and _has_older_rules(typed):
-            if complaints.errors:  # Correcting the spelling may have dropped a wrong line.
-                vars(self)["text"] = typed
-            if self._choose_version(self._versions):
-                return []
-        if complaints.errors and (message := describe_if_code(typed)):
-            return [ScenarioError(message).with_location(source)]
-        return sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
-
-    def _read(self, complaints: ErrorCollector) -> None:
-        """Set all fields from the text."""
-        if problem := find_unreadable_text(self.text):
-            complaints.add(ScenarioError(problem))
-            return
-        settings = settings_in(self.text, self.rules)
-        vars(self)["text"] = respell(self.text, complaints, settings)
-        conf = ConfReader(self.text, settings, complaints)
-        if "peers" not in conf.values:
-            conf.report_errors_without_peers()
-            return
-        self._set_settings(conf)
-        self._set_node(conf, complaints)
-        self._check_relations(conf)
-        if self._node_failed_to_load:
-            return  # The timeline cannot be parsed without the node's operations.
-        placed = conf.read_timeline(self.validator(), self.ticks, self.workload)
-        vars(self)["timeline"] = tuple(action for action, _ in placed)
-        vars(self)["lines"] = tuple(line for _, line in placed)
-        given = [entry.key for entry in conf.entries if entry.key]
-        vars(self)["idle_words"] = tuple(self._words.note_all(given, complaints.notes))
-
-    def _set_settings(self, conf: ConfReader) -> None:
-        """Set the built-in settings of the text, and the defaults that depend on them."""
-        if "replicas" in conf.values:  # Quorums default to a majority of the replicas.
-            majority = conf.values["replicas"] // 2 + 1
-            vars(self).update(read_quorum=majority, write_quorum=majority)
-        vars(self).update(conf.values)
-        if "ticks" not in conf.lines:
-            vars(self)["ticks"] = self.ticks + self.schedule_delay
-        elif "ticks" not in conf.values:
-            # TICKS is invalid. With the maximum, no action is reported as too late.
-            vars(self)["ticks"] = MAX_TICKS
-
-    def _set_node(self, conf: ConfReader, complaints: ErrorCollector) -> None:
-        """Load the user's node, if there is one, and set its constants and its defaults."""
-        with complaints.at_line(conf.lines.get("node") or conf.lines.get("membership", 0)):
-            if self.node is not None:
-                # This imports all code for nodes.
-                from ringscope.scenario._node_loading import load_node
-
-                vars(self).update(load_node(self, conf, is_course_test=self.has_course_schedule))
-            elif self.membership == "NODE":
-                raise ScenarioError(
-                    "MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip"
-                )
-        for name, value in self.capabilities.default_settings:
-            if SETTINGS[name].field not in conf.lines:
-                vars(self)[SETTINGS[name].field] = value
-        if not self._node_failed_to_load:
-            self._set_constants(conf, complaints)
-        if self.capabilities.assumptions.declared and "starts_per_tick" not in conf.lines:
-            # Otherwise what the first peers send in `start` would be lost on the last ones.
-            vars(self)["starts_per_tick"] = max(self.starts_per_tick, self.peers)
-        if self.code and self.code.notes:
-            complaints.note("; ".join(self.code.notes))
-
-    def _check_relations(self, conf: ConfReader) -> None:
-        """Report the settings that are valid on their own, but do not fit together."""
-        if any(map(conf.is_invalid, ("t_fail", "t_cleanup", "replicas"))):
-            return  # The checks would blame the default that stands in for that value.
-        constants = self.capabilities.constants
-        # A node may set T_CLEANUP equal to T_FAIL, for example to show why the cleanup period is
-        # needed.
-        if "T_CLEANUP" not in constants or self.value_of("T_CLEANUP") < self.value_of("T_FAIL"):
-            conf.check_timeouts(self)
-        conf.check_quorums(self, constants)
-        conf.check_virtual_nodes(self)
-        if self.schedule_delay and self.has_course_schedule:
-            conf.check_test_begins(self, INSERT_TICK + self.schedule_delay)
-
-    def _set_constants(self, conf: ConfReader, complaints: ErrorCollector) -> None:
-        """Store the values that the scenario gives to the constants of the node's class.
-
-        If a changed constant is also a built-in setting, such as `T_FAIL`, that setting changes
-        too. The class's default is not copied, because a node must not choose the deadlines that it
-        is checked against.
-        """
-        values = conf.values_by_name
-        constants = self.capabilities.constants
-        # These names may be constants of another version of the node.
-        for name in sorted(values.keys() - constants.keys() - SETTINGS.keys()):
-            complaints.add(unknown_key(name, self.settings), conf.lines[name.lower()])
-        given = sorted(values.keys() & constants.keys())
-        if not given:
-            return
-        vars(self)["constants"] = tuple((name, values[name]) for name in given)
-        try:
-            changed = self.changed_constants
-        except ValueError as error:
-            vars(self)["constants"] = ()
-            complaints.add(ScenarioError(f"with these values, {error}"), conf.last_line_of(given))
-            return
-        for name in changed.keys() & constants.keys() & RESERVED_SETTINGS.keys():
-            # A formula in the class may give a fraction, which the setting rejects.
-            with suppress(ScenarioError):
-                vars(self)[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))
-
-
-def _has_older_rules(text: str) -> bool:
-    _, rules = _find_node_and_rules(text, NEWEST_RULES)
-    return rules < NEWEST_RULES
+    # These names from release 0.6 are kept for compatibility.
+    extended = with_actions
+    expected = validator
+    delay = schedule_delay
+    has_schedule = has_course_schedule
 
 
 def _unknown_setting(name: str, known: Collection[str]) -> TypeError:
@@ -470,6 +368,161 @@ def _unknown_setting(name: str, known: Collection[str]) -> TypeError:
     if name.lower() in known:
         advice = f"write {name.lower()}"
     return brief(TypeError(f"a scenario has no setting {name}; {advice}"))
+
+
+# --- the steps of parsing -------------------------------------------------------------------------
+# A draft is a scenario of which only some fields have been read. Each step returns a copy with more
+# fields, and adds its errors to `complaints`.
+
+
+def _parse(
+    text: str, name: str, source: str, default_rules: int
+) -> tuple[Scenario, list[ScenarioError]]:
+    """Return the scenario of `text`, and its errors sorted by line. With errors, it is a draft."""
+    complaints = ErrorCollector(source, keep=True)
+    blank = object.__new__(Scenario)  # All its fields have their defaults.
+    draft = blank._with_attributes(text=text, name=name, rules=default_rules)
+    draft = _read_fields(draft, complaints)
+    assumed = [note for _, note in sorted(complaints.notes.items())]
+    draft = draft._with_attributes(notes=(*assumed[:_MAX_LISTED], *draft.idle_words[:_MAX_LISTED]))
+
+    # Without a RULES line, nothing shows which release the text was written for.
+    if (versions := draft._versions) and _has_older_rules(text):
+        if complaints.errors:  # Correcting the spelling may have dropped a wrong line.
+            draft = draft._with_attributes(text=text)
+        if switched := draft._find_copy_for_rules(versions):
+            return switched, []
+    if complaints.errors and (message := describe_if_code(text)):
+        return draft, [ScenarioError(message).with_location(source)]
+    # Errors without a line come last.
+    return draft, sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
+
+
+def _read_fields(draft: Scenario, complaints: ErrorCollector) -> Scenario:
+    """Return `draft` with all fields that can be read from its text, except for `notes`."""
+    if problem := find_unreadable_text(draft.text):
+        complaints.add(ScenarioError(problem))
+        return draft
+    with suppress(ScenarioError):  # `complaints` raises this after `MAX_ERRORS` errors.
+        settings = settings_in(draft.text, draft.rules)
+        draft = draft._with_attributes(text=respell(draft.text, complaints, settings))
+        conf = ConfReader(draft.text, settings, complaints)
+        if "peers" not in conf.values:
+            conf.report_errors_without_peers()
+            return draft
+        draft = _read_settings(draft, conf)
+        draft = _read_node(draft, conf, complaints)
+        if draft._node_failed_to_load:  # Its constants and its operations are unknown.
+            _check_relations(draft, conf)
+            return draft
+        draft = _read_constants(draft, conf, complaints)
+        has_assumptions = draft.code and draft.capabilities.assumptions.declared
+        if has_assumptions and "starts_per_tick" not in conf.lines:
+            # Otherwise what the first peers send in `start` would be lost on the last ones.
+            draft = draft._with_attributes(starts_per_tick=max(draft.starts_per_tick, draft.peers))
+        if draft.code and draft.code.notes:
+            complaints.note("; ".join(draft.code.notes))
+        _check_relations(draft, conf)
+        draft = _read_timeline(draft, conf, complaints)
+    return draft
+
+
+def _read_settings(draft: Scenario, conf: ConfReader) -> Scenario:
+    """Add the built-in settings of the text, and the defaults that depend on them."""
+    if "replicas" in conf.values:  # Quorums default to a majority of the replicas.
+        majority = conf.values["replicas"] // 2 + 1
+        draft = draft._with_attributes(read_quorum=majority, write_quorum=majority)
+    draft = draft._with_attributes(**conf.values)
+    if "ticks" not in conf.lines:
+        return draft._with_attributes(ticks=draft.ticks + draft.schedule_delay)
+    if "ticks" in conf.invalid_fields:  # With the maximum, no action is reported as too late.
+        return draft._with_attributes(ticks=MAX_TICKS)
+    return draft
+
+
+def _read_node(draft: Scenario, conf: ConfReader, complaints: ErrorCollector) -> Scenario:
+    """Add the user's node, if there is one, and its defaults for the settings."""
+    with complaints.at_line(conf.lines.get("node") or conf.lines.get("membership", 0)):
+        if draft.node is not None:
+            # This imports all code for nodes.
+            from ringscope.scenario._node_loading import load_node
+
+            loaded = load_node(draft, conf, is_course_test=draft.has_course_schedule)
+            draft = draft._with_attributes(**loaded)
+        elif draft.membership == "NODE":
+            raise ScenarioError("MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip")
+    for name, value in draft.capabilities.default_settings:
+        field_name = SETTINGS[name].field
+        if field_name not in conf.lines:
+            draft = draft._with_attributes(**{field_name: value})
+    return draft
+
+
+def _read_constants(draft: Scenario, conf: ConfReader, complaints: ErrorCollector) -> Scenario:
+    """Add the values that the text gives to the constants of the node's class.
+
+    If a changed constant is also a built-in setting, such as `T_FAIL`, that setting changes too.
+    The class's default is not copied, because a node must not choose the deadlines that it is
+    checked against.
+    """
+    values = conf.values_by_name
+    constants = draft.capabilities.constants
+    # These names may be constants of another version of the node.
+    for name in sorted(values.keys() - constants.keys() - SETTINGS.keys()):
+        complaints.add(unknown_key(name, draft.settings), conf.lines[name.lower()])
+    given = {name: values[name] for name in sorted(values.keys() & constants.keys())}
+    if not given:
+        return draft
+    try:
+        changed = constants.changes(given)
+    except ValueError as error:
+        complaints.add(ScenarioError(f"with these values, {error}"), conf.last_line_of(given))
+        return draft
+    changed_settings = {}
+    for name in changed.keys() & constants.keys() & RESERVED_SETTINGS.keys():
+        # A formula in the class may give a fraction, which the setting rejects.
+        with suppress(ScenarioError):
+            changed_settings[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))
+    return draft._with_attributes(constants=tuple(given.items()), **changed_settings)
+
+
+def _check_relations(draft: Scenario, conf: ConfReader) -> None:
+    """Report the settings that are valid on their own, but do not fit together."""
+    if conf.invalid_fields & {"t_fail", "t_cleanup", "replicas"}:
+        return  # The checks would blame the default that stands in for that value.
+    constants = draft.capabilities.constants
+    # A node may set T_CLEANUP equal to T_FAIL, for example to show why the cleanup is needed.
+    if "T_CLEANUP" not in constants or draft.value_of("T_CLEANUP") < draft.value_of("T_FAIL"):
+        conf.check_timeouts(draft)
+    conf.check_quorums(draft, constants)
+    conf.check_virtual_nodes(draft)
+    if draft.schedule_delay and draft.has_course_schedule:
+        conf.check_test_begins(draft, INSERT_TICK + draft.schedule_delay)
+
+
+def _read_timeline(draft: Scenario, conf: ConfReader, complaints: ErrorCollector) -> Scenario:
+    """Add the actions of the `AT` lines, and the warnings about parts that have no effect."""
+    timeline = conf.read_timeline(draft.validator(), draft.ticks, draft.workload)
+    draft = draft._with_timeline(timeline, draft.text)
+    given = [entry.key for entry in conf.entries if entry.key]
+    return draft._with_attributes(idle_words=tuple(draft._words.note_all(given, complaints.notes)))
+
+
+def _has_older_rules(text: str) -> bool:
+    _, rules = _find_node_and_rules(text, NEWEST_RULES)
+    return rules < NEWEST_RULES
+
+
+def _merge_errors(errors: Sequence[ScenarioError]) -> ScenarioError:
+    """Return the first error, after changing its message to list the other errors too."""
+    lines = list(map(str, errors[:_MAX_LISTED]))
+    if more := len(errors[_MAX_LISTED:]):
+        lines.append(f"and {'at least ' if len(errors) == MAX_ERRORS else ''}{more} more")
+    errors[0].args = ("\n".join(lines),)
+    return errors[0]
+
+
+# --- entry points ---------------------------------------------------------------------------------
 
 
 def check_is_scenario(given: object) -> None:
@@ -498,20 +551,8 @@ cached_scenario = lru_cache(maxsize=8)(Scenario)
 
 def find_errors(text: str, name: str) -> list[ScenarioError]:
     """Return the errors in the text of a `.conf`, up to `MAX_ERRORS`, instead of raising them."""
-    scenario = object.__new__(Scenario)
-    vars(scenario).update(
-        {field.name: field.default for field in fields(Scenario)}, text=text, name=name
-    )
-    return scenario._errors(f"{name}.conf")
-
-
-def _merge_errors(errors: Sequence[ScenarioError]) -> ScenarioError:
-    """Return the first error, after changing its message to list the other errors too."""
-    lines = list(map(str, errors[:_MAX_LISTED]))
-    if more := len(errors[_MAX_LISTED:]):
-        lines.append(f"and {'at least ' if len(errors) == MAX_ERRORS else ''}{more} more")
-    errors[0].args = ("\n".join(lines),)
-    return errors[0]
+    _, errors = _parse(text, name, f"{name}.conf", NEWEST_RULES)
+    return errors
 
 
 def conf_words() -> list[ConfWord]:
