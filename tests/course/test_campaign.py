@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 import ringscope as rs
 from ringscope.course.campaign import (
+    _split_report,
     grade_seed,
     needs_confirmation,
     runs_to_grade,
@@ -47,6 +48,15 @@ def test_the_checks_of_several_scenarios_are_combined_and_can_be_split_again():
     assert with_sections(scenarios, report, sections) == report
     emptied = with_sections(scenarios, report, [EMPTY] * 4)
     assert emptied.mp1 == emptied.mp2 == EMPTY
+    parts = _split_report(scenarios, report)
+    assert [(part.mp1.total, part.mp2.total) for part in parts] == [
+        (0, 3),
+        (30, 0),
+        (0, 0),
+        (10, 0),
+    ]
+    owners = [{check.id.split(".")[0] for check in part.properties} for part in parts]
+    assert owners == [{"keys"}, set(), {"plain"}, set()]
 
 
 @pytest.mark.parametrize("text", [SINGLE, CREATE, f"{CREATE}AT 120 READ k"])

@@ -104,13 +104,14 @@ def print_scenarios(
     for index, scenario in enumerate(scenarios):
         scenario_reports = [of_seed[index] for of_seed in by_seed]
         worst = worst_of(scenario_reports)
-        points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
+        section = _graded_section(worst)
+        points = f"{section.total}/{section.max}" if section.checks else "-"
         if len(scenario_reports) > 1:
             ending = _describe_seeds(scenario_reports, worst)
         elif missing := list(filter(_is_missing_run, worst.properties)):
             is_decided = not any(check.applies for check in missing)
             ending = "with the course's driver" if is_decided else "no complete run"
-        elif scenario_reports[0].mp1 != live_sections[index]:
+        elif section != live_sections[index]:
             live_points = live_sections[index].total
             ending = f"with the course's driver; {live_points} with Ringscope's driver"
         else:
@@ -120,6 +121,11 @@ def print_scenarios(
         click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")
         for line in _describe_lost_checks(worst, has_advice, printed):
             click.echo(f"  {escape_unprintable(line)}")
+
+
+def _graded_section(report: Report) -> Section:
+    """Return the checks with points of a report on one scenario, which tests one assignment."""
+    return report.mp1 if report.mp1.checks else report.mp2
 
 
 def _describe_seeds(reports: Sequence[Report], worst: Report) -> str:
@@ -144,7 +150,7 @@ def _describe_lost_checks(
         lost = [check for check in lost if check.passed is False or check.kind != "guarantee"]
     if any(check.kind in ("code", "build") for check in lost):
         lost = [check for check in lost if not check.max]  # The others follow from the error.
-    lost += (check for check in report.mp1.checks if check.changed_premise)
+    lost += (check for check in _graded_section(report).checks if check.changed_premise)
     shown = 0
     others = []
     for check in lost:

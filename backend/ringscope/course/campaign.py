@@ -1,11 +1,16 @@
-"""Run and grade several scenarios with the same seed, and combine the results in one report."""
+"""Run and grade several scenarios with the same seed, and combine the results in one report.
+
+`scenarios_to_grade` chooses the scenarios, and `grade_seed` runs them. Its report lists the checks
+in the order of the course's grading scripts, as users see them, and not by scenario. To show or to
+replace the points of one scenario, use `sections_by_scenario` and `with_sections`.
+"""
 
 import dataclasses
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -36,6 +41,13 @@ from ringscope.tolerance.report import ToleranceReport, rank_of
 from ringscope.yielding import yielding
 
 
+class _GradedScenario(NamedTuple):
+    """A scenario with the report on its own run."""
+
+    scenario: Scenario
+    report: Report
+
+
 def grade_seed(
     scenarios: Sequence[Scenario],
     seed: int,
@@ -56,78 +68,175 @@ def grade_seed(
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     untested = [scenario for scenario in scenarios if not has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed)
-    return _merge_reports([*tested, *untested], [*each(play, tested), *map(play, untested)], seed)
+    reports = [*each(play, tested), *map(play, untested)]
+    return _merge_reports(list(map(_GradedScenario, [*tested, *untested], reports)), seed)
 
 
-def _merge_reports(scenarios: Sequence[Scenario], reports: Sequence[Report], seed: int) -> Report:
-    """Return one report with everything in `reports`, which has one for each of the `scenarios`."""
-    return _with_results_of(reports, combine(seed, _list_grades(scenarios, reports)))
+# --- running one scenario -------------------------------------------------------------------------
 
 
-def _list_grades(
-    scenarios: Sequence[Scenario], reports: Sequence[Report]
-) -> list[tuple[Section, Section]]:
-    """Return the (MP1, MP2) sections of `reports`. If a test repeats, titles name the scenario."""
-    ids = [check.id for report in reports for check in (*report.mp1.checks, *report.mp2.checks)]
-    if len(set(ids)) == len(ids):
-        return [(report.mp1, report.mp2) for report in reports]
-    return [
-        (_with_scenario_name(report.mp1, scenario), _with_scenario_name(report.mp2, scenario))
-        for report, scenario in zip(reports, scenarios, strict=True)
-    ]
+def needs_confirmation(scenario: Scenario) -> bool:
+    """Return whether `scenario` is a course test that runs external code, such as a student's C++.
+
+    Ringscope runs that code with its own main loop, so the points are provisional. They must be
+    confirmed with the main program that the course supplies, `Application`.
+    """
+    return scenario.capabilities.is_remote and has_test(scenario)
 
 
-def _with_results_of(reports: Sequence[Report], points: Report) -> Report:
-    """Return `points` with everything else that the `reports` on single scenarios contain."""
+def _find_refusal(scenario: Scenario) -> str:
+    """Return why only the course's driver can run the course test `scenario`, or else "".
+
+    The course's driver runs no other scenarios. For those, the refusal stays an error of the run.
+    """
+    code = scenario.code
+    if code is None or not needs_confirmation(scenario) or scenario.membership != "NODE":
+        return ""
+    return "" if counts_properties(RunInputs.of(scenario)) else code._find_refusal()
+
+
+def has_test(scenario: Scenario) -> bool:
+    """Return whether one of the course's tests applies to `scenario`."""
+    return course_test(scenario) is not None
+
+
+def _play_and_report(
+    scenario: Scenario, seed: int, yield_now: Callable[[], object], *, audits: bool
+) -> Report:
+    """Run `scenario` with only the observers that its report needs, because each one costs time.
+
+    A plain test is a course test without added actions or message loss. Only its points count.
+    """
+    run = RunInputs.of(scenario, seed)
+    if refusal := _find_refusal(scenario):
+        # After no ticks, no check has points. An empty log would earn some.
+        report = run_report(run, grade_run(scenario, [], tick=0), [], NodeErrors())
+        return _as_incomplete(report, run, _explain_refusal(refusal))
+    is_plain_test = not counts_properties(run)
+    tests_users_store = scenario.code is not None and course_test(scenario) in STORE_TESTS
+    with deferred_gc():
+        if is_plain_test and audits and tests_users_store:
+            return _audit_test(run, yield_now)
+        if is_plain_test:
+            return _grade_log(run, yield_now)
+        if _has_only_properties(scenario):
+            return _check_properties(run)
+        return _check_everything(run)
+
+
+def _has_only_properties(scenario: Scenario) -> bool:
+    """Return whether there are no points to give, no faults to survive and no user's code."""
+    has_faults = any(isinstance(action, Fault) for action in scenario.timeline)
+    return not (has_test(scenario) or has_faults or scenario.drop_messages or scenario.code)
+
+
+def _grade_log(run: RunInputs, yield_now: Callable[[], object]) -> Report:
+    """Return the report on a plain test, with its points and the errors of the user's code."""
+    log = DebugLog(store=run.scenario.crud_test is not None)
+    errors = NodeErrors()
+    observers = EventDispatcher([log, errors])
+    with closing(run.cluster()) as cluster:
+        while not (cluster.finished or log.has_ended):
+            observers.dispatch(cluster.advance(cluster.ticks))
+            yield_now()
+    return run_report(run, grade_run(run.scenario, log.lines), [], errors)
+
+
+class _LogEndedError(Exception):
+    """A student's C++ has crashed, or the run has hit a limit."""
+
+
+def _audit_test(run: RunInputs, yield_now: Callable[[], object]) -> Report:
+    """Return the report on a plain test of a store, with an audit unless its log ends early."""
+    judge = RunJudge(run)
+
+    def stop_after_crash() -> None:
+        if judge.log.has_ended:
+            raise _LogEndedError
+        yield_now()
+
+    try:
+        with yielding(stop_after_crash):
+            properties = judge.play()
+    except _LogEndedError:  # The test has failed, so the remaining ticks would only cost time.
+        return run_report(run, judge.points(judge.results()), [], judge.errors)
+    return judge.report(properties, judge.results())
+
+
+def _check_properties(run: RunInputs) -> Report:
+    from ringscope.history.properties import judge_run
+
+    return run_report(run, (EMPTY, EMPTY), judge_run(run.scenario, run.seed), NodeErrors())
+
+
+def _check_everything(run: RunInputs) -> Report:
+    """Return the report on a run, with any points, its properties and its answer on faults."""
+    scenario = run.scenario
+    judge = RunJudge(run)
+    if has_test(scenario) and scenario.peers > GRADED_PEERS:
+        # The judge's own log has no joins and removals for such a large group.
+        log = DebugLog(store=scenario.crud_test is not None)
+        properties = judge.play([log])
+        results = evaluate_rules(scenario, log.lines)
+    else:
+        properties = judge.play()
+        results = judge.results()
+    return judge.report(properties, results)
+
+
+# --- merging reports ------------------------------------------------------------------------------
+
+
+def _merge_reports(graded: Sequence[_GradedScenario], seed: int) -> Report:
+    """Return one report with everything in the reports on single scenarios."""
+    reports = [report for _, report in graded]
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
-    checks = dict.fromkeys(check for report in reports for check in report.properties)
+    properties = dict.fromkeys(check for report in reports for check in report.properties)
     subjects = dict.fromkeys(subject for report in reports for subject in report.subjects)
     # Several solutions may run the same scenario. One's result must not hide another's failure.
-    lost = {check.id for report in reports for check in _list_lost_properties(report)}
-    tolerance: dict[str, ToleranceReport] = {}
-    for report in reports:
-        for name, found in report.tolerance.items():
-            if name not in tolerance or rank_of(found.result) < rank_of(tolerance[name].result):
-                tolerance[name] = found
+    lost = {check.id for check in properties if check.applies and not check.passed}
     facts = [found for report in reports for found in report.facts]
     if len(reports) > 1:
         facts = [replace(found, is_one_of_several=True) for found in facts]
     return replace(
-        points,
+        combine(seed, _list_grades(graded)),
         facts=facts,
-        properties=list(checks),
+        properties=list(properties),
         unchecked=[name for report in reports for name in report.unchecked if name not in lost],
         unchanged=unexercised_invariants(reports),
-        tolerance=tolerance,
+        tolerance=_worst_tolerance_by_name(reports),
         subjects=list(subjects),
         changed_scenarios=[name for report in reports for name in report.changed_scenarios],
     )
 
 
-def _list_lost_properties(report: Report) -> list[Check]:
-    return [check for check in report.properties if check.applies and not check.passed]
+def _list_grades(graded: Sequence[_GradedScenario]) -> list[tuple[Section, Section]]:
+    """Return each report's (MP1, MP2) sections. If a test repeats, titles name the scenario."""
+    ids = [check.id for _, report in graded for check in (*report.mp1.checks, *report.mp2.checks)]
+    if len(set(ids)) == len(ids):
+        return [(report.mp1, report.mp2) for _, report in graded]
+    return [
+        (_with_scenario_name(report.mp1, scenario), _with_scenario_name(report.mp2, scenario))
+        for scenario, report in graded
+    ]
 
 
-def _split_report(scenarios: Sequence[Scenario], report: Report) -> list[Report]:
-    """Return a report for each of the `scenarios`, from their `report` by `grade_seed`.
+def _with_scenario_name(section: Section, scenario: Scenario) -> Section:
+    return Section.of(
+        [replace(check, title=f"{check.title} in {scenario.name}") for check in section.checks]
+    )
 
-    Each one has the checks of its code as a whole, too, such as its build. Its graded checks are in
-    its field `mp1`, whichever assignment they belong to.
-    """
-    reports = []
-    for scenario, section in zip(scenarios, sections_by_scenario(scenarios, report), strict=True):
-        if not (report.properties or report.facts):
-            reports.append(Report(report.seed, section, EMPTY))
-            continue
-        owners = run_id(scenario, report.seed), scenario.code and scenario.code.reference
-        facts = [found for found in report.facts if found.run in owners][:1]
-        tolerance = {found.scenario: found.tolerance for found in facts if found.tolerance}
-        checks = [check for check in report.properties if check.owner in owners]
-        facts = [replace(found, is_one_of_several=False) for found in facts]
-        reports.append(
-            Report(report.seed, section, EMPTY, checks, tolerance=tolerance, facts=facts)
-        )
-    return reports
+
+def _worst_tolerance_by_name(reports: Sequence[Report]) -> dict[str, ToleranceReport]:
+    worst: dict[str, ToleranceReport] = {}
+    for report in reports:
+        for name, found in report.tolerance.items():
+            if name not in worst or rank_of(found.result) < rank_of(worst[name].result):
+                worst[name] = found
+    return worst
+
+
+# --- the parts of a merged report -----------------------------------------------------------------
 
 
 def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[Section]:
@@ -136,17 +245,22 @@ def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[
     `report` must be the result of `grade_seed` for `scenarios`. A scenario without a course test
     gets an empty section.
     """
-    tests = (course_test(scenario) or "" for scenario in scenarios)
-    prefixes = [MEMBERSHIP_TESTS.get(test, test) for test in tests]
-    checks: list[list[Check]] = [[] for _ in scenarios]
-    seen: Counter[str] = Counter()
+    # If several scenarios have the same test, each of its ids has one check for each scenario.
+    # Merging keeps these checks in the order of the scenarios, so each scenario takes the first.
+    remaining: defaultdict[str, list[Check]] = defaultdict(list)
     for check in (*report.mp1.checks, *report.mp2.checks):
-        # Scenarios with the same test have the same ids, and their checks keep their order.
-        prefix = check.id.partition(".")[0]
-        owners = [index for index, other in enumerate(prefixes) if other == prefix]
-        checks[owners[seen[check.id]]].append(check)
-        seen[check.id] += 1
-    return list(map(Section.of, checks))
+        remaining[check.id].append(check)
+    sections = []
+    for scenario in scenarios:
+        taken = []
+        if test := course_test(scenario):
+            prefix = f"{MEMBERSHIP_TESTS.get(test, test)}."  # As in `single.join` or `read.3.1`.
+            for check_id, checks in remaining.items():
+                if checks and check_id.startswith(prefix):
+                    taken.append(checks.pop(0))
+        sections.append(Section.of(taken))
+    assert not any(remaining.values()), "the report is about other scenarios"
+    return sections
 
 
 def with_sections(
@@ -156,12 +270,41 @@ def with_sections(
 
     This is the inverse of `sections_by_scenario`.
     """
-    pairs = (
-        (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
-        for scenario, section in zip(scenarios, sections, strict=True)
-    )
-    combined = combine(report.seed, pairs)
+    pairs = zip(scenarios, sections, strict=True)
+    combined = combine(report.seed, [_as_grade(scenario, section) for scenario, section in pairs])
     return replace(report, mp1=combined.mp1, mp2=combined.mp2)
+
+
+def _as_grade(scenario: Scenario, section: Section) -> tuple[Section, Section]:
+    """Return the sections (MP1, MP2), with `section` for the assignment that `scenario` tests."""
+    return (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
+
+
+def _split_report(scenarios: Sequence[Scenario], report: Report) -> list[Report]:
+    """Return a report for each of the `scenarios`, from their `report` by `grade_seed`.
+
+    Each one has the checks of its code as a whole, too, such as its build.
+    """
+    parts = []
+    for scenario, section in zip(scenarios, sections_by_scenario(scenarios, report), strict=True):
+        part = Report(report.seed, *_as_grade(scenario, section))
+        if report.properties or report.facts:  # Otherwise we save the time for the run's id.
+            owners = [run_id(scenario, report.seed)]
+            if scenario.code:
+                owners.append(scenario.code.reference)
+            # A scenario that was given twice has two equal entries.
+            facts = [found for found in report.facts if found.run in owners][:1]
+            part = replace(
+                part,
+                properties=[check for check in report.properties if check.owner in owners],
+                tolerance={found.scenario: found.tolerance for found in facts if found.tolerance},
+                facts=[replace(found, is_one_of_several=False) for found in facts],
+            )
+        parts.append(part)
+    return parts
+
+
+# --- choosing the scenarios -----------------------------------------------------------------------
 
 
 def runs_to_grade(name: RunName) -> list[RunName]:
@@ -215,96 +358,3 @@ def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:
     varied = {name: value for name, value in values.items() if value != getattr(default, name)}
     given = (pair for pair in scenario.constants if pair not in default.constants)
     return varied | {name.lower(): value for name, value in given}
-
-
-def needs_confirmation(scenario: Scenario) -> bool:
-    """Return whether `scenario` is a course test that runs external code, such as a student's C++.
-
-    Ringscope runs that code with its own main loop, so the points are provisional. They must be
-    confirmed with the main program that the course supplies, `Application`.
-    """
-    return scenario.capabilities.is_remote and has_test(scenario)
-
-
-def _find_refusal(scenario: Scenario) -> str:
-    """Return why only the course's driver can run the course test `scenario`, or else "".
-
-    The course's driver runs no other scenarios. For those, the refusal stays an error of the run.
-    """
-    code = scenario.code
-    if code is None or not needs_confirmation(scenario) or scenario.membership != "NODE":
-        return ""
-    return "" if counts_properties(RunInputs.of(scenario)) else code._find_refusal()
-
-
-def has_test(scenario: Scenario) -> bool:
-    """Return whether one of the course's tests applies to `scenario`."""
-    return course_test(scenario) is not None
-
-
-def _play_and_report(
-    scenario: Scenario, seed: int, yield_now: Callable[[], object], *, audits: bool
-) -> Report:
-    run = RunInputs.of(scenario, seed)
-    errors = NodeErrors()
-    if refusal := _find_refusal(scenario):
-        # After no ticks, no check has points. An empty log would earn some.
-        report = run_report(run, grade_run(scenario, [], tick=0), [], errors)
-        return _as_incomplete(report, run, _explain_refusal(refusal))
-    with deferred_gc():
-        if counts_properties(run):
-            return _check_run(run)
-        if audits and scenario.code and course_test(scenario) in STORE_TESTS:
-            return _audit_test(run, yield_now)
-        log = DebugLog(store=scenario.crud_test is not None)
-        observers = EventDispatcher([log, errors])
-        with closing(run.cluster()) as cluster:
-            while not (cluster.finished or log.has_ended):
-                observers.dispatch(cluster.advance(cluster.ticks))
-                yield_now()
-        return run_report(run, grade_run(scenario, log.lines), [], errors)
-
-
-class _LogEndedError(Exception):
-    """A student's C++ has crashed, or the run has hit a limit."""
-
-
-def _audit_test(run: RunInputs, yield_now: Callable[[], object]) -> Report:
-    """Return the report on a plain test of a store, with an audit unless its log ends early."""
-    judge = RunJudge(run)
-
-    def stop_after_crash() -> None:
-        if judge.log.has_ended:
-            raise _LogEndedError
-        yield_now()
-
-    try:
-        with yielding(stop_after_crash):
-            properties = judge.play()
-    except _LogEndedError:  # The test has failed, so the remaining ticks would only cost time.
-        return run_report(run, judge.points(judge.results()), [], judge.errors)
-    return judge.report(properties, judge.results())
-
-
-def _check_run(run: RunInputs) -> Report:
-    """Return the report on a run, with its properties and its answer on faults."""
-    scenario = run.scenario
-    has_faults = scenario.drop_messages or any(
-        isinstance(line, Fault) for line in scenario.timeline
-    )
-    if not (has_faults or has_test(scenario) or scenario.code):
-        from ringscope.history.properties import judge_run
-
-        return run_report(run, (EMPTY, EMPTY), judge_run(scenario, run.seed), NodeErrors())
-    judge = RunJudge(run)
-    if scenario.peers <= GRADED_PEERS or not has_test(scenario):
-        return judge.report(judge.play(), judge.results())
-    # The judge's own log has no joins and removals for such a large group.
-    log = DebugLog(store=scenario.crud_test is not None)
-    return judge.report(judge.play([log]), evaluate_rules(scenario, log.lines))
-
-
-def _with_scenario_name(section: Section, scenario: Scenario) -> Section:
-    return Section.of(
-        [replace(check, title=f"{check.title} in {scenario.name}") for check in section.checks]
-    )

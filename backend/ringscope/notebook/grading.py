@@ -5,7 +5,12 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from ringscope.course._result_text import describe_result
-from ringscope.course.campaign import _merge_reports, grade_seed, needs_confirmation
+from ringscope.course.campaign import (
+    _GradedScenario,
+    _merge_reports,
+    grade_seed,
+    needs_confirmation,
+)
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.verdict import all_checks, verdict_of, worst_of
 from ringscope.notebook.summaries import _summarize_grading, with_advice
@@ -47,10 +52,10 @@ def _summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report])
     if not seeds:
         return Summary("Not decided", ["Nothing was graded. The argument seeds= has no seeds."])
     by_scenario = [reports[first : first + seeds] for first in range(0, len(reports), seeds)]
-    by_seed = [
-        _merge_reports(scenarios, reports[index::seeds], reports[index].seed)
-        for index in range(seeds)
-    ]
+    by_seed = []
+    for index in range(seeds):
+        graded = list(map(_GradedScenario, scenarios, reports[index::seeds]))
+        by_seed.append(_merge_reports(graded, reports[index].seed))
     names = [scenario.name for scenario in scenarios]
     summary = _summarize_grading(
         describe_result(by_seed),
