@@ -408,6 +408,7 @@ ALIASES = {
         "SearchProfile.listed_properties": "compat.wrappers.searches:listed_properties",
     },
     "ringscope.hunting.profiles.python": {"goes_well": "passes_property"},
+    "ringscope.hunting.shrink": {"ShrinkState.try_change(rules)": "settings"},
     "ringscope.hunting.tactics": {"Blow": "FaultName", "Cue": "Trigger", "Cues": "Triggers"},
     "ringscope.hunting.watch": {"Watch.crowned": "new_leaders", "Watch.showing": "triggered_peers"},
     "ringscope.intake.decoding": {"NotedText.reported": "log_notes"},

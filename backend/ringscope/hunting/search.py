@@ -1,34 +1,30 @@
 """The main loop of the failure search: run many schedules, and shrink those with a violation.
 
-Schedules run in batches, optionally in worker processes. A violating run is first repeated to
-confirm it, then shrunk step by step, and finally explained. `hunt` yields the findings, and
-`search` yields progress reports.
+`hunt` yields the findings, and `search` yields progress reports. Both use `_Search`, which runs the
+schedules in batches, optionally in worker processes. It hands each violating run to `_examination`,
+which turns the run into a finding.
 """
 
 import logging
 import os
 import sys
 from collections import Counter
-from collections.abc import Callable, Collection, Generator, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator
 from concurrent.futures import Executor
-from contextlib import (
-    AbstractContextManager,
-    closing,
-    contextmanager,
-    nullcontext,
-    redirect_stdout,
-    suppress,
-)
+from contextlib import closing, contextmanager, nullcontext, redirect_stdout, suppress
+from dataclasses import dataclass, field
 from functools import partial
 from itertools import count
 from math import inf
-from typing import Any, NamedTuple, TypeVar
+from typing import Any
 
 import msgspec
-from msgspec.structs import replace
 
-from ringscope.compat import same_release
 from ringscope.course._subject import describe_subjects, subject_of
+from ringscope.hunting._search_job import GRACE_SECONDS as GRACE_SECONDS
+from ringscope.hunting._search_job import RunContext as RunContext
+from ringscope.hunting._search_job import SearchJob, call
+from ringscope.hunting._search_job import T as T
 from ringscope.hunting.arguments import (
     Names,
     _as_whole,
@@ -36,12 +32,11 @@ from ringscope.hunting.arguments import (
     check_seconds,
     check_whole,
 )
-from ringscope.hunting.attempts import Violated, attempt, find_violation
+from ringscope.hunting.attempts import Violated, attempt
 from ringscope.hunting.coverage import Coverage, Reached, coverage_of, initial_coverage
-from ringscope.hunting.finding import CUT_SHORT, Finding, make_finding
+from ringscope.hunting.finding import Finding
 from ringscope.hunting.group_sizes import find_failing_size
 from ringscope.hunting.guarantees import read_promise, shows_activity, violation_kind
-from ringscope.hunting.need_trials import tried_needs, without_faults
 from ringscope.hunting.node_schedules import SWARM
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.schedules import (
@@ -51,22 +46,14 @@ from ringscope.hunting.schedules import (
     check_assumptions,
     quiet_scenario,
 )
-from ringscope.hunting.shrink import FindViolation, ShrinkState
 from ringscope.hunting.survey import failing_sizes
 from ringscope.hunting.swarm import Swarm
-from ringscope.nodes.branches.recorder import exclusively
 from ringscope.parallel.map import map_parallel
 from ringscope.phrasing import pluralize, pre_html
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.determinism import check_played, find_nondeterminism, needs_recheck
 from ringscope.simulation.play import deferred_gc
-from ringscope.system.signals import result_of
 from ringscope.time_limit import OutOfTimeError, now, until
-
-T = TypeVar("T")
-
-#: Returns a context manager in which runs are executed; see `within` in `hunt`.
-RunContext = Callable[[], AbstractContextManager[Any]]
 
 #: The number of schedules in a batch, and the number of batches that are submitted in advance. Both
 #: are small, because shrinking has to wait for the queued batches.
@@ -74,8 +61,6 @@ BATCH = 8
 AHEAD = 4 * (os.cpu_count() or 1)
 #: The maximum number of violations that are shrunk for each pair of fault class and property.
 MAX_ALIKE = 3
-#: How long a search may exceed its time limit in order to shrink a violation.
-GRACE_SECONDS = 2.0
 
 
 class SearchProgress(msgspec.Struct):
@@ -84,12 +69,14 @@ class SearchProgress(msgspec.Struct):
     Attributes:
         schedules: The number of generated scenarios tried, by their kind of faults, such as "loss".
         broken: The numbers of the scenarios with a violation, by (kind of faults, property).
+        findings: The reports on the different bugs found so far.
         seconds: The time spent so far, not counting shrinking.
-        shrinking: Whether the search is simplifying (*shrinking*) a scenario with a violation.
-        lines: While shrinking, the number of actions left in the scenario.
-        variants: While shrinking, the number of simpler scenarios tried so far.
         coverage: What the runs have exercised so far.
-        smallest: While shrinking, a function that returns a report on the smallest scenario so far.
+        shrinking: Whether the search is simplifying (*shrinking*) a scenario with a violation.
+        lines: The number of actions left after the latest shrinking step, or 0 before the first.
+        variants: The number of simpler scenarios tried up to that step, for the same violation.
+        smallest: A function that returns a report on the smallest scenario so far. It is None
+            unless `shrinking` is true.
     """
 
     schedules: Counter[str] = msgspec.field(default_factory=Counter)
@@ -231,8 +218,8 @@ def search(
 
     The arguments are those of `hunt`. With `findings=0`, violations are counted but not shrunk.
     """
-    findings = _as_whole(inf if findings is None else findings)
-    check_whole("findings", findings, 0)
+    max_findings = _as_whole(inf if findings is None else findings)
+    check_whole("findings", max_findings, 0)
     first = _read_non_negative("first", first, plan.count - 1 if plan.count else None)
     if schedules is not None:
         check_whole("schedules", schedules, 1)
@@ -243,8 +230,10 @@ def search(
     promise = read_promise(promise, sample)
     ends = [first + schedules if schedules is not None else None, plan.count]
     end = min((end for end in ends if end is not None), default=None)
-    job = _Job(plan, sample, promise, within, first)
-    return _searching(job, findings, end, deadline - now(), executor)
+    if profile_of(sample).is_unknown_code:
+        within = partial(_silently, within)
+    job = SearchJob(plan, sample, promise, within, first, end)
+    return _Search(job, max_findings, executor).run(seconds=deadline - now())
 
 
 @contextmanager
@@ -274,198 +263,171 @@ def _sample(plan: SchedulePlan, first: int) -> Scenario:
     return plan.schedule(first).scenario
 
 
-class _Job(NamedTuple):
-    """The settings of a search that are passed to each of its worker tasks.
+# --- the main loop --------------------------------------------------------------------------------
+
+
+@dataclass
+class _Batch:
+    """The results of running consecutive schedules, starting with number `first`.
 
     Attributes:
-        sample: A representative scenario, which determines the kind of peer.
-        deadline: The time at which the search ends, on the clock of `time_limit.now`.
+        faults: For each completed run, the kind of faults that it had, such as "loss".
+        broken: The runs that violated a guarantee.
+        reached: The coverage of the runs.
+        error: The error that ended the batch early, if any. It also ends the search.
     """
 
-    plan: SchedulePlan
-    sample: Scenario
-    promise: Collection[str]
-    within: RunContext
     first: int
-    deadline: float = inf
+    faults: list[str] = field(default_factory=list)
+    broken: list[Violated] = field(default_factory=list)
+    reached: Reached = field(default_factory=Reached)
+    error: ScenarioError | None = None
 
     @property
-    def judge(self) -> FindViolation:
-        """A function that runs a scenario with a seed, and returns its violation or None."""
-        return partial(find_violation, promise=self.promise, is_lean=True)
-
-    @contextmanager
-    def playing(self, grace: float = GRACE_SECONDS) -> Iterator[None]:
-        """Set up the time limit and the user's context for the extra runs that analyse a bug.
-
-        These runs may continue for `grace` seconds after the deadline of the search.
-        """
-        with until(self.deadline + grace), exclusively(self.sample.code), self.within():
-            yield
+    def completed(self) -> range:
+        """The numbers of the completed schedules. After the deadline, there may be none."""
+        return range(self.first, self.first + len(self.faults))
 
 
-def _searching(
-    job: _Job, findings: int, end: int | None, seconds: float, executor: Executor | None
-) -> Generator[SearchProgress, None, None]:
-    """Run test scenarios up to number `end`, until `findings` bugs are found or time runs out.
+class _Search:
+    """A failure search that stops at `max_findings` different bugs, or else at the end of `job`.
 
-    This generator is separate from `search`, so that `search` can reject bad arguments at once.
+    If `max_findings` is 0, violations are only counted.
     """
-    begun = now()
-    shrinking = 0.0
-    progress = SearchProgress()
-    reached = Reached()
-    job = job._replace(deadline=begun + seconds)
-    kinds: set[object] = set()
-    if profile_of(job.sample).is_unknown_code:
-        if difference := find_nondeterminism(job.sample):
+
+    def __init__(self, job: SearchJob, max_findings: int, executor: Executor | None) -> None:
+        self._job = job
+        self._max_findings = max_findings
+        self._executor = executor
+        self._progress = SearchProgress()
+        self._reached = Reached()
+        self._reported_kinds: set[object] = set()
+        self._shrinking_seconds = 0.0
+
+    def run(self, seconds: float) -> Generator[SearchProgress, None, None]:
+        """Yield the progress of the search, which has `seconds` from the start of the iteration."""
+        begun = now()
+        self._job = self._job._replace(deadline=begun + seconds)
+        job = self._job
+        progress = self._progress
+        profile = profile_of(job.sample)
+        if profile.is_unknown_code and (difference := find_nondeterminism(job.sample)):
             raise ScenarioError(difference)
-        job = job._replace(within=partial(_silently, job.within))
-    # Batches that started before the deadline are still awaited, since they may contain violations.
-    batches = map_parallel(partial(_run_batch, job), _batches(job, end), executor, max_ahead=AHEAD)
-    with closing(batches):
-        for batch in batches:
-            if not (reached.checks.has_activity or batch.reached.checks.has_activity):
-                numbers = range(batch.first, batch.first + len(batch.faults))
-                reached.checks.has_activity = _call(executor, _has_activity, job, numbers)
-            worth_shrinking = _record_batch(job, batch, progress, reached)
-            progress.seconds = now() - begun - shrinking
-            for violated in worth_shrinking:
-                # After the deadline, we shrink only if the search would otherwise have no finding.
-                wanted = findings if now() < job.deadline else min(findings, 1)
-                if len(progress.findings) >= wanted:
-                    break
-                progress.shrinking = True
-                since = now()
-                finding = yield from _examine(job, violated, progress, executor)
-                progress.shrinking = False
-                progress.smallest = None
-                shrinking += now() - since
-                kind = _kind_of(finding)
-                if kind not in kinds:
-                    kinds.add(kind)
-                    progress.findings.append(finding)
-            if batch.faults:
-                yield progress
-            if batch.error:
-                raise batch.error
-            if findings and len(progress.findings) >= findings:
-                return
-    if not progress.schedules:
-        raise ScenarioError(
-            "no schedule was tried, so nothing has passed; the search plan needs at least one "
-            "schedule"
-        )
-    if not progress.broken:
-        profile_of(job.sample).check_judged()
+        # Batches that started before the deadline are still awaited, as they may have violations.
+        run_batch = partial(_run_batch, job)
+        batches = map_parallel(run_batch, _batches(job), self._executor, max_ahead=AHEAD)
+        with closing(batches):
+            for batch in batches:
+                self._record_coverage(batch)
+                worth_shrinking = self._record_violations(batch)
+                progress.seconds = now() - begun - self._shrinking_seconds
+                yield from self._add_findings(worth_shrinking)
+                if batch.completed:
+                    yield progress
+                if batch.error:
+                    raise batch.error
+                if 0 < self._max_findings <= len(progress.findings):
+                    return
+        if not progress.schedules:
+            raise ScenarioError(
+                "no schedule was tried, so nothing has passed; the search plan needs at least one "
+                "schedule"
+            )
+        if not progress.broken:
+            profile.check_judged()
 
+    def _record_coverage(self, batch: _Batch) -> None:
+        """Count the schedules of `batch`, and add what they exercised to the coverage.
 
-def _record_batch(
-    job: _Job, batch: "_Batch", progress: SearchProgress, reached: Reached
-) -> list[Violated]:
-    """Add `batch` to the progress and the coverage, and return the violations worth shrinking.
-
-    A violation is skipped if several earlier ones had the same property and kind of faults.
-    """
-    if not batch.faults:
-        return []
-    # The deadline can cut a batch short, so we renumber the states to close the gap.
-    gap = batch.first - job.first - progress.schedules.total()
-    states = batch.reached.states
-    states.update({state: number - gap for state, number in states.items()})
-    progress.schedules.update(batch.faults)
-    reached.add(batch.reached)
-    numbers = range(job.first, job.first + progress.schedules.total())
-    progress.coverage = coverage_of(job.sample, reached, numbers, job.promise)
-    worth_shrinking = []
-    for violated in batch.broken:
-        alike = progress.broken.setdefault((violated.faults, violated.broken.property), [])
-        alike.append(violated.number)
-        # The swarm makes up most schedules, so it gets the allowance of three classes.
-        if len(alike) <= MAX_ALIKE * (3 if violated.faults == SWARM else 1):
-            worth_shrinking.append(violated)
-    return worth_shrinking
-
-
-def _kind_of(finding: Finding) -> object:
-    """Return a key that is equal for findings that are duplicates of each other."""
-    if not finding.is_repeatable:
-        return violation_kind(finding.broken)
-    verbs = [action.verb() for action in parse_scenario(finding.conf, "finding").timeline]
-    return violation_kind(finding.broken), *verbs
-
-
-def _examine(
-    job: _Job, violated: Violated, progress: SearchProgress, executor: Executor | None
-) -> Generator[SearchProgress, None, Finding]:
-    """Simplify the failing run `violated` while yielding progress, and return a report on it.
-
-    If that fails or time runs out, the report has the smallest run so far. On Ctrl-C, that report
-    is added to the progress and yielded before the exception is raised again.
-    """
-    state = ShrinkState(violated.scenario, violated.seed, violated.broken, job.judge)
-    try:
-        for state in _shrinking(job, state, violated, executor):  # noqa: B020
-            progress.lines = len(state.actions)
-            progress.variants = state.runs
-            progress.smallest = partial(_cut_short, job, violated, state)
-            yield progress
-        finding = _call(executor, _finish, job, violated, state)
-        # Sets of strings are ordered differently here than in the worker, so this reveals code that
-        # depends on their order.
-        if executor and profile_of(job.sample).is_unknown_code:
-            with suppress(OutOfTimeError):
-                _check_repeats(job, _shrunk(violated, state), "in another process")
-    except KeyboardInterrupt:
-        # We do this in the current process, because the workers are busy.
-        progress.findings.append(_cut_short(job, violated, state))
-        yield progress
-        raise
-    except OutOfTimeError:
-        return _call(executor, _cut_short, job, violated, state)
-    except _NotRepeatedError as error:
-        run, caveat = error.args
-        return replace(_unexplained(run, caveat), is_repeatable=False)
-    except ScenarioError as error:  # For example, a program behaved differently from its recording.
-        return _unexplained(_shrunk(violated, state), f"{CUT_SHORT} The reason: {error}")
-    return finding
-
-
-def _shrinking(
-    job: _Job, state: ShrinkState, violated: Violated, executor: Executor | None
-) -> Iterator[ShrinkState]:
-    """Shrink `state` step by step. Yield it at the start and again after each step."""
-    yield state
-    _call(executor, _check_repeats, job, violated, "again")
-    while True:
-        while state.steps:
-            state = _call(executor, _shrink_step, job, state)
-            yield state
-        simpler = _call(executor, _without_faults, job, state)
-        if not simpler:
+        If the peers have seemed idle so far, the schedules are repeated to look more closely.
+        """
+        job = self._job
+        progress = self._progress
+        checks = self._reached.checks
+        if not (checks.has_activity or batch.reached.checks.has_activity):
+            checks.has_activity = call(self._executor, _has_activity, job, batch.completed)
+        if not batch.completed:
             return
-        state = simpler
+        # The deadline can cut a batch short, so we renumber the states to close the gap.
+        gap = batch.first - job.first - progress.schedules.total()
+        states = batch.reached.states
+        states.update({state: number - gap for state, number in states.items()})
+        progress.schedules.update(batch.faults)
+        self._reached.add(batch.reached)
+        numbers = range(job.first, job.first + progress.schedules.total())
+        progress.coverage = coverage_of(job.sample, self._reached, numbers, job.promise)
+
+    def _record_violations(self, batch: _Batch) -> list[Violated]:
+        """Count the violations of `batch`, and return those that are worth shrinking.
+
+        A violation is skipped if several earlier ones had the same property and kind of faults.
+        """
+        worth_shrinking = []
+        for violated in batch.broken:
+            group = (violated.faults, violated.broken.property)
+            alike = self._progress.broken.setdefault(group, [])
+            alike.append(violated.number)
+            # The swarm makes up most schedules, so it gets the allowance of three classes.
+            allowance = 3 * MAX_ALIKE if violated.faults == SWARM else MAX_ALIKE
+            if len(alike) <= allowance:
+                worth_shrinking.append(violated)
+        return worth_shrinking
+
+    def _add_findings(self, violations: list[Violated]) -> Generator[SearchProgress, None, None]:
+        """Examine `violations` until there are enough findings. Duplicates are dropped."""
+        for violated in violations:
+            if not self._needs_more_findings():
+                return
+            finding = yield from self._examine(violated)
+            kind = _kind_of(finding)
+            if kind not in self._reported_kinds:
+                self._reported_kinds.add(kind)
+                self._progress.findings.append(finding)
+
+    def _examine(self, violated: Violated) -> Generator[SearchProgress, None, Finding]:
+        """Yield the progress while `violated` is shrunk, and then return a report on it.
+
+        On Ctrl-C, a report on the smallest run so far is added to the progress and yielded before
+        the exception is raised again.
+        """
+        # Most searches find nothing, so they need not import the code for shrinking.
+        from ringscope.hunting._examination import EXAMINATION_ERRORS, Examination
+
+        begun = now()
+        progress = self._progress
+        progress.shrinking = True
+        examination = Examination(self._job, violated, self._executor)
+        try:
+            for state in examination.shrink():
+                progress.lines = len(state.actions)
+                progress.variants = state.runs
+                progress.smallest = examination.cut_short
+                yield progress
+            finding = examination.explain()
+        except EXAMINATION_ERRORS as error:
+            finding = examination.report_despite(error)
+        except KeyboardInterrupt:
+            progress.findings.append(examination.cut_short())
+            yield progress
+            raise
+        progress.shrinking = False
+        progress.smallest = None
+        self._shrinking_seconds += now() - begun
+        return finding
+
+    def _needs_more_findings(self) -> bool:
+        found = len(self._progress.findings)
+        # After the deadline, we shrink only if the search would otherwise have no finding.
+        may_shrink = now() < self._job.deadline or found == 0
+        return may_shrink and found < self._max_findings
 
 
-def _shrunk(violated: Violated, state: ShrinkState) -> Violated:
-    return violated._replace(broken=state.broken, scenario=state.scenario, seed=state.seed)
+def _batches(job: SearchJob) -> Iterator[range]:
+    """Yield ranges of schedule numbers, until the end or the deadline of `job` is reached.
 
-
-def _unexplained(run: Violated, caveat: str) -> Finding:
-    """Return a quick report on the failing `run`, with the warning `caveat` and no analysis."""
-    return make_finding(run.scenario, run.seed, run.broken, run.number, run.faults, (), caveat)
-
-
-def _call(executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:
-    task = partial(work, *arguments)
-    return task() if executor is None else result_of(executor.submit(same_release(task)))
-
-
-def _batches(job: _Job, end: int | None) -> Iterator[range]:
-    """Yield ranges of schedule numbers, until number `end` or the deadline is reached.
-
-    If `end` is None, only the deadline applies. The first range is yielded even after the deadline.
+    The first range is yielded even after the deadline.
     """
+    end = job.end
     size = max(1, BATCH // profile_of(job.sample).run_cost)
     starts = count(job.first, size) if end is None else range(job.first, end, size)
     for start in starts:
@@ -476,37 +438,22 @@ def _batches(job: _Job, end: int | None) -> Iterator[range]:
         yield range(start, stop)
 
 
-# --- in worker processes --------------------------------------------------------------------------
+def _kind_of(finding: Finding) -> object:
+    """Return a key that is equal for findings that are duplicates of each other."""
+    if not finding.is_repeatable:
+        return violation_kind(finding.broken)
+    verbs = [action.verb() for action in parse_scenario(finding.conf, "finding").timeline]
+    return violation_kind(finding.broken), *verbs
 
 
-class _Batch(NamedTuple):
-    """The results of running consecutive test scenarios, starting with number `first`.
-
-    Attributes:
-        faults: For each completed run, the kind of faults that it had, such as "loss".
-        broken: The runs that violated a guarantee.
-        reached: The coverage of the runs.
-        error: The error that ended the batch early, if any. It also ends the search.
-    """
-
-    first: int
-    faults: Sequence[str]
-    broken: Sequence[Violated]
-    reached: Reached
-    error: ScenarioError | None = None
+# --- tasks for worker processes -------------------------------------------------------------------
 
 
-class _NotRepeatedError(Exception):
-    """Raised if a violation does not recur. Its `args` are the run to report and an explanation."""
-
-
-def _run_batch(job: _Job, numbers: range) -> _Batch:
+def _run_batch(job: SearchJob, numbers: range) -> _Batch:
     """Run the schedules with these `numbers`, stopping early at the deadline or on an error."""
     plan = job.plan
-    faults = list[str]()
-    found = list[Violated]()
-    reached = Reached()
-    batch = _Batch(numbers[0], faults, found, reached)
+    batch = _Batch(first=numbers[0])
+    reached = batch.reached
     with profile_of(job.sample).probing(), job.within(), suppress(OutOfTimeError):
         for number in numbers:
             try:
@@ -520,22 +467,24 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
                     else:
                         check_played(drawn.scenario, drawn.seed)
             except ScenarioError as error:
-                return batch._replace(error=error)
-            faults.append(SWARM if isinstance(drawn, Swarm) else drawn.faults)
+                batch.error = error
+                break
+            batch.faults.append(SWARM if isinstance(drawn, Swarm) else drawn.faults)
             if violated:
-                found.append(violated)
+                batch.broken.append(violated)
             if isinstance(drawn, Swarm) and isinstance(plan, RandomSchedules):
                 reached.failing_sizes.update(failing_sizes(plan.scenario))
     return batch
 
 
-def _try_sizes(job: _Job, reached: Reached) -> Schedule | None:
+def _try_sizes(job: SearchJob, reached: Reached) -> Schedule | None:
+    """Return a schedule that fails without faults at a declared group size, or None."""
     with suppress(OutOfTimeError), until(job.deadline):
         return find_failing_size(job.plan, job.promise, reached.tried_sizes)
     return None
 
 
-def _has_activity(job: _Job, numbers: range) -> bool:
+def _has_activity(job: SearchJob, numbers: range) -> bool:
     """Repeat the schedules in which the peers seemed idle, until one shows that they are not."""
     with suppress(OutOfTimeError), job.playing():
         for number in numbers:
@@ -543,67 +492,6 @@ def _has_activity(job: _Job, numbers: range) -> bool:
             if shows_activity(schedule.scenario, schedule.seed):
                 return True
     return False
-
-
-def _shrink_step(job: _Job, state: ShrinkState) -> ShrinkState:
-    # On a timeout we keep the partial result. The next task then raises `OutOfTimeError`.
-    with job.playing(), suppress(OutOfTimeError):
-        state.take_step()
-    return state
-
-
-def _without_faults(job: _Job, state: ShrinkState) -> ShrinkState | None:
-    with suppress(OutOfTimeError), job.playing(grace=0):
-        return without_faults(state, job.judge)
-    return None
-
-
-def _cut_short(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
-    """Stop simplifying the failing run `violated`, and report its smallest form so far."""
-    with job.playing(grace=inf), suppress(ScenarioError):
-        state = state.cut_short()
-    return _unexplained(_shrunk(violated, state), CUT_SHORT)
-
-
-def _finish(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
-    shrunk = _shrunk(violated, state)
-    number, faults, broken, scenario, seed = shrunk
-    saved = parse_scenario(_unexplained(shrunk, CUT_SHORT).conf, "finding")
-    _check_repeats(job, shrunk._replace(scenario=saved), "again after shrinking", violated)
-    plan = job.plan
-    if not isinstance(plan, RandomSchedules):
-        plan = RandomSchedules(getattr(plan, "scenario", scenario))
-    with job.playing():
-        needs = profile_of(scenario).needs(seed, broken)
-        needs = tried_needs(needs, shrunk, plan, job.promise, job.deadline)
-        return make_finding(scenario, seed, broken, number, faults, needs)
-
-
-def _check_repeats(job: _Job, run: Violated, how: str, instead: Violated | None = None) -> None:
-    """Simulate `run` again, and raise `_NotRepeatedError` unless the same violation occurs.
-
-    Args:
-        how: Words for the error message that describe the repetition, such as "again".
-        instead: The run to report in the error. The default is `run`.
-    """
-    with job.playing():
-        again = find_violation(run.scenario, run.seed, job.promise)
-    if again == run.broken:
-        return
-    result = "nothing"
-    if again:
-        result = f"the property {again.property} in another way, at tick {again.tick}"
-    fix = "Please report this as a bug in Ringscope."
-    if advice := profile_of(run.scenario).repeat_advice():
-        fix = (
-            f"The code may be nondeterministic; {advice}. If the code is deterministic, "
-            f"{fix[0].lower()}{fix[1:]}"
-        )
-    raise _NotRepeatedError(
-        instead or run,
-        f"This violation could not be reproduced: when schedule {run.number} was run {how}, it "
-        f"violated {result}. So running these scenario lines may not show the violation. {fix}",
-    )
 
 
 @contextmanager

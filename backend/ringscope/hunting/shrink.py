@@ -1,52 +1,48 @@
 """Shrink a run that violates a guarantee to a small scenario with the same violation.
 
-Each step proposes simpler variants, such as fewer lines, a shorter fault or a smaller group. A
-variant is kept if it still has the same kind of violation. The steps are repeated in rounds, until
-a round changes nothing or the budget of runs is used up.
+Each *step* proposes simpler variants, such as fewer lines, a shorter fault or a smaller group. A
+variant is kept if it still has the same kind of violation. The steps are grouped in *stages*:
+
+1. Make the random actions exact, and remove most of the lines.
+2. If the peers have random timeouts, try other seeds.
+3. Make the result easy to read.
+
+One simplification often allows another. So between two stages, a *round* of further steps is
+repeated until it changes nothing or the budget of runs is used up.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
-from dataclasses import fields
-from functools import partial
-from itertools import combinations
-from math import ceil
+from dataclasses import dataclass, field, fields
+from math import ceil, inf
 from types import MappingProxyType
 
 from ringscope.actions.action import Action
-from ringscope.actions.operations import OPERATIONS, ClientOperation, Read
-from ringscope.actions.param_types import LinkSet
-from ringscope.emulnet.effect import CUT, LOST
-from ringscope.events import (
-    ActionApplied,
-    AnyEvent,
-    FaultBegan,
-    MessagesSent,
-    NodeFailed,
-    OperationStarted,
-    PeerFailed,
-    PeerLeaving,
-    PeerStarted,
-)
-from ringscope.faults.fault import Fault, NetworkFault
-from ringscope.faults.messages import MessageFault, single_message_faults
+from ringscope.actions.operations import ClientOperation, Read
+from ringscope.faults.fault import NetworkFault
+from ringscope.faults.messages import MessageFault
 from ringscope.faults.network import Cut
-from ringscope.faults.peers import Fail, Join, Kill, Leave, Restart, disturbs_leaving_peer
+from ringscope.faults.peers import Fail, Restart, disturbs_leaving_peer
 from ringscope.faults.steps import StepCrash
-from ringscope.history.incidents import IncidentTracker
+from ringscope.hunting import _action_edits as edits
+from ringscope.hunting._exact_actions import (
+    as_cuts,
+    as_it_happened,
+    as_single_messages,
+    list_crash_ticks,
+)
 from ringscope.hunting.guarantees import violation_kind
 from ringscope.hunting.profiles import profile_of
-from ringscope.hunting.values import GenerationContext, settle_tick, smaller_values
+from ringscope.hunting.values import settle_tick
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.scenario import find_errors
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings, word_of
-from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.inputs import RunInputs
 from ringscope.tolerance.blame import LIST_PROPERTIES
 from ringscope.tolerance.violation import Violation
 
 #: Returns the violation of a run of a scenario with a seed, or None.
 FindViolation = Callable[[Scenario, int], Violation | None]
+_Step = Callable[["ShrinkState"], None]
 
 #: The budget for one finding: no new round starts after `ENOUGH_RUNS`, and no run after
 #: `MOST_RUNS`.
@@ -67,15 +63,41 @@ WORDS = (
 )  # fmt: skip
 #: Readable values. The first tuple that has enough words for all writes is used.
 VALUES = ("old", "new"), ("first", "second", "third", "fourth", "fifth", "sixth")
+#: A violation may need a key with certain replicas, so numbered names are tried after the `WORDS`.
+_KEY_NAMES = (*WORDS, *(f"tea{number}" for number in range(2, 100)))
+#: How many of the `WORDS` are tried to find a key with the right replicas on a smaller ring.
+_KEYS_PER_RING = 6
+
+
+@dataclass
+class _Runner:
+    """Runs the variants of one finding, and counts the runs towards its budget.
+
+    The results are cached by scenario text and seed, because each round proposes many of the same
+    variants.
+    """
+
+    judge: FindViolation
+    runs: int = 0
+    results: dict[tuple[str, int], Violation | None] = field(default_factory=dict)
+
+    def find_violation(self, scenario: Scenario, seed: int) -> Violation | None:
+        variant = (scenario.text, seed)
+        if variant not in self.results:
+            self.runs += 1
+            self.results[variant] = self.judge(scenario, seed)
+        return self.results[variant]
 
 
 class ShrinkState:
     """The smallest run found so far that has the same kind of violation as the original run.
 
+    The state can be sent to another process between two steps, so each step can be a worker task.
+    A shallow copy can try changes without affecting the original, but uses the same budget.
+
     Attributes:
         broken: The violation of that run.
-        runs: The number of variants that have been run.
-        steps: The remaining shrinking steps. Each can be executed as a separate worker task.
+        steps: The remaining steps of the current stage or round. If empty, shrinking is finished.
     """
 
     def __init__(
@@ -84,15 +106,27 @@ class ShrinkState:
         self.scenario = scenario
         self.seed = seed
         self.broken = broken
-        self.runs = 0
-        self._judge = judge
-        self.steps: list[Callable[[ShrinkState], None]] = [_begin]
-        # We cache the results, because each round proposes many of the same variants.
-        self._judged: dict[tuple[str, int], Violation | None] = {}
+        self._runner = _Runner(judge)
+        stages = _list_stages(scenario)
+        self.steps = stages[0]
+        self._later_stages = stages[1:]
+        # The scenario's text before the current steps. None ensures that there is a first round.
+        self._text_before: str | None = None
 
     def take_step(self) -> None:
-        """Remove the next shrinking step from `steps` and execute it."""
-        self.steps.pop(0)(self)
+        """Remove the next shrinking step from `steps` and execute it.
+
+        After the last step of a stage or round, `steps` is filled with the next ones.
+        """
+        step = self.steps.pop(0)
+        step(self)
+        if not self.steps and self._later_stages:
+            has_changed = self.scenario.text != self._text_before
+            self._text_before = self.scenario.text
+            if has_changed and self.spent < ENOUGH_RUNS:
+                self.steps = _list_round()
+            else:
+                self.steps = self._later_stages.pop(0)
 
     def cut_short(self) -> "ShrinkState":
         """Return a copy that is marked as finished, to report the smallest scenario so far.
@@ -100,11 +134,20 @@ class ShrinkState:
         Comments and default settings are removed from the scenario, if a rerun confirms the result.
         """
         state = copy(self)  # Another thread may still be taking a step.
-        # The copy gets its own cache, so that it cannot affect further shrinking.
         state.steps = []
-        state._judged = {}
+        # The copy gets its own budget and cache, so that it cannot affect further shrinking.
+        state._runner = _Runner(self._runner.judge, self.runs)
         state.try_change()
         return state
+
+    @property
+    def runs(self) -> int:
+        """The number of variants that have been run."""
+        return self._runner.runs
+
+    @runs.setter
+    def runs(self, runs: int) -> None:
+        self._runner.runs = runs
 
     @property
     def spent(self) -> int:
@@ -120,71 +163,87 @@ class ShrinkState:
         self,
         actions: Iterable[Action] | None = None,
         seed: int | None = None,
-        rules: Mapping[str, object] = MappingProxyType({}),
+        settings: Mapping[str, object] = MappingProxyType({}),
+        *,
+        budget: int = MOST_RUNS,
     ) -> bool:
         """Run a changed scenario, and keep it if it still has the same kind of violation.
 
         Returns whether the change was kept. It is also rejected if the scenario is invalid or
-        unsuitable for the peers, or if the limit on runs is reached.
+        unsuitable for the peers.
 
         Args:
             actions: The new timeline, or None to keep the current one.
             seed: The new seed, or None to keep the current one.
-            rules: New values for settings, by the field names of `ScenarioSettings`.
+            settings: New values for settings, by the field names of `ScenarioSettings`.
+            budget: If `spent` has reached this number, the change is rejected without a run.
         """
-        if self.spent >= MOST_RUNS:
+        if self.spent >= budget:
             return False
         seed = self.seed if seed is None else seed
         actions = self.actions if actions is None else actions
         try:
-            scenario = _scenario(self.scenario, rules, actions)
+            scenario = _build_scenario(self.scenario, settings, actions)
         except ScenarioError:
             return False
-        if (scenario.text, seed) == (self.scenario.text, self.seed):
+        if not self._is_worth_running(scenario, seed):
             return False
-        if not profile_of(self.scenario).may_shrink_to(scenario):
-            return False
-        is_tiny = scenario.peers < min(WORKING_GROUP, self.scenario.peers)
-        if is_tiny and self.broken.kind == "never-answered":
-            return False
-        variant = (scenario.text, seed)
-        if variant not in self._judged:
-            self.runs += 1
-            self._judged[variant] = self._judge(scenario, seed)
-        broken = self._judged[variant]
+        broken = self._runner.find_violation(scenario, seed)
         if broken is None or violation_kind(broken) != violation_kind(self.broken):
             return False
         if find_errors(scenario.text, scenario.name):
             return False  # For example, a line names a peer whose JOIN was removed.
+        self._keep(scenario, seed, broken)
+        return True
+
+    def _is_worth_running(self, variant: Scenario, seed: int) -> bool:
+        """Return whether the run is a change, and a violation in it could still be the same bug."""
+        if (variant.text, seed) == (self.scenario.text, self.seed):
+            return False
+        is_tiny = variant.peers < min(WORKING_GROUP, self.scenario.peers)
+        if is_tiny and self.broken.kind == "never-answered":
+            return False
+        return profile_of(self.scenario).may_shrink_to(variant)
+
+    def _keep(self, scenario: Scenario, seed: int, broken: Violation) -> None:
         self.scenario = scenario
         self.seed = seed
         self.broken = broken
-        return True
 
 
-def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Action]) -> Scenario:
-    """Build a scenario from `actions` and the settings of `old`, overridden by `rules`.
+def _build_scenario(
+    old: Scenario, changes: Mapping[str, object], actions: Iterable[Action]
+) -> Scenario:
+    """Build a scenario from `actions` and the settings of `old`, overridden by `changes`.
 
     Comments, the seed and settings with default values are left out of its text.
     """
-    settings = {field.name: getattr(old, field.name) for field in fields(ScenarioSettings)}
-    settings.update(rules)
-    names = {key.field: key.name for key in SETTINGS.values()}
-    defaults = {field.name: field.default for field in fields(ScenarioSettings)}
-    defaults["read_quorum"] = defaults["write_quorum"] = settings["replicas"] // 2 + 1
+    names = {setting.field: setting.name for setting in SETTINGS.values()}
+    values = {field_name: getattr(old, field_name) for field_name in names}
+    values.update(changes)
+    defaults = _default_settings(values["replicas"])
     if not old.capabilities.needs_protocol:
         defaults["membership"] = "NODE"
-    chosen = {names[name]: value for name, value in settings.items() if value != defaults[name]}
+    lines = {}
+    for field_name, value in values.items():
+        name = names[field_name]
+        if value != defaults[field_name] and name not in old.capabilities.constants:
+            lines[name] = value
     # A node's constants are kept unchanged, because it may be correct only with these values.
-    lines = {
-        name: value for name, value in chosen.items() if name not in old.capabilities.constants
-    }
-    lines |= dict(old.constants)
-    text = "".join(f"{name}: {word_of(value)}\n" for name, value in lines.items() if name != "SEED")
+    lines.update(old.constants)
+    lines.pop("SEED", None)
+    text = "".join(f"{name}: {word_of(value)}\n" for name, value in lines.items())
     return parse_scenario(text, old.name).with_actions(
         sorted(actions, key=lambda action: action.tick),
         _while_leaving=disturbs_leaving_peer(old.timeline),
     )
+
+
+def _default_settings(replicas: int) -> dict[str, object]:
+    """Return the default of each setting by field name. A quorum is a majority of `replicas`."""
+    defaults = {setting.name: setting.default for setting in fields(ScenarioSettings)}
+    majority = replicas // 2 + 1
+    return {**defaults, "read_quorum": majority, "write_quorum": majority}
 
 
 def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolation) -> ShrinkState:
@@ -195,120 +254,28 @@ def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolatio
     return state
 
 
-# --- steps ----------------------------------------------------------------------------------------
+# --- the order of the steps -----------------------------------------------------------------------
 
 
-def _begin(state: ShrinkState) -> None:
-    """Start shrinking: remove comments, make random actions explicit, and queue the other steps."""
-    state.try_change(list(state.actions))
-    no_course_test = {"crud_test": None, "single_failure": None}
-    state.try_change(_as_it_happened(state.scenario, state.seed), rules=no_course_test)
-    state.steps += [
-        _end_sooner,
-        _leave_out,
-        _single_out,
-        _restore_assumptions,
-        partial(_queue_round, before=""),
+def _list_stages(scenario: Scenario) -> list[list[_Step]]:
+    stages: list[list[_Step]] = [
+        [_make_exact, _end_sooner, _leave_out, _single_out, _restore_assumptions]
     ]
-    if profile_of(state.scenario).draws_timeouts:
-        state.steps += [_try_seeds]
-    state.steps += [_merge_faults, _use_readable_names, _round_up_length]
+    if profile_of(scenario).draws_timeouts:
+        stages.append([_try_seeds])
+    stages.append([_merge_faults, _use_readable_names, _round_up_length])
+    return stages
 
 
-def _queue_round(state: ShrinkState, before: str) -> None:
-    """Queue another round of shrinking steps if the last round changed the scenario.
-
-    `before` is the scenario's text before that round. Nothing is queued after `ENOUGH_RUNS` runs.
-    """
-    if before != state.scenario.text and state.spent < ENOUGH_RUNS:
-        state.steps[:0] = [
-            _end_sooner, _leave_out, _simplify_step_crashes, _reduce_effects, _simplify_clients,
-            _cut_links, _restore_assumptions, _drop_settings, _drop_peers, _drop_bystanders,
-            _close_gaps, partial(_queue_round, before=state.scenario.text),
-        ]  # fmt: skip
+def _list_round() -> list[_Step]:
+    return [
+        _end_sooner, _leave_out, _simplify_step_crashes, _reduce_effects, _simplify_clients,
+        _cut_links, _restore_assumptions, _drop_settings, _drop_peers, _drop_bystanders,
+        _close_gaps,
+    ]  # fmt: skip
 
 
-def _as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
-    """Run `scenario`, and return a timeline in which randomly chosen peers are named explicitly.
-
-    The timeline also contains the actions of the course's built-in tests.
-    """
-    happened: list[Action] = []
-    crashed: set[int] = set()
-    raised: set[tuple[int, int]] = set()  # Crashes caused by an exception need no action.
-
-    def on_event(event: AnyEvent) -> None:
-        tick = event.tick
-        match event:
-            case OperationStarted() if workload := scenario.workload:
-                asked = event.kind, event.key, event.operands, event.coordinator
-                happened.append(workload.request(tick, *asked))
-            case OperationStarted():
-                kind = OPERATIONS[event.kind]
-                value = event.value if kind.stores else None
-                happened.append(kind.of(tick, event.key, event.operands, value, event.coordinator))
-            case NodeFailed():
-                raised.add((tick, event.peer))
-            case PeerFailed() if (tick, event.peer) not in raised:
-                if not event.within:  # Otherwise a `StepCrash` fault has caused the crash.
-                    happened.append(Fail(tick, event.peer))
-                crashed.add(event.peer)
-            case ActionApplied(action=Kill() as kill) if happened[-1:] == [Fail(tick, kill.peer)]:
-                happened[-1] = kill
-            case PeerLeaving():
-                happened.append(Leave(tick, event.peer))
-            case PeerStarted(peer=peer) if peer in crashed:
-                happened.append(Restart(tick, peer, event.keeps_store))
-                crashed.remove(peer)
-            case PeerStarted(peer=peer):
-                if peer > scenario.peers or tick != scenario.start_tick(peer):
-                    happened.append(Join(tick, peer))
-            case FaultBegan(fault=fault):
-                causes_crashes = getattr(fault, "does", "") == "crashes"
-                if isinstance(fault, NetworkFault | StepCrash) or not causes_crashes:
-                    happened.append(fault)
-            case ActionApplied(action=Fault(does="ends") as action):
-                happened.append(action)
-            case _:
-                pass
-
-    RunInputs.of(scenario, seed).play([_Callback(on_event)])
-    return happened
-
-
-class _Callback:
-    def __init__(self, on_event: Callable[[AnyEvent], None]) -> None:
-        self.on_event = on_event
-
-
-def _end_sooner(state: ShrinkState) -> None:
-    """Try to end the run right after the violation, or else when the last fault ends."""
-    ticks = state.broken.tick + 1
-    if not _try_until(state, ticks, state.actions, state.seed):
-        # Changing the end of a fault changes its random draws, so try again with the ends intact.
-        ends = (getattr(action, "until", None) or 0 for action in state.actions)
-        _try_until(state, max([ticks, *ends]), state.actions, state.seed)
-
-
-def _try_seeds(state: ShrinkState) -> None:
-    """Look for a seed with which the violation occurs earlier, or without any actions.
-
-    This helps because the seed also determines the random timeouts of a user's node.
-    """
-    before = state.scenario.text
-    for seed in OTHER_SEEDS:
-        if not (state.actions and _try_until(state, state.broken.tick + 1, [], seed)):
-            _try_until(state, state.broken.tick, state.actions, seed)
-    _queue_round(state, before)
-
-
-def _try_until(state: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
-    shortened = []
-    for action in actions:
-        if action.tick < ticks:
-            outlasts_run = (getattr(action, "until", None) or 0) > ticks
-            shortened.append(action.replace(until=None) if outlasts_run else action)
-    return state.try_change(shortened, seed, rules={"ticks": ticks})
+# --- steps that remove actions --------------------------------------------------------------------
 
 
 def _leave_out(state: ShrinkState) -> None:
@@ -316,29 +283,29 @@ def _leave_out(state: ShrinkState) -> None:
 
     We first try all actions on one key together, and then ever smaller chunks of the timeline.
     """
-    keys = [action.key for action in state.actions if isinstance(action, ClientOperation)]
-    for key in dict.fromkeys(keys):
-        others = [action for action in state.actions if getattr(action, "key", None) != key]
+    operations = [action for action in state.actions if isinstance(action, ClientOperation)]
+    for key in edits.list_keys(operations):
+        others = [action for action in state.actions if edits.find_key(action) != key]
         state.try_change(others)
     _leave_out_among(state, lambda action: True)
 
 
 def _leave_out_among(
-    state: ShrinkState, may_go: Callable[[Action], bool], hoped: int = 1 << 30
+    state: ShrinkState, may_go: Callable[[Action], bool], max_chunks: float = inf
 ) -> None:
     """Remove actions for which `may_go` is true, in ever smaller chunks, if the violation stays.
 
-    We give up early if far more than `hoped` of these actions are left.
+    We give up as soon as the remaining actions would make more than `max_chunks` chunks.
     """
 
     def candidates() -> list[int]:
         return [index for index, action in enumerate(state.actions) if may_go(action)]
 
-    size = (len(candidates()) + 1) // 2
-    while size and len(candidates()) <= 4 * hoped * size:
+    size = ceil(len(candidates()) / 2)
+    while size > 0 and len(candidates()) / size <= max_chunks:
         start = 0
-        while gone := set(candidates()[start : start + size]):
-            rest = [action for index, action in enumerate(state.actions) if index not in gone]
+        while chunk := set(candidates()[start : start + size]):
+            rest = [action for index, action in enumerate(state.actions) if index not in chunk]
             if not state.try_change(rest):
                 start += size
         size //= 2
@@ -346,83 +313,67 @@ def _leave_out_among(
 
 def _merge_faults(state: ShrinkState) -> None:
     """Try to replace equal faults by one, if each begins no later than the one before ends."""
-    # Three lines would be reported as three causes, so this step runs even if the budget is spent.
-    runs = state.runs
-    state.runs = 0
-    while any(map(state.try_change, _merged_timelines(state.actions))):
-        pass
-    state.runs += runs
+    # Three lines would be reported as three causes, so this step has a full budget of its own.
+    budget = state.spent + MOST_RUNS
+    has_merged = True
+    while has_merged:
+        timelines = edits.merged_timelines(state.actions)
+        has_merged = any(state.try_change(timeline, budget=budget) for timeline in timelines)
 
 
-def _merged_timelines(actions: Sequence[Action]) -> Iterator[list[Action]]:
-    lasting = [index for index, action in enumerate(actions) if "until" in vars(action)]
-    for first, second in combinations(lasting, 2):
-        earlier = actions[first]
-        later = actions[second]
-        earlier_end = vars(earlier)["until"]
-        later_end = vars(later)["until"]
-        is_adjacent = earlier_end is None or later.tick <= earlier_end
-        if is_adjacent and later.replace(tick=earlier.tick, until=earlier_end) == earlier:
-            ends = (earlier_end, later_end)
-            merged = earlier.replace(until=None if None in ends else max(ends))
-            yield [*actions[:first], merged, *actions[first + 1 : second], *actions[second + 1 :]]
+# --- steps that replace actions -------------------------------------------------------------------
+
+
+def _replace(state: ShrinkState, index: int, actions: Iterable[Action]) -> bool:
+    """Try to put `actions` in the place of the action at `index`, and return whether it worked."""
+    return state.try_change([*state.actions[:index], *actions, *state.actions[index + 1 :]])
+
+
+def _make_exact(state: ShrinkState) -> None:
+    """Remove comments, and replace random peers and the course's tests by explicit actions."""
+    state.try_change()
+    no_course_test = {"crud_test": None, "single_failure": None}
+    state.try_change(as_it_happened(state.scenario, state.seed), settings=no_course_test)
 
 
 def _single_out(state: ShrinkState) -> None:
     """Try to replace each fault that hits messages at random by faults on specific messages."""
-    for fault in [action for action in state.actions if isinstance(action, MessageFault)]:
-        if fault not in state.actions or "chance" not in vars(fault):
+    # If far more messages are needed than the lines allowed, further runs would be wasted.
+    max_chunks = 4 * (1 + MORE_LINES)
+    faults = [action for action in state.actions if isinstance(action, MessageFault)]
+    for fault in faults:
+        if fault not in state.actions or not edits.has_chance(fault):
             continue
+        singles = as_single_messages(fault, state.scenario, state.seed)
         trial = copy(state)
-        singles = _single_message_faults(state, fault)
         if _replace(trial, state.actions.index(fault), singles):
-            _leave_out_among(trial, set(singles).__contains__, MORE_LINES + 1)
+            _leave_out_among(trial, set(singles).__contains__, max_chunks)
             if len(trial.actions) <= len(state.actions) + MORE_LINES:
-                vars(state).update(vars(trial))
-        state.runs = trial.runs
+                state._keep(trial.scenario, trial.seed, trial.broken)
 
 
-def _single_message_faults(state: ShrinkState, fault: MessageFault) -> list[Action]:
-    """Return a separate fault for each message that `fault` drops, delays or duplicates."""
-    singles: list[Action] = []
-    cluster = RunInputs.of(state.scenario, state.seed).cluster(trace=True)
-    while not cluster.finished:
-        for event in cluster.step():
-            if isinstance(event, MessagesSent):
-                singles += _faults_for_hits(event, cluster, fault)
-    return singles
+def _cut_links(state: ShrinkState) -> None:
+    """Try to replace random message loss by one-tick cuts of the links that the violation needs.
 
-
-def _faults_for_hits(event: MessagesSent, cluster: Cluster, fault: MessageFault) -> list[Action]:
-    """Return a separate fault for each message of `event` that `fault` has just affected."""
-    singles: list[Action] = []
-    sent = list(zip(event.kinds, event.sources, event.targets, strict=True))
-    for number, hits in cluster.network.hits[event.layer].items():
-        ordinal = sent[: number + 1].count(sent[number])
-        for hit in hits:
-            if hit.fault != fault:
-                continue
-            lost, late, twice = single_message_faults(event.tick, *sent[number], ordinal, hit.ticks)
-            if hit.effect.fate:
-                singles.append(lost)
-            elif hit.effect.copies:
-                singles.append(twice)
-            elif hit.ticks:
-                singles.append(late)
-    return singles
+    The cuts are kept only if the scenario grows by at most one line.
+    """
+    index = 0
+    while index < len(state.actions):
+        fault = state.actions[index]
+        if isinstance(fault, NetworkFault) and not isinstance(fault, Cut | MessageFault):
+            trial = copy(state)
+            if _replace(trial, index, as_cuts(fault, state.scenario, state.seed)):
+                _leave_out(trial)
+                if len(trial.actions) <= len(state.actions) + 1:
+                    state._keep(trial.scenario, trial.seed, trial.broken)
+        index += 1
 
 
 def _simplify_step_crashes(state: ShrinkState) -> None:
     """Try to replace each crash in the middle of a handler by a plain crash between two ticks."""
-    for fault in [action for action in state.actions if isinstance(action, StepCrash)]:
-        incidents = IncidentTracker()
-        RunInputs.of(state.scenario, state.seed).play([incidents])
-        crash_ticks = [
-            incident.began
-            for incident in incidents.all
-            if incident.within and incident.action == fault
-        ]
-        for crash_tick in crash_ticks:
+    faults = [action for action in state.actions if isinstance(action, StepCrash)]
+    for fault in faults:
+        for crash_tick in list_crash_ticks(fault, state.scenario, state.seed):
             for tick in (crash_tick, crash_tick + 1):
                 if fault in state.actions:
                     _replace(state, state.actions.index(fault), [Fail(tick, fault.sender)])
@@ -441,177 +392,69 @@ def _try_weaker(state: ShrinkState, index: int) -> bool:
     action = state.actions[index]
     if isinstance(action, ClientOperation):
         return False
-    return any(_replace(state, index, [variant]) for variant in _variants(action, state.scenario))
-
-
-def _variants(action: Action, scenario: Scenario) -> Iterator[Action]:
-    at = GenerationContext(action.tick, scenario.ticks, scenario.peers)
-    for field in action.parameters():
-        value = vars(action)[field.name]
-        if value is not None or field.is_optional:
-            yield from (
-                action.replace(**{field.name: less})
-                for less in smaller_values(field.kind, value, at)
-            )
+    variants = edits.weaker_variants(action, state.scenario)
+    return any(_replace(state, index, [variant]) for variant in variants)
 
 
 def _simplify_clients(state: ShrinkState) -> None:
     """Try to replace each write by a read, and to reuse the coordinators of earlier operations."""
     for index, action in enumerate(state.actions):
-        if isinstance(action, ClientOperation):
-            read: Action | None = Read(action.tick, action.key, None, action.via)
-            if workload := state.scenario.workload:
-                read = workload.final_read(action.tick, action.key, action.via)
-            simpler: Action = action
-            if read and _replace(state, index, [read]):
-                simpler = read
-            for via in dict.fromkeys(vars(earlier).get("via") for earlier in state.actions[:index]):
-                if via == action.via:
-                    break
-                if via and _replace(state, index, [simpler.replace(via=via)]):
-                    break
+        if not isinstance(action, ClientOperation):
+            continue
+        read: Action | None = Read(action.tick, action.key, None, action.via)
+        if workload := state.scenario.workload:
+            read = workload.final_read(action.tick, action.key, action.via)
+        simpler: Action = action
+        if read and _replace(state, index, [read]):
+            simpler = read
+        # Only a coordinator that appears earlier in the timeline than the current one is simpler.
+        for via in dict.fromkeys(map(edits.find_coordinator, state.actions[:index])):
+            if via == action.via:
+                break
+            if via and _replace(state, index, [simpler.replace(via=via)]):
+                break
 
 
-def _cut_links(state: ShrinkState) -> None:
-    """Try to replace random message loss by one-tick cuts of the links that the violation needs."""
-    index = 0
-    while index < len(state.actions):
-        fault = state.actions[index]
-        if isinstance(fault, NetworkFault) and not isinstance(fault, Cut | MessageFault):
-            trial = copy(state)
-            if _replace(trial, index, _cuts(state, fault)):
-                _leave_out(trial)
-                if len(trial.actions) <= len(state.actions) + 1:
-                    vars(state).update(vars(trial))
-            state.runs = trial.runs
-        index += 1
+def _use_readable_names(state: ShrinkState) -> None:
+    """Try to replace the generated keys and values by words from `WORDS` and `VALUES`."""
+    keys = edits.list_keys(state.actions)
+    for key in keys:
+        for word in _KEY_NAMES:
+            if word in keys or state.try_change(edits.rename_key(state.actions, key, word)):
+                break
+    actions = list(state.actions)
+    writes = [index for index, action in enumerate(actions) if edits.find_value(action) is not None]
+    words = next((words for words in VALUES if len(words) >= len(writes)), ())
+    for index, word in zip(writes, words, strict=False):
+        actions[index] = actions[index].replace(value=word)
+    state.try_change(actions)
 
 
-def _cuts(state: ShrinkState, fault: NetworkFault) -> list[Action]:
-    """Return a `CUT` fault for each tick and sender that lost store messages during `fault`."""
-    lost: dict[tuple[int, int], set[int]] = {}
-
-    def on_event(event: AnyEvent) -> None:
-        if isinstance(event, MessagesSent) and event.layer == "store":
-            for source, target, fate in zip(event.sources, event.targets, event.fates, strict=True):
-                if fate in (LOST, CUT):
-                    lost.setdefault((event.tick, source), set()).add(target)
-
-    RunInputs.of(state.scenario, state.seed).play([_Callback(on_event)], trace=True)
-    end = state.scenario.ticks if fault.end_tick is None else fault.end_tick
-    return [
-        Cut(tick, LinkSet((source,), tuple(sorted(targets))), tick + 1)
-        for (tick, source), targets in lost.items()
-        if fault.tick <= tick < end
-    ]
+# --- steps that shorten the run -------------------------------------------------------------------
 
 
-def _replace(state: ShrinkState, index: int, actions: Iterable[Action]) -> bool:
-    return state.try_change([*state.actions[:index], *actions, *state.actions[index + 1 :]])
+def _try_until(state: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
+    return state.try_change(edits.cut_off(actions, ticks), seed, settings={"ticks": ticks})
 
 
-def _restore_assumptions(state: ShrinkState) -> None:
-    """Try to shorten `ALLOW`, the setting that permits faults that a node is not designed for."""
-    for name in (state.scenario.allow or "").replace(",", " ").split():
-        others = [other for other in (state.scenario.allow or "").split(",") if other != name]
-        state.try_change(rules={"allow": ",".join(others) or None})
+def _end_sooner(state: ShrinkState) -> None:
+    """Try to end the run right after the violation, or else when the last fault ends."""
+    ticks = state.broken.tick + 1
+    if not _try_until(state, ticks, state.actions, state.seed):
+        # Changing the end of a fault changes its random draws, so try again with the ends intact.
+        ends = [end for end in map(edits.find_end, state.actions) if end is not None]
+        _try_until(state, max([ticks, *ends]), state.actions, state.seed)
 
 
-def _drop_settings(state: ShrinkState) -> None:
-    """Try to reset the seed and each setting to its default, unless the peers rely on it."""
-    quorums = "read_quorum", "write_quorum"
-    kept = {"peers", "ticks", "seed", "rules", "allow"}
-    kept.update(profile_of(state.scenario).kept_settings(state.broken))
-    for field in fields(ScenarioSettings):
-        default = state.scenario.replicas // 2 + 1 if field.name in quorums else field.default
-        if field.name not in kept and getattr(state.scenario, field.name) != default:
-            # Reset the quorums together with the number of replicas, so that they still overlap.
-            along = quorums if field.name == "replicas" else ()
-            defaults = {name: getattr(ScenarioSettings, name) for name in along}
-            state.try_change(rules={field.name: default, **defaults})
-    default_seed = ScenarioSettings.seed
-    if state.seed != default_seed:
-        state.try_change(seed=default_seed)
+def _try_seeds(state: ShrinkState) -> None:
+    """Look for a seed with which the violation occurs without any actions, or else earlier.
 
-
-def _drop_peers(state: ShrinkState) -> None:
-    """Try to reproduce the violation with fewer peers, starting with the smallest group.
-
-    The peers in the actions are renumbered to fit. A smaller ring gives a key other replicas, so we
-    also try a few other names for the first key.
+    This helps because the seed also determines the random timeouts of a user's node.
     """
-    if not profile_of(state.scenario).shrinks_group or _depends_on_size(state):
-        return
-    named = sorted({peer for action in state.actions for peer in action.peers})
-    for peers in range(max(1, len(named)), state.scenario.peers):
-        free = [peer for peer in range(1, peers + 1) if peer not in named]
-        names = {peer: free.pop(0) for peer in named if peer > peers}
-        actions = [action.rename_peers(names) for action in state.actions]
-        if state.try_change(actions, rules={"peers": peers}):
-            return
-        for word in WORDS[:6]:
-            if state.try_change(_with_key(actions, word), rules={"peers": peers}):
-                return
-
-
-def _depends_on_size(state: ShrinkState) -> bool:
-    """Return whether a smaller group might be stuck even with correct code, and so hide the bug.
-
-    For example, a node that tolerates 2 crashed peers out of 5 may be stuck if 2 of 3 are down.
-    """
-    crashes = sum(isinstance(action, Fail | StepCrash) for action in state.actions)
-    return (
-        state.scenario.capabilities.recovery.is_for_one_size
-        and state.broken.property in ("progress", "convergence", "eventually")
-        and crashes > sum(isinstance(action, Restart) for action in state.actions)
-    )
-
-
-def _drop_bystanders(state: ShrinkState) -> None:
-    """Try to remove each peer that appears only in the link lists of network faults.
-
-    The peer with the highest number takes over the number of the removed peer.
-    """
-    if not profile_of(state.scenario).shrinks_group or _depends_on_size(state):
-        return
-    for peer in range(state.scenario.peers, 0, -1):
-        last = state.scenario.peers
-        actions = [_without_peer(action, peer) for action in state.actions]
-        is_changed = actions != list(state.actions)
-        is_still_named = any(peer in action.peers for action in actions)
-        if last > 2 and is_changed and not is_still_named:
-            renamed = [action.rename_peers({last: peer}) for action in actions]
-            state.try_change(renamed, rules={"peers": last - 1})
-
-
-def _without_peer(action: Action, peer: int) -> Action:
-    """Return `action` with `peer` taken out of its sources and targets, if others remain."""
-    links = vars(action).get("links")
-    if not links:
-        return action
-
-    def without_peer(side: tuple[int, ...] | None) -> tuple[int, ...] | None:
-        if not side:
-            return side
-        others = tuple(other for other in side if other != peer)
-        return others or side
-
-    sources = without_peer(links.sources)
-    targets = without_peer(links.targets)
-    return action.replace(links=links._replace(sources=sources, targets=targets))
-
-
-def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
-    """Return `actions` with the first key that they use renamed to `word` everywhere."""
-    actions = list(actions)
-    keys = [vars(action)["key"] for action in actions if "key" in vars(action)]
-    return _rename_key(actions, keys[0], word) if keys else actions
-
-
-def _rename_key(actions: Iterable[Action], key: str, word: str) -> list[Action]:
-    return [
-        action.replace(key=word) if vars(action).get("key") == key else action for action in actions
-    ]
+    for seed in OTHER_SEEDS:
+        if state.actions and _try_until(state, state.broken.tick + 1, [], seed):
+            continue
+        _try_until(state, state.broken.tick, state.actions, seed)
 
 
 def _close_gaps(state: ShrinkState) -> None:
@@ -621,39 +464,11 @@ def _close_gaps(state: ShrinkState) -> None:
         before = state.actions[index - 1].tick if index else settle_tick(state.scenario)
         gap = state.actions[index].tick - before
         while gap > 0:
-            moved = [_sooner(action, before, gap) for action in state.actions]
-            if state.try_change(moved, rules={"ticks": state.scenario.ticks - gap}):
+            moved = [edits.move_earlier(action, before, gap) for action in state.actions]
+            if state.try_change(moved, settings={"ticks": state.scenario.ticks - gap}):
                 break
             gap //= 2
         index += 1
-
-
-def _sooner(action: Action, after: int, ticks: int) -> Action:
-    """Move the start and end ticks of `action` `ticks` earlier, if they are later than `after`."""
-    values = {}
-    if action.tick > after:
-        values["tick"] = action.tick - ticks
-    until = getattr(action, "until", None)
-    if until is not None and until > after:
-        values["until"] = max(until - ticks, values.get("tick", action.tick) + 1)
-    return action.replace(**values) if values else action
-
-
-def _use_readable_names(state: ShrinkState) -> None:
-    keys = dict.fromkeys(vars(action)["key"] for action in state.actions if "key" in vars(action))
-    for key in keys:
-        for word in (*WORDS, *(f"tea{number}" for number in range(2, 100))):
-            if word in keys or state.try_change(_rename_key(state.actions, key, word)):
-                break
-    written = [action for action in state.actions if getattr(action, "value", None) is not None]
-    names = next((words for words in VALUES if len(words) >= len(written)), ())
-    words = dict(zip(map(id, written), names, strict=False))
-    state.try_change(
-        [
-            action.replace(value=words[id(action)]) if id(action) in words else action
-            for action in state.actions
-        ]
-    )
 
 
 def _round_up_length(state: ShrinkState) -> None:
@@ -665,4 +480,87 @@ def _round_up_length(state: ShrinkState) -> None:
     if profile_of(state.scenario).reports_late_lists and state.broken.property in LIST_PROPERTIES:
         return
     least = state.broken.tick + 5
-    state.try_change(rules={"ticks": ceil(least / 10) * 10})
+    state.try_change(settings={"ticks": ceil(least / 10) * 10})
+
+
+# --- steps that change settings -------------------------------------------------------------------
+
+
+def _restore_assumptions(state: ShrinkState) -> None:
+    """Try to shorten `ALLOW`, the setting that permits faults that a node is not designed for."""
+    for name in (state.scenario.allow or "").replace(",", " ").split():
+        others = [other for other in (state.scenario.allow or "").split(",") if other != name]
+        state.try_change(settings={"allow": ",".join(others) or None})
+
+
+def _drop_settings(state: ShrinkState) -> None:
+    """Try to reset the seed and each setting to its default, unless the peers rely on it."""
+    kept = {"peers", "ticks", "seed", "rules", "allow"}
+    kept.update(profile_of(state.scenario).kept_settings(state.broken))
+    for setting in fields(ScenarioSettings):
+        name = setting.name
+        default = _default_settings(state.scenario.replicas)[name]
+        if name in kept or getattr(state.scenario, name) == default:
+            continue
+        changes = {name: default}
+        if name == "replicas":
+            # Reset the quorums together with the number of replicas, so that they still overlap.
+            changes["read_quorum"] = ScenarioSettings.read_quorum
+            changes["write_quorum"] = ScenarioSettings.write_quorum
+        state.try_change(settings=changes)
+    if state.seed != ScenarioSettings.seed:
+        state.try_change(seed=ScenarioSettings.seed)
+
+
+def _drop_peers(state: ShrinkState) -> None:
+    """Try to reproduce the violation with fewer peers, starting with the smallest group.
+
+    The peers in the actions are renumbered to fit. A smaller ring gives a key other replicas, so we
+    also try a few other names for the first key.
+    """
+    if not _may_shrink_group(state):
+        return
+    named = sorted({peer for action in state.actions for peer in action.peers})
+    keys = edits.list_keys(state.actions)
+    for peers in range(max(1, len(named)), state.scenario.peers):
+        free = [peer for peer in range(1, peers + 1) if peer not in named]
+        names = {peer: free.pop(0) for peer in named if peer > peers}
+        actions = [action.rename_peers(names) for action in state.actions]
+        timelines = [actions]
+        if keys:
+            timelines += [edits.rename_key(actions, keys[0], key) for key in WORDS[:_KEYS_PER_RING]]
+        if any(state.try_change(timeline, settings={"peers": peers}) for timeline in timelines):
+            return
+
+
+def _drop_bystanders(state: ShrinkState) -> None:
+    """Try to remove each peer that appears only in the link lists of network faults.
+
+    The peer with the highest number takes over the number of the removed peer.
+    """
+    if not _may_shrink_group(state):
+        return
+    for peer in range(state.scenario.peers, 0, -1):
+        last = state.scenario.peers
+        actions = [edits.without_peer(action, peer) for action in state.actions]
+        is_changed = actions != list(state.actions)
+        is_still_named = any(peer in action.peers for action in actions)
+        if last > 2 and is_changed and not is_still_named:
+            renamed = [action.rename_peers({last: peer}) for action in actions]
+            state.try_change(renamed, settings={"peers": last - 1})
+
+
+def _may_shrink_group(state: ShrinkState) -> bool:
+    """Return whether a violation in a smaller group would still show the same bug.
+
+    It would not if that group might be stuck even with correct code. For example, a node that
+    tolerates 2 crashed peers out of 5 may be stuck if 2 of 3 are down.
+    """
+    crashes = sum(isinstance(action, Fail | StepCrash) for action in state.actions)
+    restarts = sum(isinstance(action, Restart) for action in state.actions)
+    may_get_stuck = (
+        state.scenario.capabilities.recovery.is_for_one_size
+        and state.broken.property in ("progress", "convergence", "eventually")
+        and crashes > restarts
+    )
+    return profile_of(state.scenario).shrinks_group and not may_get_stuck
