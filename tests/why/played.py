@@ -71,7 +71,7 @@ class Played:
         is_itself = not (without or keep or timeout)
         scenario = inputs.scenario.with_(operation_timeout=timeout) if timeout else inputs.scenario
         with closing(Cluster(scenario, seed=inputs.seed, actions=inputs.actions)) as cluster:
-            due = [action for some in cluster._due.values() for action, _ in some]
+            due = [entry.action for entries in cluster._due.values() for entry in entries]
             cluster.cancel_actions([action for action in due if str(action) in without])
             cluster.replace_actions({a: a.replace(keep=True) for a in due if str(a) in keep})
             cluster.hosting.reports_prints = scenario.capabilities.kind == "program"
