@@ -69,6 +69,21 @@ def test_timers_replace_each_other_wait_for_a_paused_peer_and_ignore_its_clock()
     ]  # fmt: skip
 
 
+def test_a_timer_can_cancel_or_replace_another_timer_of_the_same_tick():
+    played = Played("""
+        rung = []
+        def start(self):
+            for name in "abc":
+                self.after(2, self.ring, name)
+        def ring(self, name):
+            self.rung.append((self.now, name))
+            if name == "a":
+                self.cancel(self.ring, "b")
+                self.after(3, self.ring, "c")
+    """)
+    assert played.nodes[0].rung == [(2, "a"), (5, "c")]
+
+
 def test_only_the_disk_survives_a_crash_and_only_with_keep():
     body = "disk = {'starts': 0}\ndef start(self): self.disk['starts'] += 1"
     played = Played(body, "5 FAIL 1", "5 FAIL 2", "9 RESTART 1 KEEP", "9 RESTART 2")
@@ -204,6 +219,26 @@ def test_an_exception_crashes_its_peer_and_is_reported_with_line_and_message():
         "ask(key='tea') from peer 1."
     )
     assert played.cluster.live_members() == [1, 3]
+
+
+def test_an_error_found_after_a_handler_is_reported_for_that_handler_and_its_operation():
+    body = "def read(self, client, key): self.disk = None"
+    played = Played(body, "5 READ tea", peers=1)
+    assert played.of(events.NodeFailed, "line", "handler", "handled") == [
+        (3, "read", "operation 1, a read of tea")
+    ]
+
+
+@pytest.mark.parametrize(("count", "crashes"), [(20, []), (21, [(5, 1)])])
+def test_a_peer_crashes_if_it_sends_too_many_messages_in_a_tick(count, crashes, monkeypatch):
+    monkeypatch.setattr("ringscope.nodes.runner.MAX_MESSAGES", 20)
+    body = f"""
+        def start(self): self.after(5, self.flood)
+        def flood(self):
+            for _ in range({count}): self.send(1, "ping")
+        def on_ping(self, sender): pass
+    """
+    assert Played(body, peers=1).of(events.NodeFailed, "tick", "peer") == crashes
 
 
 def test_a_peer_crashed_by_an_exception_can_be_restarted():

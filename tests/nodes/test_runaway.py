@@ -7,6 +7,7 @@ import pytest
 from ringscope.course.campaign import grade_seed
 from ringscope.grader.programs import node_main
 from ringscope.history.node_errors import NodeErrors
+from ringscope.nodes.runaway import MAX_IN_WINDOW
 from ringscope.scenario.with_node import course_scenarios, node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
 
@@ -34,6 +35,13 @@ def errors_of(file: Path, settings: str = "MAX_NNB: 10") -> NodeErrors:
     scenario = parse_with_node(f"{settings}\nTICKS: 45\n", "test", "test", node_code(file))
     RunInputs.of(scenario).play([errors := NodeErrors()])
     return errors
+
+
+def test_a_run_is_stopped_when_all_peers_together_exceed_the_message_limit(tmp_path, monkeypatch):
+    monkeypatch.setitem(MAX_IN_WINDOW, "messages", 500)
+    stop = errors_of(written(tmp_path, HELLO)).stop
+    # Once all peers have started, they send 100 messages per tick. The run stops at 1,000 too many.
+    assert (stop.limit, stop.line, stop.tick) == ("messages", 8, 15)
 
 
 @pytest.mark.slow

@@ -36,7 +36,7 @@ class Spy(NodeRunner):
 
     def _call(self, transaction, handler, arguments=(), fields=None):
         call = SimpleNamespace(tick=self._now, name=handler.__name__, before=self.variables())
-        call.sender, call.timers = self._envelope[0] if self._envelope else 0, []
+        call.sender, call.timers = self._latest.envelope[0] if self._latest.envelope else 0, []
         call.fields, call.lines = deepcopy(fields or {}), set()
         self._set, tracer = call.timers, sys.gettrace()
 
@@ -52,7 +52,7 @@ class Spy(NodeRunner):
             sys.settrace(tracer)
             call.after = self.variables()
             call.waiting = {timer.handler.__name__ for timer in self.timers}
-            call.waiting |= {"tick"} if self._tick else set()
+            call.waiting |= {"tick"} if self._tick_handler else set()
             self._calls[self._peer].append(call)
 
     def set_timer(self, ticks, method, arguments):

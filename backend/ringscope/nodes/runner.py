@@ -3,6 +3,10 @@
 Each message and timer belongs to the client operation that was being handled when it was created.
 This shows which peers took part in an operation, whatever the protocol. It is one reason why nodes
 have handlers instead of coroutines. Handlers also keep all of a node's state in its attributes.
+
+Start reading at `NodeRunner.turn`, which calls the handlers that are due in a tick. A handler calls
+back into the runner through the methods of `Node`. Its messages wait in an `_Outbox` until the turn
+ends, and its timers wait in `_Timers`.
 """
 
 import pickle
@@ -10,12 +14,13 @@ import sys
 import warnings
 import weakref
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from copy import deepcopy
 from difflib import get_close_matches
 from enum import Enum
 from functools import lru_cache, partial
 from inspect import CORO_CREATED, GEN_CREATED, getcoroutinestate, getgeneratorstate, signature
+from operator import attrgetter
 from random import Random
 from types import AsyncGeneratorType, CodeType, CoroutineType, GeneratorType
 from typing import Any, NoReturn, Protocol
@@ -68,7 +73,9 @@ from ringscope.workloads.answers import answer_text
 MAX_MESSAGES = 50_000
 #: Two values of these types are equal if and only if `describe` gives the same text for them.
 _PLAIN = frozenset({int, str, type(None)})
+#: The attributes that Ringscope gives to each node, and that the node can modify.
 _GIVEN = "disk", "members", "peers", "store"
+_DUE_TICK = attrgetter("due")
 
 
 class NodeEnvironment(Protocol):
@@ -106,14 +113,176 @@ class NodeEnvironment(Protocol):
         """Report an exception in the user's code, and crash the peer that raised it."""
 
 
-class _Call(msgspec.Struct, frozen=True):
-    """A handler call that is due in tick `due`. `transaction` is its client operation, or 0."""
+class _Request(msgspec.Struct, frozen=True):
+    """A handler call for the next turn. `transaction` is its client operation, or 0."""
 
+    transaction: int
+    handler: Callable[..., object]
+    arguments: tuple[Any, ...]
+
+
+class _Timer(msgspec.Struct, frozen=True):
+    """A handler call that the node has scheduled with `Node.after`.
+
+    Attributes:
+        key: The result of `_timer_key`. A new timer replaces the timer with the same key.
+        since: The tick in which the timer was set.
+        due: The tick in which the timer fires, unless the peer is paused or slowed.
+        transaction: The client operation that the node was handling when it set the timer, or 0.
+    """
+
+    key: object
+    since: int
     due: int
     transaction: int
     handler: Callable[..., object]
-    arguments: tuple[Any, ...] = ()
-    since: int = 0  # The tick in which the timer was set.
+    arguments: tuple[Any, ...]
+
+
+class _Timers:
+    """The timers of one node.
+
+    Attributes:
+        pending: The timers by key. Removing one cancels it.
+        earliest: No timer is due before this tick. It may be too early until `update_earliest`.
+    """
+
+    def __init__(self) -> None:
+        self.pending: dict[object, _Timer] = {}
+        self.earliest = NEVER
+
+    def add(self, timer: _Timer) -> None:
+        """Add a timer, or replace the timer that has its key."""
+        self.pending[timer.key] = timer
+        if timer.due < self.earliest:
+            self.earliest = timer.due
+
+    def take_due(self, now: int) -> Iterator[_Timer]:
+        """Remove and yield the timers that are due by tick `now`, the earliest first."""
+        due = []
+        for timer in self.pending.values():  # A comprehension is slower for so few items.
+            if timer.due <= now:
+                due.append(timer)
+        if len(due) > 1:
+            due.sort(key=_DUE_TICK)
+        for timer in due:
+            # The handler of an earlier timer may have cancelled or replaced this one.
+            if self.pending.get(timer.key) is timer:
+                del self.pending[timer.key]
+                yield timer
+
+    def update_earliest(self) -> int:
+        """Set `earliest` to the tick of the next timer, or to `NEVER`, and return it."""
+        earliest = NEVER
+        for timer in self.pending.values():  # `min` would take three times as long.
+            if timer.due < earliest:
+                earliest = timer.due
+        self.earliest = earliest
+        return earliest
+
+
+class _LatestCall:
+    """The handler call that is running, or else the one that ran last.
+
+    An error that is found between two calls, such as a `disk` that is not a dict, is reported for
+    the earlier call. A runner reuses one instance, because a new one for each call would be slow.
+
+    Attributes:
+        handler: The handler, or None before the first call.
+        transaction: The client operation that the call belongs to, or 0.
+        envelope: The message that is being handled, or None if the runner is not reading its inbox.
+        first_sent: The index in the outbox of the call's first message. It is None unless the call
+            is running and a crash may interrupt it.
+        crashed: The runner that took over when a crash interrupted the call, or None.
+    """
+
+    def __init__(self) -> None:
+        self.handler: Callable[..., object] | None = None
+        self.transaction = 0
+        self.envelope: Envelope[NodeMessage] | None = None
+        self.first_sent: int | None = None
+        self.crashed: CrashedRunner | None = None
+
+    def describe_cause(self, clients: NodeClients) -> str:
+        """Return the message or the client operation that the call handles, or "" if neither."""
+        if self.envelope is not None:
+            sender, _, message = self.envelope
+            return f"{message.text()} from peer {sender}"
+        if operation := clients.recent.get(self.transaction):
+            started = operation.started
+            request = started.request or f"a {started.kind} of {started.key}"
+            return f"operation {self.transaction}, {request}"
+        return ""
+
+
+class _Outbox:
+    """The messages that one peer has sent in its current turn, and the two limits on them.
+
+    1. All peers together may exceed the run's `Allowance` only briefly, or the run is stopped.
+    2. One peer may send `MAX_MESSAGES` in a turn, or it crashes.
+
+    Attributes:
+        envelopes: The messages. The runner appends to this list directly, for speed.
+        capacity: The number of messages that is within both limits. If there are more, the runner
+            calls `enforce_limits`.
+    """
+
+    def __init__(self, host: NodeEnvironment, peer: int) -> None:
+        self.envelopes: list[Envelope[NodeMessage]] = []
+        self.capacity = MAX_MESSAGES
+        self._host = host
+        self._peer = peer
+
+    def set_capacity(self, allowance: Allowance) -> None:
+        """Adapt `capacity` to what is left of the run's allowance. Call this before each turn."""
+        self.capacity = allowance.room if allowance.room < MAX_MESSAGES else MAX_MESSAGES
+
+    def enforce_limits(
+        self, now: int, kind: str, count: int, handled: Envelope[NodeMessage] | None
+    ) -> None:
+        """Raise an exception if the run or this peer has sent far too many messages.
+
+        The last `count` messages, which are of this `kind`, have just been added. `handled` is the
+        message that the node is handling, if any.
+        """
+        allowance = self._host.allowance
+        if allowance and len(self.envelopes) > allowance.room:
+            handled_kind = ""
+            if handled:
+                _, _, message = handled
+                handled_kind = f'"{message.kind}"'
+            places = self._host.code.callers(sys._getframe())
+            call = now, id(handled)
+            excess = ExcessOutput(self._peer, f'"{kind}"', places, call, handled_kind)
+            allowance.deeds += [excess] * count
+            if allowance.is_spent:
+                self._charge(now, allowance)
+                raise SystemExit  # This ends the turn even if the node catches `Exception`.
+        if len(self.envelopes) > MAX_MESSAGES:
+            if allowance:
+                self._charge(now, allowance)
+            self.envelopes.clear()
+            raise RuntimeError(
+                f"the node sent more than {MAX_MESSAGES:,} messages in one tick; is there an "
+                "endless loop, or does each message cause several more?"
+            )
+
+    def flush(self, now: int) -> None:
+        """Pass the messages to the network, unless they use up the run's allowance."""
+        host = self._host
+        if allowance := host.allowance:
+            self._charge(now, allowance)
+        for envelope in self.envelopes:
+            host.post(envelope)
+        self.envelopes.clear()
+
+    def _charge(self, now: int, allowance: Allowance) -> None:
+        """Count the messages against the allowance. If it is spent, drop them and stop the run."""
+        allowance.room -= len(self.envelopes)
+        if allowance.is_spent:
+            failures = self._host.failures
+            failures.stop = failures.stop or allowance.failure(now, self._host.code)
+            self.envelopes.clear()
 
 
 class _ReadOnlyMembers(list[int]):
@@ -144,36 +313,35 @@ class NodeRunner:
         self._peer = peer
         self._code = host.code
         self._keeps_members = host.features.keeps_members
+
+        # These report the node's state.
         self._store = StoreWatcher(peer, host.clients, host.emit)
         self._attributes = AttributeWatcher()
         self._sets: dict[str, SetText] = defaultdict(SetText)  # Keyed by attribute name.
+
+        # The node and its handlers.
         self.node = node = object.__new__(self._own_class())
         node._runner = self
         node.id = peer
         node.store = self._store.store
         node.disk = {}
         self.is_running = False
-        self._ring: Ring | None = None
-        self._tick = self._handler("tick")
+        self._has_started = False  # Whether the `start` handler has returned.
+        self._tick_handler = self._handler("tick")
         self._receivers: dict[str, Callable[..., object]] = {}  # Handlers by message kind.
-        self._requests: list[_Call] = []
-        self._timers: dict[object, _Call] = {}
-        self._next_timer = NEVER  # No timer is due before this tick.
-        self._outbox: list[Envelope[NodeMessage]] = []
-        # The limits are checked only when the outbox grows beyond this size.
-        self._outbox_capacity = MAX_MESSAGES
-        # The tick, operation, handler and message of the current call.
-        self._now = self._transaction = 0
-        self._current: Callable[..., object] | None = None
-        self._envelope: Envelope[NodeMessage] | None = None
-        self._crash_points = host.crash_points
-        self._has_started = False
-        # The outbox index of the current handler's first message. Only set during
-        # `_call_interruptibly`.
-        self._first_sent: int | None = None
-        self._crashed: CrashedRunner | None = None
+        self._checked_kinds: set[str] = set()  # `send` checks each kind only once, for speed.
 
-    # --- for the host -----------------------------------------------------------------------
+        # The current or most recent turn.
+        self._now = 0
+        self._ring: Ring | None = None
+        self._latest = _LatestCall()
+        self._outbox = _Outbox(host, peer)
+
+        # The work for later turns.
+        self._requests: list[_Request] = []
+        self._timers = _Timers()
+
+    # --- for the host -------------------------------------------------------------------------
 
     @property
     def copies(self) -> dict[str, Copy]:
@@ -196,9 +364,9 @@ class NodeRunner:
         return self._code
 
     @property
-    def timers(self) -> Iterable[_Call]:
+    def timers(self) -> Iterable[_Timer]:
         """The pending timers."""
-        return self._timers.values()
+        return self._timers.pending.values()
 
     @property
     def last_turn(self) -> int:
@@ -214,8 +382,8 @@ class NodeRunner:
 
     def state_for_hash(self) -> object:
         """Return the node's state as text, for the hash with which two runs are compared."""
-        timers = [(timer.due, timer.arguments) for timer in self._timers.values()]
-        random_state = self.node.random.getstate()[1][-2:] if self.is_running else ()
+        timers = [(timer.due, timer.arguments) for timer in self.timers]
+        random_state = _position_of(self.node.random) if self.is_running else ()
         return describe((vars(self.node), self.disk, self._store.store, timers, random_state))
 
     def fingerprint(self) -> object:
@@ -226,9 +394,9 @@ class NodeRunner:
         node = self.node
         class_state = [vars(type(node)).get(name) for name in self._code.class_state]
         given = [getattr(node, name) for name in _GIVEN if name not in self._code.members]
-        random_state = node.random.getstate()[1][-2:] if isinstance(node.random, Random) else ()
+        random_state = _position_of(node.random) if isinstance(node.random, Random) else ()
         due_ticks = [timer.due for timer in self.timers]
-        effects = due_ticks, len(self._outbox), len(self._host.clients.pending)
+        effects = due_ticks, len(self._outbox.envelopes), len(self._host.clients.pending)
         state = vars(node), class_state, given, random_state, effects
         try:
             return pickle.dumps(state)
@@ -276,7 +444,7 @@ class NodeRunner:
 
     def is_overdue(self, now: int) -> bool:
         """Return whether the peer has work due by tick `now`: a timer or its `tick` handler."""
-        return bool(self._tick) or any(timer.due <= now for timer in self._timers.values())
+        return bool(self._tick_handler) or any(timer.due <= now for timer in self.timers)
 
     def forget_reads(self) -> None:
         """Forget which keys of the node's `store` were read since the last handler ended.
@@ -297,23 +465,28 @@ class NodeRunner:
         """
         host = self._host
         node = self.node
+        timers = self._timers
         self._now = now
         node.now = host.clock(self._peer)
         if allowance := host.allowance:
             if host.failures.stop:
                 return NEVER
-            self._outbox_capacity = min(allowance.room, MAX_MESSAGES)
+            self._outbox.set_capacity(allowance)
         try:
+            # Call the handlers.
             if ring is not self._ring or not self.is_running:
                 self._start_or_update(ring)
             if inbox:
                 self._receive(inbox)
             if self._requests:
                 self._serve()
-            if self._next_timer <= now:
-                self._fire_timers(now)
-            if self._tick:
-                self._call(0, self._tick)
+            if timers.earliest <= now:
+                for timer in timers.take_due(now):
+                    self._call(timer.transaction, timer.handler, timer.arguments)
+            if self._tick_handler:
+                self._call(0, self._tick_handler)
+
+            # Check and report the state that they have left.
             if self._keeps_members:
                 host.take_members(now, self._peer, node)
             elif type(node.members) is not _ReadOnlyMembers and host.features.are_observed:
@@ -330,20 +503,12 @@ class NodeRunner:
             self.is_running = False
         except (Exception, SystemExit) as error:
             self._fail(error)
-        if self._outbox:
-            if allowance:
-                self._count_outbox(allowance)
-            for envelope in self._outbox:
-                host.post(envelope)
-            self._outbox.clear()
-        due = NEVER
-        for timer in self._timers.values():  # `min` would take three times as long.
-            if timer.due < due:
-                due = timer.due
-        self._next_timer = due
-        return now + 1 if self._tick else due
+        if self._outbox.envelopes:
+            self._outbox.flush(now)
+        next_timer = timers.update_earliest()
+        return now + 1 if self._tick_handler else next_timer
 
-    # --- handlers ---------------------------------------------------------------------------
+    # --- handlers -----------------------------------------------------------------------------
 
     def _own_class(self) -> type[Node]:
         """Return the node's class, or a subclass with this peer's own copies of class attributes.
@@ -365,7 +530,7 @@ class NodeRunner:
 
     def _request(self, name: str, transaction: int = 0, arguments: tuple[Any, ...] = ()) -> None:
         if handler := self._handler(name):
-            self._requests.append(_Call(0, transaction, handler, arguments))
+            self._requests.append(_Request(transaction, handler, arguments))
 
     def _start_or_update(self, ring: Ring | None) -> None:
         node = self.node
@@ -395,27 +560,20 @@ class NodeRunner:
         self._has_started = True
 
     def _receive(self, inbox: Sequence[Envelope[NodeMessage]]) -> None:
+        latest = self._latest
         for envelope in inbox:
-            sender, _, message = self._envelope = envelope
+            latest.envelope = envelope
+            sender, _, message = envelope
             if (handler := self._receivers.get(message.kind)) is None:
                 handler = self._receivers[message.kind] = self._handler("on_" + message.kind)
             self._call(message.transaction, handler, (sender,), message.fields())
-        self._envelope = None
+        latest.envelope = None
 
     def _serve(self) -> None:
         requests = self._requests
         self._requests = []
-        for call in requests:
-            self._call(call.transaction, call.handler, call.arguments)
-
-    def _fire_timers(self, now: int) -> None:
-        due = [timer for timer in self._timers.items() if timer[1].due <= now]
-        if len(due) > 1:
-            due.sort(key=lambda timer: timer[1].due)
-        for key, call in due:
-            if self._timers.get(key) is call:  # An earlier timer may have replaced it.
-                del self._timers[key]
-                self._call(call.transaction, call.handler, call.arguments)
+        for request in requests:
+            self._call(request.transaction, request.handler, request.arguments)
 
     def _call(
         self,
@@ -424,14 +582,16 @@ class NodeRunner:
         arguments: tuple[Any, ...] = (),
         fields: dict[str, Any] | None = None,
     ) -> None:
+        """Call a handler for the client operation `transaction`, and report its use of `store`."""
         host = self._host
+        latest = self._latest
         if transaction and transaction not in host.clients.recent:
             transaction = 0  # Otherwise a repeating timer would belong to the operation forever.
-        if handler is not self._current and host.called is not None:
+        if handler is not latest.handler and host.called is not None:
             host.called.add(getattr(handler, "__func__", None))
-        self._transaction = transaction
-        self._current = handler
-        if self._crash_points:
+        latest.transaction = transaction
+        latest.handler = handler
+        if host.crash_points:
             result = self._call_interruptibly(partial(handler, *arguments, **(fields or {})))
         else:
             result = handler(*arguments, **fields) if fields else handler(*arguments)
@@ -442,48 +602,6 @@ class NodeRunner:
         store = self._store.store
         if store.touched or self.node.store is not store:
             self._report_store()
-
-    def _call_interruptibly(self, call: Callable[[], object]) -> object:
-        """Call a handler during which the peer may crash. Raise `Interrupted` if it does."""
-        self._first_sent = len(self._outbox)
-        try:
-            result = call()
-        except (Exception, SystemExit):
-            if not self._crashed:  # After the crash, the handler's errors do not count.
-                raise
-        finally:
-            self._first_sent = None
-            if crashed := self._crashed:
-                self.node = crashed.remains
-                name = getattr(self._current, "__name__", "a timer")
-                remains = self.node if self._has_started else None
-                self._host.on_interruption(self._peer, crashed.end(name), remains)
-        if self._crashed:
-            raise Interrupted
-        return result
-
-    def _crash_if_due(self, kind: str, count: int) -> None:
-        """Crash the peer in the middle of the current send, if a fault asks for that.
-
-        The send consists of the last `count` messages in the outbox. For a reply to a client,
-        `kind` is "" and `count` is 0.
-        """
-        outbox = self._outbox
-        point = self._crash_points.get(self._peer)
-        if point is None or self._first_sent is None:
-            return
-        start = len(outbox) - count
-        last = outbox[start:]
-        reached = point(self._peer, kind, [to for _, to, _ in last])
-        if reached is None:
-            return
-        outbox[start:] = [envelope for envelope in last if envelope[1] in reached]
-        told = sorted({to for _, to, msg in outbox[self._first_sent :] if msg.kind == kind})
-        untold = [to for _, to, _ in last if to not in reached]
-        callers = self._code.callers(sys._getframe())
-        place = f"{callers[0].file}:{callers[0].line}" if callers else self._code.name
-        self._report_store()
-        self._crashed = CrashedRunner(self.node, Cut(place, kind, told, untold))
 
     def _check_has_run(self, handler: Callable[..., object], results: list[Any]) -> None:
         """Report a handler that returned a generator or coroutine which will never run.
@@ -521,94 +639,115 @@ class NodeRunner:
                 namespace.update(
                     {name: self.node.store for name in namespace if namespace[name] is content}
                 )
-        self._store.report(self._now, self._transaction)
-
-    def _count_outbox(self, allowance: Allowance) -> None:
-        """Count this turn's messages against the run's limit, and stop the run if it is used up."""
-        allowance.room -= len(self._outbox)
-        if allowance.is_spent:
-            failures = self._host.failures
-            failures.stop = failures.stop or allowance.failure(self._now, self._code)
-            self._outbox.clear()
+        self._store.report(self._now, self._latest.transaction)
 
     def _fail(self, error: BaseException) -> None:
+        """Report an exception as an error of the latest call. The host then crashes the peer."""
         self.is_running = False
-        handled = ""
-        if self._envelope is not None:
-            sender, _, message = self._envelope
-            handled = f"{message.text()} from peer {sender}"
-        elif call := self._host.clients.recent.get(self._transaction):
-            request = call.started.request or f"a {call.started.kind} of {call.started.key}"
-            handled = f"operation {self._transaction}, {request}"
-        file, line = self._code.locate(error, self._current)
-        name = getattr(self._current, "__name__", "start")
-        text = describe_error(error)
-        self._host.on_error(
-            NodeFailed(self._now, self._peer, file, line, name, handled, text), is_from_guard(error)
-        )
+        handler = self._latest.handler
+        cause = self._latest.describe_cause(self._host.clients)
+        file, line = self._code.locate(error, handler)
+        name = getattr(handler, "__name__", "start")
+        failed = NodeFailed(self._now, self._peer, file, line, name, cause, describe_error(error))
+        self._host.on_error(failed, is_from_guard(error))
 
-    # --- for the node -----------------------------------------------------------------------
+    # --- crashes in the middle of a handler ---------------------------------------------------
+
+    def _call_interruptibly(self, call: Callable[[], object]) -> object:
+        """Call a handler during which the peer may crash. Raise `Interrupted` if it does.
+
+        Such a crash has three steps. `nodes.interruption` explains why it is not an exception.
+
+        1. At a send or a reply, `_crash_if_due` replaces the node's runner with a `CrashedRunner`.
+        2. The handler runs to its end without any effect. This method then reports the crash.
+        3. `turn` catches `Interrupted`, and flushes the messages that were sent before the crash.
+        """
+        latest = self._latest
+        latest.first_sent = len(self._outbox.envelopes)
+        try:
+            result = call()
+        except (Exception, SystemExit):
+            if not latest.crashed:  # After the crash, the handler's errors do not count.
+                raise
+        finally:
+            latest.first_sent = None
+            if crashed := latest.crashed:
+                self.node = crashed.remains
+                name = getattr(latest.handler, "__name__", "a timer")
+                remains = self.node if self._has_started else None
+                self._host.on_interruption(self._peer, crashed.end(name), remains)
+        if latest.crashed:
+            raise Interrupted
+        return result
+
+    def _crash_if_due(self, kind: str, count: int) -> None:
+        """Crash the peer in the middle of the current send, if a fault asks for that.
+
+        The send consists of the last `count` messages in the outbox. For a reply to a client,
+        `kind` is "" and `count` is 0.
+        """
+        point = self._host.crash_points.get(self._peer)
+        first_sent = self._latest.first_sent
+        if point is None or first_sent is None:
+            return
+        envelopes = self._outbox.envelopes
+        start = len(envelopes) - count
+        last = envelopes[start:]
+        targets = [to for _, to, _ in last]
+        reached = point(self._peer, kind, targets)
+        if reached is None:
+            return
+        envelopes[start:] = [(sender, to, message) for sender, to, message in last if to in reached]
+        told = sorted({to for _, to, message in envelopes[first_sent:] if message.kind == kind})
+        untold = [to for to in targets if to not in reached]
+        callers = self._code.callers(sys._getframe())
+        place = f"{callers[0].file}:{callers[0].line}" if callers else self._code.name
+        self._report_store()
+        self._latest.crashed = CrashedRunner(self.node, Cut(place, kind, told, untold))
+
+    # --- for the node -------------------------------------------------------------------------
 
     def send(self, to: Any, kind: str, fields: dict[str, Any]) -> None:
         """Implement `Node.send`: check the kind and the targets, and add messages to the outbox."""
-        if type(kind) is not str and isinstance(kind, Enum):
-            kind = kind_name(kind, self._code.members)
-        if f"on_{kind}" not in self._code.members:
-            raise ValueError(self._describe_unknown_kind(kind))
+        if type(kind) is not str or kind not in self._checked_kinds:
+            kind = self._check_kind(kind)
         key = fields.get("key")
-        peers = self._host.peers
-        outbox = self._outbox
         keys = (key,) if type(key) is str else ()
-        message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
-        # This is the usual case.
-        if type(to) is int and to in peers and len(outbox) < self._outbox_capacity:
-            outbox.append((self._peer, to, message))
-            if self._crash_points:
-                self._crash_if_due(kind, 1)
-            return
-        before = len(outbox)
-        targets = to if type(to) is list else targets_of(to)
-        for peer in targets:
-            if peer not in peers:
-                raise ValueError(
-                    f"cannot send {kind!r} to {peer!r}; the peers are numbered 1 to {len(peers)}"
-                )
-            outbox.append((self._peer, int(peer), message))
-        if self._crash_points and len(outbox) > before:
-            self._crash_if_due(kind, len(outbox) - before)
-        if len(outbox) > self._outbox_capacity and not self._crashed:
-            self._enforce_message_limits(kind, len(outbox) - before)
+        latest = self._latest
+        message = NodeMessage(kind, keys, latest.transaction, pack(kind, fields))
+        host = self._host
+        outbox = self._outbox
+        envelopes = outbox.envelopes
+        if type(to) is int and to in host.peers:  # This is the usual case.
+            envelopes.append((self._peer, to, message))
+            count = 1
+        else:
+            before = len(envelopes)
+            targets = to if type(to) is list else targets_of(to)
+            for peer in targets:
+                if peer not in host.peers:
+                    raise ValueError(
+                        f"cannot send {kind!r} to {peer!r}; the peers are numbered 1 to "
+                        f"{len(host.peers)}"
+                    )
+                envelopes.append((self._peer, int(peer), message))
+            count = len(envelopes) - before
+        if host.crash_points and count > 0:
+            self._crash_if_due(kind, count)
+        if len(envelopes) > outbox.capacity and not latest.crashed:
+            outbox.enforce_limits(self._now, kind, count, latest.envelope)
 
-    def _describe_unknown_kind(self, kind: object) -> str:
+    def _check_kind(self, kind: str) -> str:
+        """Return the name of a kind of message, or raise `ValueError` if it has no handler."""
+        if isinstance(kind, Enum):
+            kind = kind_name(kind, self._code.members)
+        if f"on_{kind}" in self._code.members:
+            self._checked_kinds.add(f"{kind}")
+            return kind
         kinds = [name.removeprefix("on_") for name in self._code.members if name.startswith("on_")]
         close = get_close_matches(str(kind), kinds, n=1)
         advice = f"did you mean {close[0]!r}?" if close else f"add on_{kind}(self, sender, ...)"
-        return f"there is no handler for the message {kind!r}; {advice}"
-
-    def _enforce_message_limits(self, kind: str, count: int) -> None:
-        """Raise an exception if the run or this peer has sent far too many messages.
-
-        The last `count` messages in the outbox, which are of this `kind`, have just been added.
-        """
-        outbox = self._outbox
-        allowance = self._host.allowance
-        if allowance and len(outbox) > allowance.room:
-            handled = f'"{self._envelope[2].kind}"' if self._envelope else ""
-            places = self._code.callers(sys._getframe())
-            call = self._now, id(self._envelope)
-            excess = ExcessOutput(self._peer, f'"{kind}"', places, call, handled)
-            allowance.deeds += [excess] * count
-            if allowance.is_spent:
-                self._count_outbox(allowance)
-                raise SystemExit  # This ends the turn even if the node catches `Exception`.
-        if len(outbox) > MAX_MESSAGES:
-            if allowance:
-                self._count_outbox(allowance)
-            outbox.clear()
-            raise RuntimeError(
-                f"the node sent more than {MAX_MESSAGES:,} messages in one tick; is there an "
-                "endless loop, or does each message cause several more?"
-            )
+        raise ValueError(f"there is no handler for the message {kind!r}; {advice}")
 
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
         """Implement `Node.after`: schedule `method(*arguments)` to be called in `ticks` ticks."""
@@ -616,16 +755,15 @@ class NodeRunner:
             raise TypeError(
                 "after() needs a method without parentheses, as in self.after(5, self.retry)"
             )
-        if ticks < 1 or ticks != int(ticks):
+        if ticks < 1 or (whole_ticks := int(ticks)) != ticks:
             raise ValueError(f"after() needs a whole number of ticks (1 or more), found {ticks!r}")
-        call = _Call(self._now + int(ticks), self._transaction, method, arguments, self._now)
-        self._timers[_timer_key(method, arguments)] = call
-        if call.due < self._next_timer:  # Another node may set a timer between this node's turns.
-            self._next_timer = call.due
+        key = _timer_key(method, arguments)
+        due = self._now + whole_ticks
+        self._timers.add(_Timer(key, self._now, due, self._latest.transaction, method, arguments))
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
         """Implement `Node.cancel`: remove the timer, and report a call that is used wrongly."""
-        if self._timers.pop(_timer_key(method, arguments), None) is not None:
+        if self._timers.pending.pop(_timer_key(method, arguments), None) is not None:
             return
         function = getattr(method, "__func__", None)
         report = self._code._doubt
@@ -675,7 +813,7 @@ class NodeRunner:
             self._host.emit(_OperationMessagesSent(self._now, [(client, "", self._peer, 0)]))
         text = answer_text if self._code.workload else as_text
         clients.end(self._now, client, outcome, None if value is None else text(value))
-        if call and self._crash_points:
+        if call and self._host.crash_points:
             self._crash_if_due("", 0)
 
     def say(self, sentence: object) -> None:
@@ -692,6 +830,16 @@ class NodeRunner:
 
 def _is_large_set(value: object) -> bool:
     return type(value) is set and len(value) > SHOWN_CHARACTERS
+
+
+def _position_of(random: Random) -> tuple[int, ...]:
+    """Return two numbers that change with each draw from `random`.
+
+    They are the last word of the generator's table, and the index of the next word to use. That is
+    much shorter than the whole table of 624 words.
+    """
+    table_and_index: tuple[int, ...] = random.getstate()[1]
+    return table_and_index[-2:]
 
 
 def _find_unstarted_code(result: object) -> CodeType | None:
@@ -716,6 +864,7 @@ def _accepts_argument_count(function: Callable[..., object], count: int) -> bool
 
 
 def _timer_key(method: object, arguments: tuple[Any, ...]) -> object:
+    """Return a hashable value that is equal for timers with the same method and arguments."""
     if not arguments:
         return method
     if _PLAIN.issuperset(map(type, arguments)):

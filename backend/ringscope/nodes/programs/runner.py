@@ -134,13 +134,13 @@ class ProgramRunner(NodeRunner):
             transaction = number
         else:
             transaction = 0
-        self._transaction = transaction if transaction in host.clients.recent else 0
+        self._latest.transaction = transaction if transaction in host.clients.recent else 0
         for record in records:
             match record:
                 case "sent", target, raw, place if target in host.peers:
                     # After a kill, `place` is only the line that opened the connection.
                     line = "" if self._is_killed else place
-                    sent.append((self._peer, target, Packet(raw, line, self._transaction)))
+                    sent.append((self._peer, target, Packet(raw, line, self._latest.transaction)))
                     host.post(sent[-1])
                     host.bytes_sent += len(raw[3])
                 case "printed", text if host.reports_prints:

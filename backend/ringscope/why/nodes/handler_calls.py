@@ -347,7 +347,7 @@ class _WatchedRunner(NodeRunner):
     ) -> None:
         tracker = self._tracker
         name = getattr(handler, "__name__", "a timer")
-        is_restart = name == "start" and self._is_back and self._envelope is None
+        is_restart = name == "start" and self._is_back and self._latest.envelope is None
         if name == "start":
             self._is_back = False  # A timer may call `start` again, which is no restart.
             tracker.started.add(self._peer)
@@ -356,15 +356,15 @@ class _WatchedRunner(NodeRunner):
             return
         # Between two ticks, invariants may have changed the node.
         old = self._seen[1] if self._seen[0] == self._now else self._state()
-        call = HandlerCall(self._now, self._peer, name, 0, self._envelope, [], [])
+        call = HandlerCall(self._now, self._peer, name, 0, self._latest.envelope, [], [])
         self._current_call = call
         call.is_restart = is_restart
         call.is_complete = self._peer in tracker.detailed
         call.before = self._before_crash if is_restart else old
-        if not self._envelope:
+        if not self._latest.envelope:
             call.arguments = _arguments_by_name(handler, arguments)
             call.setter = self._setters.pop(_timer_key(handler, arguments), None)
-        sent = len(self._outbox)
+        sent = len(self._outbox.envelopes)
         events = len(self._events)
         has_lines = tracker.with_lines and call.is_complete
         try:
@@ -376,11 +376,11 @@ class _WatchedRunner(NodeRunner):
             tracker.last_states[self._peer] = call.after
             self._seen = (self._now, call.after)
             self._current_call = None
-            call.transaction = self._transaction
+            call.transaction = self._latest.transaction
             call.events = self._events[events:]
             if call.after is not call.before:
                 call.changes = _changes(call)
-            tracker.record(call, self._outbox[sent:])
+            tracker.record(call, self._outbox.envelopes[sent:])
 
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
         super().set_timer(ticks, method, arguments)
@@ -389,14 +389,14 @@ class _WatchedRunner(NodeRunner):
             self._current_call.timers.append(getattr(method, "__name__", "a function"))
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
-        if self._current_call and _timer_key(method, arguments) in self._timers:
+        if self._current_call and _timer_key(method, arguments) in self._timers.pending:
             self._current_call.cancelled.append(getattr(method, "__name__", "a function"))
         super().cancel_timer(method, arguments)
 
     def scheduled_handlers(self) -> list[str]:
         """Return the names of the handlers that will run by themselves: timers, and `tick`."""
         names = [getattr(timer.handler, "__name__", "a function") for timer in self.timers]
-        if self._tick:
+        if self._tick_handler:
             names.append("tick")
         return list(dict.fromkeys(names))
 

@@ -71,7 +71,7 @@ class WatchedProgram(ProgramRunner):
         envelopes = [*sent, handled] if handled else sent
         has_only_acks = all(packet.kind == BARE_ACK for _, _, packet in envelopes)
         is_routine = has_only_acks and not events and before == after
-        where = self._now, self._peer, name, self._transaction, handled
+        where = self._now, self._peer, name, self._latest.transaction, handled
         self._report(WatchedStep(*where, events, sent, before, after, is_routine))
         return sent
 
