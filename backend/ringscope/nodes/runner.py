@@ -171,14 +171,13 @@ class _Timers:
                 del self.pending[timer.key]
                 yield timer
 
-    def update_earliest(self) -> int:
-        """Set `earliest` to the tick of the next timer, or to `NEVER`, and return it."""
+    def update_earliest(self) -> None:
+        """Set `earliest` to the tick of the next timer, or to `NEVER` if there is none."""
         earliest = NEVER
         for timer in self.pending.values():  # `min` would take three times as long.
             if timer.due < earliest:
                 earliest = timer.due
         self.earliest = earliest
-        return earliest
 
 
 class _LatestCall:
@@ -223,8 +222,8 @@ class _Outbox:
 
     Attributes:
         envelopes: The messages. The runner appends to this list directly, for speed.
-        capacity: The number of messages that is within both limits. If there are more, the runner
-            calls `enforce_limits`.
+        capacity: The number of messages that is within both limits. The runner sets it before each
+            turn, and calls `enforce_limits` if there are more.
     """
 
     def __init__(self, host: NodeEnvironment, peer: int) -> None:
@@ -232,10 +231,6 @@ class _Outbox:
         self.capacity = MAX_MESSAGES
         self._host = host
         self._peer = peer
-
-    def set_capacity(self, allowance: Allowance) -> None:
-        """Adapt `capacity` to what is left of the run's allowance. Call this before each turn."""
-        self.capacity = allowance.room if allowance.room < MAX_MESSAGES else MAX_MESSAGES
 
     def enforce_limits(
         self, now: int, kind: str, count: int, handled: Envelope[NodeMessage] | None
@@ -471,7 +466,7 @@ class NodeRunner:
         if allowance := host.allowance:
             if host.failures.stop:
                 return NEVER
-            self._outbox.set_capacity(allowance)
+            self._outbox.capacity = min(allowance.room, MAX_MESSAGES)
         try:
             # Call the handlers.
             if ring is not self._ring or not self.is_running:
@@ -505,8 +500,9 @@ class NodeRunner:
             self._fail(error)
         if self._outbox.envelopes:
             self._outbox.flush(now)
-        next_timer = timers.update_earliest()
-        return now + 1 if self._tick_handler else next_timer
+        if timers.earliest != NEVER:  # That timer may have fired or been cancelled.
+            timers.update_earliest()
+        return now + 1 if self._tick_handler else timers.earliest
 
     # --- handlers -----------------------------------------------------------------------------
 
