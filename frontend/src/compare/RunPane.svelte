@@ -4,7 +4,7 @@
   import { link } from "../routing/router.svelte";
   import { collectMarksInSight } from "../ring/legend/inSight.svelte";
   import Legend from "../ring/legend/Legend.svelte";
-  import type { RingDifferences } from "../ring/Ring.svelte";
+  import type { RingDifferences } from "../ring/ringContent";
   import { damageHeadlines } from "../run/damage";
   import OutcomeWord from "../run/OutcomeWord.svelte";
   import type { Run } from "../run/run.svelte";

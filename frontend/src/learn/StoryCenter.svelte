@@ -1,12 +1,3 @@
-<script lang="ts" module>
-  /** A large number or short text for the centre of the ring, with a label (`words`) below it. */
-  export interface SceneFigure {
-    readonly figure: string;
-    readonly words: string;
-    readonly color: string;
-  }
-</script>
-
 <script lang="ts">
   /**
    * Draws the centre of a story's ring. It shows the first of these that exists: an operation with its replicas'
@@ -24,6 +15,7 @@
   import { answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
   import { type FaultView, type KeyView, type OperationTrace, type OperationView } from "../wire";
   import { connectorPath } from "../ring/connectors";
+  import type { SceneFigure } from "./sceneFigure";
 
   let {
     places,

@@ -20,6 +20,7 @@
   /** Draws a run at one tick as a ring. During a network partition, each side can get a separate ring. */
   import type { ComponentProps } from "svelte";
   import { lastTickOf } from "../routing/routes";
+  import { NO_DAMAGE } from "../run/damage";
   import { crashedWhileJoining, findDetection, recentlyCrashed } from "../run/detection";
   import { type FollowedKey, followKey, keyOfOperation, keyOnSide } from "../run/followedKey";
   import { conceptsOf, withAttributes, withLooks } from "../run/node";
@@ -29,6 +30,7 @@
   import { type Caption, detectionCaption, keyCaption, operationCaption } from "./caption";
   import { zigzag } from "./faultShapes";
   import Ring from "./Ring.svelte";
+  import type { RingContent } from "./ringContent";
   import { LARGE } from "./ringLayout";
 
   let {
@@ -36,6 +38,7 @@
     key = null,
     operation = null,
     observer = null,
+    isStill = false,
     ...rest
   }: {
     moment: Moment;
@@ -44,9 +47,11 @@
     operation?: OperationView | null;
     /** The peer whose local view is shown, or null to show the actual state. */
     observer?: number | null;
+    /** Whether the ring is only a picture, in which nothing can be selected. */
+    isStill?: boolean;
   } & Pick<
     ComponentProps<typeof Ring>,
-    "selected" | "highlighted" | "differs" | "scale" | "isStill" | "onselect" | "tooltip" | "over"
+    "selected" | "highlighted" | "differs" | "scale" | "onselect" | "tooltip" | "over"
   > = $props();
 
   /** A side needs this much more width than height, because its labels stand beside the ring. */
@@ -115,6 +120,34 @@
     return keyHere ? keyCaption(keyHere) : detection && detectionCaption(detection);
   }
 
+  function contentOn(side: Side | null): RingContent {
+    const keyHere = followed && side ? keyOnSide(followed, side, shown, info.replicas) : followed;
+    const served = operationOn(side);
+    return {
+      tick: lastTickOf(shown.tick),
+      node: info.node,
+      peers: regrouped?.peers ?? shown.peers,
+      appearances: appearancesOn(side),
+      isLocalView: !isActual,
+      keys: {
+        listed: shown.keys ?? [],
+        count: shown.key_count,
+        damage: isActual ? (moment.damage ?? NO_DAMAGE) : NO_DAMAGE,
+        areCopiesKnown: isActual && !side && !shown.unknown.includes("keys"),
+        virtualNodes: shown.places,
+      },
+      followed: keyHere && served ? keyOfOperation(keyHere, served) : keyHere,
+      operation: served,
+      path: served?.path ?? [],
+      messages: isActual ? shown.messages : null,
+      labelled: [],
+      faults: faults.filter((fault) => fault !== split?.fault),
+      side,
+      tears: regrouped?.tears ?? [],
+      caption: captionOf(served, keyHere),
+    };
+  }
+
   function describe({ peers, listed }: Side): string {
     const haveJoined = [...peers].every((peer) => shown.peers[peer - 1]!.state !== "joining");
     const isOwnRing = has.lists && !listed.size && haveJoined && shown.peers.length <= LARGE;
@@ -125,8 +158,6 @@
 <div class="picture" data-sides={split?.sides.length} bind:clientWidth={width} bind:clientHeight={height}>
   {#each sides as side, i (i)}
     {@const [column, row] = [i % columns, Math.floor(i / columns)]}
-    {@const keyHere = followed && side ? keyOnSide(followed, side, shown, info.replicas) : followed}
-    {@const served = operationOn(side)}
     <div
       class="side"
       class:parting={i > 0}
@@ -136,29 +167,7 @@
       style:width="{100 / columns}%"
       style:height="{100 / rows}%"
     >
-      <Ring
-        tick={lastTickOf(shown.tick)}
-        peers={regrouped?.peers ?? shown.peers}
-        appearances={appearancesOn(side)}
-        node={info.node}
-        plain={!has.positions}
-        places={shown.places}
-        keys={shown.keys ?? []}
-        keyCount={shown.key_count}
-        damage={isActual ? moment.damage : undefined}
-        copies={isActual && !side && !shown.unknown.includes("keys")}
-        faults={split ? faults.filter((fault) => fault !== split.fault) : faults}
-        messages={isActual ? shown.messages : null}
-        followed={keyHere && served ? keyOfOperation(keyHere, served) : keyHere}
-        operation={served}
-        path={served?.path}
-        caption={captionOf(served, keyHere)}
-        tears={regrouped?.tears ?? []}
-        {side}
-        isLocalView={!isActual}
-        hasMarkLabels
-        {...rest}
-      />
+      <Ring content={contentOn(side)} mode={isStill ? "still" : "live"} {...rest} />
       {#if side}<p class="small">{describe(side)}</p>{/if}
     </div>
   {/each}

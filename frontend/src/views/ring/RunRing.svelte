@@ -2,7 +2,9 @@
   /** Connects the ring picture to a `Run`: it passes on the run's state and selection, and provides the tooltips. */
   import type { Snippet } from "svelte";
   import Picture from "../../ring/Picture.svelte";
-  import type { RingDifferences, RingPositions, RingTarget } from "../../ring/Ring.svelte";
+  import type { RingPositions } from "../../ring/Ring.svelte";
+  import type { RingDifferences } from "../../ring/ringContent";
+  import type { RingTarget } from "../../ring/ringTarget";
   import type { Selection } from "../../routing/routes";
   import { describeKeyDamage } from "../../run/followedKey";
   import { address, crashedReplicas } from "../../run/peers";
