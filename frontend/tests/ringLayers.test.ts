@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { NO_KEY_CIRCLE } from "../src/ring/keyCircle";
 import { chooseAttributes, LabelSpace } from "../src/ring/peerLayer";
 import { EMPTY_RING, type RingInput, styleOf } from "../src/ring/ringContent";
 import { ringGeometry } from "../src/ring/ringLayout";
@@ -28,7 +27,7 @@ function ringOf(
 }
 
 const shapesOf = (input: RingInput) =>
-  layoutShapes(input, chooseAttributes(input), NO_KEY_CIRCLE, ringGeometry(900, 700, input.peers.length));
+  layoutShapes(input, chooseAttributes(input), ringGeometry(900, 700, input.peers.length));
 
 test("only a live ring has the circle of keys, and only a story has no mark labels", () => {
   expect(styleOf("live", null)).toMatchObject({ hasKeyCircle: true, hasMarkLabels: true, isPlain: false });

@@ -86,8 +86,9 @@
   // `content` is new in every frame. Each field is derived by itself, so that an unchanged field causes no work.
   const { tick, node, peers, followed, operation, messages } = $derived(content);
   const { listed: keys, damage, areCopiesKnown, virtualNodes } = $derived(content.keys);
-  const style = $derived(styleOf(mode, node));
-  const input: RingInput = $derived({ ...content, style, selected, highlighted, differs });
+  // Svelte follows every path from a change to its effects, so `input` reads `content` and none of the fields above.
+  const input: RingInput = $derived({ ...content, style: styleOf(mode, content.node), selected, highlighted, differs });
+  const { isStill, isPlain, hasKeyCircle } = $derived(input.style);
 
   // --- the size of the ring ---
 
@@ -95,17 +96,17 @@
   const attributes = $derived(chooseAttributes(input));
   const labelCharacters = $derived(labelSpace.reserve(content, attributes));
   // A ring that may get values reserves their space from the start, or it would shrink at the first operation.
-  const hasTags = $derived(followed !== null || style.hasKeyCircle);
-  const frame = $derived(ringGeometry(width, height, peers.length, scale, style.isPlain, hasTags, labelCharacters));
+  const hasTags = $derived(input.followed !== null || input.style.hasKeyCircle);
+  const frame = $derived(ringGeometry(width, height, peers.length, scale, isPlain, hasTags, labelCharacters));
 
   // --- shapes ---
 
   const damageGroups = $derived(groupDamage(damage));
   const keyCircle: KeyCircle = $derived.by(() => {
-    if (!style.hasKeyCircle) return NO_KEY_CIRCLE;
+    if (!hasKeyCircle) return NO_KEY_CIRCLE;
     return { hasKeys: keys.length > 0, lacking: areCopiesKnown ? listLacking(keys, damage) : [], damageGroups };
   });
-  const shapes = $derived(layoutShapes(input, attributes, keyCircle, frame));
+  const shapes = $derived(layoutShapes(input, attributes, frame));
   const { nodes, shifted } = $derived(shapes);
   /** The peer under the mouse, or else the selected peer. */
   const focalPeer = $derived.by(() => (hovered && "peer" in hovered ? hovered.peer : selectedPeerOf(input)));
@@ -114,20 +115,20 @@
     messages && operation ? withoutBackground(messages, participantsOf(content), node) : messages,
   );
   /** Gossip would distract from the key in a still picture. */
-  const hasGossip = $derived(!(style.isStill && followed));
+  const hasGossip = $derived(!(isStill && followed));
 
   // --- texts ---
 
   // This is derived by itself, so that the texts are not placed again whenever the mouse moves to another peer.
   const caption = $derived(chooseCaption(input, shapes, pointers));
-  const texts = $derived(layoutTexts(input, shapes, caption));
-  const markLabels = $derived(layoutMarkLabels(input, shapes, texts, pointers));
+  const texts = $derived(layoutTexts(input, shapes, keyCircle, caption));
+  const markLabels = $derived(layoutMarkLabels(input, shapes, keyCircle, texts, pointers));
 
   // --- the legend ---
 
   const recentMessages = new RecentMessages();
   const hasFocalPeer = $derived(focalPeer !== null);
-  const drawnEntries = $derived(listDrawnEntries(input, shapes, texts, hasFocalPeer));
+  const drawnEntries = $derived(listDrawnEntries(input, shapes, keyCircle, texts, hasFocalPeer));
   const legendEntries = $derived.by(() => {
     if (!messages) return drawnEntries;
     const drawnFlights = flights.filter(({ role }) => hasGossip || role !== "gossip");
@@ -137,7 +138,7 @@
 
   // --- the mouse ---
 
-  const isClickable = $derived(!style.isStill && hovered !== null && selectionOf(hovered) !== null);
+  const isClickable = $derived(!isStill && hovered !== null && selectionOf(hovered) !== null);
   const tip = $derived.by(() => {
     if (!hovered) return null;
     const custom = "legend" in hovered ? null : tooltip(hovered);
@@ -149,7 +150,7 @@
     if ("fault" in target) return { title: target.fault.says, text: target.fault.line };
     let entryName: string | null = null;
     if ("legend" in target) entryName = target.legend;
-    else if ("peer" in target && style.isStill) entryName = entryNameOf(shapes.appearances[target.peer - 1]!);
+    else if ("peer" in target && isStill) entryName = entryNameOf(shapes.appearances[target.peer - 1]!);
     const entry = legendEntries.find(({ name }) => name === entryName);
     return entry ? { title: entry.label, text: entry.help } : null;
   }
@@ -190,14 +191,14 @@
       class="drawing"
       class:clickable={isClickable}
       class:has-links={shapes.hops.length || pointers.length}
-      aria-hidden={style.isStill || undefined}
+      aria-hidden={isStill || undefined}
       onpointermove={(event) => (hovered = trackMouse(event))}
       onpointerdown={(event) => (hovered = trackMouse(event))}
       onpointerleave={leave}
       onclick={click}
     >
       {#if traffic}
-        <Flights {frame} {nodes} messages={traffic} {node} {tick} plain={style.isPlain} {hasGossip} bind:flights />
+        <Flights {frame} {nodes} messages={traffic} {node} {tick} plain={isPlain} {hasGossip} bind:flights />
       {/if}
       <svg
         {width}
@@ -211,7 +212,7 @@
           <circle class="track" cx={frame.cx} cy={frame.cy} r={frame.radius} stroke-width={0.4 * frame.em} />
         {/if}
         <path class="way" data-legend="way" d={shapes.replicaArc} stroke-width={0.5 * frame.em} />
-        {#if style.hasKeyCircle}
+        {#if hasKeyCircle}
           <Keys
             {frame}
             {nodes}
@@ -249,7 +250,7 @@
           labels={shapes.labels}
           appearances={shapes.appearances}
           isRemote={(peer) => isRemote(content, peer)}
-          isStill={style.isStill}
+          {isStill}
           {peers}
           marks={shapes.marks}
           ranked={shapes.ranked}

@@ -2,7 +2,6 @@
 import { type Link, links, numbered } from "./connectors";
 import type { KeyPlace } from "./copyTags";
 import { type FaultDrawing, layoutFaults } from "./faultShapes";
-import type { KeyCircle } from "./keyCircle";
 import { type Attributes, layoutPeers, type PeerLayer } from "./peerLayer";
 import type { RingInput } from "./ringContent";
 import { arc, markAt, type RingGeometry, type RingNode, shiftedLike, TURN } from "./ringLayout";
@@ -15,7 +14,6 @@ const KEY_MARK_RADIUS_EM = 0.6;
 /** The shapes that do not depend on the mouse. */
 export interface RingShapes extends PeerLayer {
   readonly frame: RingGeometry;
-  readonly keyCircle: KeyCircle;
   /** Maps the true angle of a key to the angle at which it is drawn. See `shiftedLike`. */
   readonly shifted: (angle: number) => number;
   readonly faults: FaultDrawing;
@@ -30,19 +28,13 @@ export interface RingShapes extends PeerLayer {
 /** This is one function for all frames, so that a crowded ring need not draw its keys again. */
 const unshifted = (angle: number) => angle;
 
-export function layoutShapes(
-  input: RingInput,
-  attributes: Attributes,
-  keyCircle: KeyCircle,
-  frame: RingGeometry,
-): RingShapes {
+export function layoutShapes(input: RingInput, attributes: Attributes, frame: RingGeometry): RingShapes {
   const peerLayer = layoutPeers(input, attributes, frame);
   const { nodes } = peerLayer;
   const keyPlace = findKeyPlace(input, nodes, frame);
   return {
     ...peerLayer,
     frame,
-    keyCircle,
     shifted: frame.isCrowded ? unshifted : shiftedLike(nodes),
     faults: layoutFaults(input.faults, nodes, frame),
     hops: links([...numbered(input.path), ...input.labelled], nodes, frame, HOP_CLEARANCE),

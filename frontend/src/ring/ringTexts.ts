@@ -10,6 +10,7 @@ import { type CaptionLayout, layoutCaption } from "./captionLayout";
 import { type Link, type ReplyLine, replyLines } from "./connectors";
 import { type CopyLayout, layoutCopies } from "./copyTags";
 import { boxesOfFaults } from "./faultShapes";
+import type { KeyCircle } from "./keyCircle";
 import { damageLabels, keyLocator, keysLabel, lackingLabel, MARK_RADIUS } from "./keyMarks";
 import { type MarkLabel, type PlacedLabel, placeMarkLabels } from "./labelPlacement";
 import { linkLabels, roundMarkLabels, statusLabels } from "./markLabels";
@@ -58,12 +59,17 @@ export function chooseCaption(input: RingInput, shapes: RingShapes, pointers: re
 }
 
 /** Place `caption`, which `chooseCaption` has returned, and the values of the followed key. */
-export function layoutTexts(input: RingInput, shapes: RingShapes, caption: Caption | null): RingTexts {
+export function layoutTexts(
+  input: RingInput,
+  shapes: RingShapes,
+  keyCircle: KeyCircle,
+  caption: Caption | null,
+): RingTexts {
   const { operation, path, followed } = input;
   const { frame, nodes, keyPlace } = shapes;
   const captionLayout = caption && layoutCaption(caption, frame);
   const lines = operation && caption && !path.length ? replyLines(operation, nodes, frame) : [];
-  const obstacles = listObstacles(shapes, lines);
+  const obstacles = listObstacles(shapes, keyCircle, lines);
   const center = { x: frame.cx, y: frame.cy, width: CENTER_EM.width * frame.em, height: CENTER_EM.height * frame.em };
   const taken = [...obstacles, ...boxesOfCaption(captionLayout), center];
   const copies = followed && layoutCopies(followed, keyPlace, nodes, frame, taken);
@@ -74,6 +80,7 @@ export function layoutTexts(input: RingInput, shapes: RingShapes, caption: Capti
 export function layoutMarkLabels(
   input: RingInput,
   shapes: RingShapes,
+  keyCircle: KeyCircle,
   texts: RingTexts,
   pointers: readonly Link[],
 ): PlacedLabel[] {
@@ -81,11 +88,11 @@ export function layoutMarkLabels(
   const { frame, nodes, faults } = shapes;
   if (!style.hasMarkLabels) return [];
   const wanted = [
-    ...damageLabels(shapes.keyCircle.damageGroups, keyLocator(frame, shapes.shifted), frame),
+    ...damageLabels(keyCircle.damageGroups, keyLocator(frame, shapes.shifted), frame),
     ...roundMarkLabels(shapes.marks, texts.replyLines, operation?.ended === null, nodes, frame),
     ...statusLabels(shapes.appearances, shapes.labels, nodes, frame),
     ...linkLabels(faults, frame),
-    ...keyLabels(input, shapes),
+    ...keyLabels(input, shapes, keyCircle),
   ];
   const hasKeyMenu = followed !== null && !style.isStill && frame.hasLabels;
   const keyMenu = { x: 0, y: 0, width: KEY_MENU_EM.width * frame.em, height: KEY_MENU_EM.height * frame.em };
@@ -101,7 +108,7 @@ export function layoutMarkLabels(
 }
 
 /** Return the label of the keys that are not damaged. During an operation there is none, because they are background. */
-function keyLabels({ keys, operation }: RingInput, { keyCircle, frame, shifted }: RingShapes): MarkLabel[] {
+function keyLabels({ keys, operation }: RingInput, { frame, shifted }: RingShapes, keyCircle: KeyCircle): MarkLabel[] {
   if (!keyCircle.hasKeys || operation) return [];
   const locate = keyLocator(frame, shifted);
   const positionsOf = (views: readonly KeyView[]) => views.map(({ position }) => position);
@@ -114,8 +121,8 @@ function keyLabels({ keys, operation }: RingInput, { keyCircle, frame, shifted }
 
 const boxesOfCaption = (layout: CaptionLayout | null): Box[] => (layout ? [...layout.rows, ...layout.seats] : []);
 
-function listObstacles(shapes: RingShapes, lines: readonly ReplyLine[]): Box[] {
-  const { frame, nodes, appearances, marks, labels, hops, keyCircle } = shapes;
+function listObstacles(shapes: RingShapes, keyCircle: KeyCircle, lines: readonly ReplyLine[]): Box[] {
+  const { frame, nodes, appearances, marks, labels, hops } = shapes;
   const markRadius = ROUND_MARK_RADIUS_EM * frame.em;
   const discs = nodes.filter(({ isDisc }) => isDisc);
   const discBoxes = discs.map((disc) => {

@@ -1,5 +1,6 @@
 /** Lists the legend entries for the symbols that one ring draws. */
 import { ON_DISCS } from "../faultShapes";
+import type { KeyCircle } from "../keyCircle";
 import { voteMark } from "../peerMarks";
 import type { RingInput } from "../ringContent";
 import type { RingShapes } from "../ringShapes";
@@ -14,11 +15,11 @@ import { faultEntries, type LegendEntry, markEntries, peerEntries, shapeEntries,
 export function listDrawnEntries(
   input: RingInput,
   shapes: RingShapes,
+  keyCircle: KeyCircle,
   texts: RingTexts,
   hasFocalPeer: boolean,
 ): LegendEntry[] {
   const { appearances, followed, side, tears } = input;
-  const { keyCircle } = shapes;
   const drawnPeers = shapes.appearances.filter((_, i) => !shapes.nodes[i]!.isAbsent);
   // Some replies have a line but no mark at their replica. The legend still needs their entries.
   const replyMarks = texts.replyLines.map(({ vote }) => voteMark(vote));
