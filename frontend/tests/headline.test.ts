@@ -196,4 +196,12 @@ describe("the colour and the order of headlines", () => {
     expect(order(false)).toEqual(["The read of a ", "Peer 2 is down"]);
     expect(order(true)).toEqual(["Peer 2 is down", "The read of a "]);
   });
+
+  it("a membership test shows an old timeout last, even if the request has no key", () => {
+    const request = operation(1, { key: "", request: "PING", started: 10, ended: 20, outcome: "timeout" });
+    expect(headlines({ ...input, operations: [request], isMembershipTest: true, isNarrated: true })).toMatchObject([
+      { text: "3 members; no peer is down." },
+      { why: "operation=1", tone: "plain" },
+    ]);
+  });
 });

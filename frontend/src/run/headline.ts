@@ -192,8 +192,8 @@ export function headlines(input: HeadlineInput): Headline[] {
   ];
   if (!all.length) return [describeAllWell(input, [...rows.values()], rolesText)];
   if (!input.isMembershipTest) return all;
-  const ofStore = new Set([...waits, ...clients, ...copies]);
-  const isNote = (line: Headline) => line.tone !== "bad" && (ofStore.has(line) || Boolean(line.key));
+  const ofStore = new Set([...waits, ...clients, ...copies].map(({ text }) => text));
+  const isNote = (line: Headline) => line.tone !== "bad" && (ofStore.has(line.text) || Boolean(line.key));
   const leading = all.filter((line) => !isNote(line));
   return [...(leading.length ? leading : [describeAllListed(input)]), ...all.filter(isNote).map(asRoutine)];
 }
