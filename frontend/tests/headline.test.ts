@@ -204,4 +204,21 @@ describe("the colour and the order of headlines", () => {
       { why: "operation=1", tone: "plain" },
     ]);
   });
+
+  it("a wait is routine only without a fault, and only for 25 ticks", () => {
+    const toneAfter = (ticks: number, shown = input.shown) =>
+      headlines({ ...input, shown, operations: [operation(1, { started: 50 - ticks })] })[0]!.tone;
+    expect(toneAfter(25)).toBe("plain");
+    expect(toneAfter(26)).toBe("doubtful");
+    expect(toneAfter(25, snapshot(51, { faults: [fault("loses")] }))).toBe("doubtful");
+  });
+
+  it("an exempt violation is not red, and follows a violation for which the peers are to blame", () => {
+    const violations = ["durability", "progress"].map((name) => change(name, { standing: "violated" }));
+    const properties = [...ALL_HOLD, ...violations];
+    expect(headlines({ ...input, operations: [], properties, exempt: new Set(["durability"]) })).toMatchObject([
+      { covers: ["progress"], tone: "bad" },
+      { covers: ["durability"], tone: "doubtful" },
+    ]);
+  });
 });

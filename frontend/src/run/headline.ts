@@ -1,28 +1,13 @@
 /**
  * Summarises the state of a run in short sentences, called headlines, such as "Peer 3 is down; all have noticed."
  *
- * `headlines` collects them from the `describe` functions below, and sorts them with the most serious first.
+ * findings.ts words everything that there is to report. This module decides the tone and the order of those findings.
  */
-import type {
-  Cure,
-  FaultView,
-  KeyView,
-  Mark,
-  NodeInfo,
-  OperationView,
-  PeerView,
-  PropertyChange,
-  Snapshot,
-  ToleranceReport,
-} from "../wire";
-import { NOT_LISTED } from "../wire";
-import { isUnanswered, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
-import { leadersOf, peersByValue, termOf } from "./attributes";
+import type { Cure, KeyView, Mark, NodeInfo, OperationView, PropertyChange, Snapshot, ToleranceReport } from "../wire";
+import { collectFindings, describeSettledRoles, joinSentences, type Finding, type FindingKind } from "./findings";
 import { propertiesAt, type PropertyRow } from "./history";
 import { conceptsOf } from "./node";
-import { ageOf, blockSizeOf, isUp, others } from "./peers";
-import { capitalize, formatCount, joinWords, plural } from "./phrasing";
-import { whyViolated } from "./questions";
+import { plural } from "./phrasing";
 
 /** The data from which the headlines of one snapshot are computed. */
 export interface HeadlineInput {
@@ -82,20 +67,44 @@ export const isTrouble = ({ tone }: Headline): boolean => tone === "bad" || tone
 /** Return whether the headline reports an exception in the user's code. */
 export const isError = ({ covers = [] }: Headline): boolean => covers.includes("code");
 
+/** The order of the findings about the present. `sortByUrgency` moves violations before the other findings. */
+const PRESENT_ORDER: readonly FindingKind[] = [
+  "awaitedPeers",
+  "error",
+  "falseInvariant",
+  "missingWrite",
+  "waitingClients",
+  "contradiction",
+  "unanswered",
+  "split",
+  "falseRemoval",
+  "leaders",
+  "expectedFailure",
+  "crashed",
+  "fault",
+  "missingCopies",
+  "joining",
+  "property",
+];
+
+/**
+ * The order of the findings about the past. A kind that is in both orders belongs here after `RECENT_TICKS`.
+ *
+ * An old wrong answer stays important, but an old timeout goes last so that it does not hide newer events.
+ */
+const PAST_ORDER: readonly FindingKind[] = [
+  "contradiction",
+  "falseRemoval",
+  "removed",
+  "unanswered",
+  "expectedFailure",
+];
+
 /** A failed operation or a false removal counts as recent for this many ticks. */
 const RECENT_TICKS = 10;
-/** A client of the built-in store is reported as waiting after this many ticks without an answer. */
-const WAITING_TICKS = 2;
-/** Like `WAITING_TICKS`, but for users' nodes, which may need more rounds of messages. */
-const NODE_WAITING_TICKS = 10;
-/** A longer wait is never routine. The course's tests give an operation this many ticks. */
-const ROUTINE_WAIT_TICKS = 25;
-/** The maximum number of errors, roles or leaders to list. */
-const MAX_LISTED = 5;
-/** The names of the properties that check the member lists. */
-const LIST_PROPERTIES = ["agreement", "completeness", "accuracy"];
-/** The properties that are undecided during normal work, such as while peers join or a write is on its way. */
-const RECOVERING_PROPERTIES = ["agreement", "completeness", "replicas", "progress", "eventually"];
+
+/** The kinds of findings that are about the store even if they name no key. */
+const STORE_KINDS: readonly FindingKind[] = ["waitingClients", "contradiction", "unanswered", "missingCopies"];
 
 /**
  * Return the headlines for a snapshot: current problems first, sorted by severity, and then earlier problems.
@@ -103,99 +112,66 @@ const RECOVERING_PROPERTIES = ["agreement", "completeness", "replicas", "progres
  * If there are no problems, the result is a single headline that says so.
  */
 export function headlines(input: HeadlineInput): Headline[] {
-  const now = input.shown.tick - 1;
-  const rows = new Map(propertiesAt(input.properties, input.shown.tick).map((row) => [row.name, row]));
-  const violatedRow = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
-  const isBlamed = (name: string) => violatedRow(name) !== null && !input.exempt?.has(name);
-  // Without an unplanned fault, joining, waiting and repairing are normal. If they take too long, a property fails.
-  const isRoutine = input.isScripted || input.isNarrated || !hasHadFault(input);
-  const asRoutine = (line: Headline): Headline =>
-    isRoutine && line.tone === "doubtful" ? { ...line, tone: "plain" } : line;
-  const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);
-  const expected = describeUnanswered(input.operations.filter(isExpected)).map((headline): Headline => ({
-    ...headline,
-    text: `${headline.text} The test requires that.`,
-    tone: "plain",
-  }));
-  const moreTime = rows.get("progress")?.moreTime;
-  const clients = [
-    ...describeContradiction(violatedRow("consistency")),
-    ...describeUnanswered(
-      input.operations.filter((operation) => !isExpected(operation) && !input.awaitsGrade?.(operation)),
-    ).map((headline) => (moreTime ? { ...headline, text: `${headline.text} ${moreTime}` } : headline)),
-  ];
-  const isRecent = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
-  const roles = describeRoles(input);
-  // If the store is waiting for peers, that explains its timeouts and seemingly lost keys, so it comes first.
-  const wait = describeAwaitedPeers(rows.get("progress"), [...rows.keys()].some(isBlamed));
-  const falseRemovals = describeFalseRemoval(violatedRow("accuracy"));
-  // A log may omit answers, so its clients are never reported as waiting.
-  const waits = input.shown.unknown.length
-    ? []
-    : describeWaitingClients(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS).map((line) =>
-        now - line.tick! > ROUTINE_WAIT_TICKS ? line : asRoutine(line),
-      );
-  const copies = describeMissingCopies(input).map(asRoutine);
-  const found = [
-    ...describeErrors(input.marks, now),
-    ...describeFalseInvariant(violatedRow("invariant")),
-    ...describeMissingWrite(rows.get("durability")),
-    ...waits,
-    ...clients.filter(isRecent),
-    ...describeSplit(input.shown, rows.get("agreement"), LIST_PROPERTIES.some(violatedRow)).map(asRoutine),
-    ...falseRemovals.filter(isRecent),
-    ...(roles?.tone === "doubtful" ? [{ ...roles, isProgress: true }] : []),
-    ...expected.filter(isRecent),
-    ...describeCrashed(input.shown.peers, nameStalledSubject(input, wait.length > 0)).map(asRoutine),
-    ...input.shown.faults
-      .toSorted((a, b) => cutsLinks(b) - cutsLinks(a))
-      .map(({ says, since }): Headline => asRoutine({ text: sentence(says), tone: "doubtful", tick: since })),
-    ...copies,
-    ...describeJoining(input.shown.peers),
-  ];
-  const rolesText = roles?.tone === "good" ? ` ${roles.text}` : "";
-  // An old wrong answer stays important, but an old timeout goes last so that it does not hide newer events.
-  const old = clients.filter((headline) => !isRecent(headline));
-  const timeouts = [...old.filter(({ why }) => why), ...expected.filter((headline) => !isRecent(headline))];
-  const before = [
-    ...old.filter(({ why }) => !why),
-    ...falseRemovals.filter((headline) => !isRecent(headline)),
-    ...describeRemoved(input, rolesText),
-    ...timeouts,
-  ];
-  // A violated property only counts as reported if its headline is "bad".
-  const isCovered = ({ name, standing }: PropertyRow) =>
-    [...wait, ...found, ...before].some(
-      ({ covers, tone }) => covers?.includes(name) && (tone === "bad" || standing === "open"),
-    );
-  const rest = [...rows.values()]
-    .filter((row) => row.standing !== "holds" && !row.isUntested && !isCovered(row))
-    .map(({ name, text, brief, standing, changedAt, key }): Headline => ({
-      text,
-      brief,
-      tone: standing === "violated" ? "bad" : isRoutine && RECOVERING_PROPERTIES.includes(name) ? "plain" : "doubtful",
-      tick: changedAt - 1,
-      key,
-      ...(standing === "violated" && { why: whyViolated(name), covers: [name] }),
-    }));
-  const unlessExempt = (line: Headline): Headline =>
-    line.tone === "bad" && line.covers?.some(violatedRow) && !line.covers.some(isBlamed)
-      ? { ...line, tone: "doubtful" }
-      : line;
+  const rows = propertiesAt(input.properties, input.shown.tick);
+  const findings = collectFindings(input, rows).map((finding) => ({ ...finding, tone: toneOf(finding, input, rows) }));
+  if (!findings.length) return [describeAllWell(input, rows)];
+
+  const sorted = sortByUrgency(findings, input.shown);
+  const isSideNote = (finding: Finding) => finding.tone !== "bad" && isOffTopic(finding, input);
+  const leading = sorted.filter((finding) => !isSideNote(finding)).map(toHeadline);
+  const sideNotes = sorted.filter(isSideNote).map(toHeadline);
+  if (!leading.length) return [describeAllListed(input), ...sideNotes];
+  return [...leading, ...sideNotes];
+}
+
+const toHeadline = ({ kind: _, canBeRoutine: __, ...headline }: Finding): Headline => headline;
+
+/** Return whether the finding is about the store, in a run whose test grades only the member lists. */
+function isOffTopic({ kind, key }: Finding, { isMembershipTest }: HeadlineInput): boolean {
+  if (!isMembershipTest) return false;
+  return STORE_KINDS.includes(kind) || Boolean(key);
+}
+
+// --- the order ---
+
+function isPast({ kind, tick }: Finding, shown: Snapshot): boolean {
+  if (!PAST_ORDER.includes(kind)) return false;
+  if (!PRESENT_ORDER.includes(kind)) return true;
+  const now = shown.tick - 1;
+  return now - tick! > RECENT_TICKS;
+}
+
+/** Return the current violations, then the problems that may still resolve themselves, and then the past. */
+function sortByUrgency(findings: readonly Finding[], shown: Snapshot): Finding[] {
+  const ofKind = (kind: FindingKind) => findings.filter((finding) => finding.kind === kind);
+  const present = PRESENT_ORDER.flatMap(ofKind).filter((finding) => !isPast(finding, shown));
+  const past = PAST_ORDER.flatMap(ofKind).filter((finding) => isPast(finding, shown));
+  // If the store is waiting for peers, that explains its timeouts and seemingly lost keys, so it stays before them.
+  const isUrgent = ({ kind, tone }: Finding) => tone === "bad" || kind === "awaitedPeers";
+  return [...present.filter(isUrgent), ...present.filter((finding) => !isUrgent(finding)), ...past];
+}
+
+// --- the tone ---
+
+/** Return the tone to show. It is milder than the finding's own tone if the circumstances excuse the finding. */
+function toneOf(finding: Finding, input: HeadlineInput, rows: readonly PropertyRow[]): Headline["tone"] {
+  if (!isTrouble(finding)) return finding.tone;
+  if (finding.tone === "bad" && !isExempt(finding, input, rows)) return "bad";
+
   // The answer for a user's fault keeps its harm on screen, so the headline can return to the test.
-  const asPast = (line: Headline): Headline => (input.isNarrated && !input.isScripted ? asRoutine(line) : line);
-  // Violations come before problems that may still resolve themselves.
-  const all = [
-    ...wait,
-    ...[...found, ...rest].map(unlessExempt).sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
-    ...before.map(unlessExempt).map(asPast),
-  ];
-  if (!all.length) return [describeAllWell(input, [...rows.values()], rolesText)];
-  if (!input.isMembershipTest) return all;
-  const ofStore = new Set([...waits, ...clients, ...copies].map(({ text }) => text));
-  const isNote = (line: Headline) => line.tone !== "bad" && (ofStore.has(line.text) || Boolean(line.key));
-  const leading = all.filter((line) => !isNote(line));
-  return [...(leading.length ? leading : [describeAllListed(input)]), ...all.filter(isNote).map(asRoutine)];
+  const hasAnswerForFault = input.isNarrated && !input.isScripted;
+  if (hasAnswerForFault && isPast(finding, input.shown)) return "plain";
+
+  // Without an unplanned fault, joining, waiting and repairing are normal. If they take too long, a property fails.
+  const isRoutineRun = input.isScripted || input.isNarrated || !hasHadFault(input);
+  const isHarmless = finding.canBeRoutine || isOffTopic(finding, input);
+  return isRoutineRun && isHarmless ? "plain" : "doubtful";
+}
+
+/** Return whether the finding reports violated properties, and the peers are to blame for none of them. */
+function isExempt({ covers }: Finding, { exempt }: HeadlineInput, rows: readonly PropertyRow[]): boolean {
+  const violated = rows.filter(({ name, standing }) => standing === "violated" && covers?.includes(name));
+  return violated.length > 0 && violated.every(({ name }) => exempt?.has(name));
 }
 
 const hasHadFault = ({ shown, marks }: HeadlineInput): boolean =>
@@ -203,266 +179,27 @@ const hasHadFault = ({ shown, marks }: HeadlineInput): boolean =>
   shown.peers.some(({ state }) => state === "failed") ||
   marks.some(({ tick, kind }) => tick < shown.tick && (kind === "crashed" || kind === "fault-began"));
 
-/** Return 1 for a fault that cuts links and 0 otherwise, so that these more serious faults can be sorted first. */
-const cutsLinks = ({ does }: FaultView): number => Number(does === "cuts");
-const sentence = (text: string): string => `${capitalize(text)}.`;
+// --- headlines for a run without problems ---
 
-/** Return the start of a sentence about some peers, such as "Peer 3 is" or "Peers 3 and 5 are". */
-export const peersAre = (peers: readonly PeerView[]): string => {
-  const numbers = peers.map(({ peer }) => peer);
-  if (numbers.length === 1) return `Peer ${numbers[0]} is`;
-  return numbers.length > 5 ? `${numbers.length} peers are` : `Peers ${joinWords(numbers)} are`;
-};
-
-function describeAllWell(
-  { shown, node, lacking }: HeadlineInput,
-  rows: readonly PropertyRow[],
-  roles: string,
-): Headline {
+function describeAllWell(input: HeadlineInput, rows: readonly PropertyRow[]): Headline {
+  const { shown, node, lacking } = input;
   const has = conceptsOf(node);
-  const members = shown.peers.filter(({ state }) => state === "member").length;
-  const size =
-    plural(members, has.lists ? "member" : "peer") +
-    (has.positions || shown.key_count ? `, ${plural(shown.key_count, "key")}` : "");
+  let size = plural(countMembers(shown), has.lists ? "member" : "peer");
+  if (has.positions || shown.key_count) size += `, ${plural(shown.key_count, "key")}`;
   if (!rows.length) return { text: `${size}.`, tone: "good" };
+
   // Do not say "All well" while a relevant property is unchecked, because an answer may still be wrong.
   const lacksProperty = lacking?.some((name) => rows.every((row) => row.name !== name));
-  const isUnproven = ({ name, isUntested, unchanged }: PropertyRow) =>
-    isUntested && (unchanged.length || (lacking?.includes(name) ?? true));
-  return lacksProperty || rows.some(isUnproven)
-    ? { text: `Nothing wrong so far: ${size}.${roles}`, tone: "plain" }
-    : { text: `All is well: ${size}.${roles}`, tone: "good" };
+  const isRelevant = ({ name, unchanged }: PropertyRow) => unchanged.length > 0 || !lacking || lacking.includes(name);
+  const isUnproven = lacksProperty || rows.some((row) => row.isUntested && isRelevant(row));
+  const roles = describeSettledRoles(input);
+  if (isUnproven) return { text: joinSentences(`Nothing wrong so far: ${size}.`, roles), tone: "plain" };
+  return { text: joinSentences(`All is well: ${size}.`, roles), tone: "good" };
 }
-
-// --- users' nodes ---
-
-/** Report the node's first few exceptions. The oldest comes first, because it may have caused the others. */
-const describeErrors = (marks: readonly Mark[], now: number): Headline[] =>
-  marks
-    .filter(({ lane, tick }) => lane === "error" && tick <= now)
-    .slice(0, MAX_LISTED)
-    .map(({ text, brief, tick, peer }) => ({ text, brief, tone: "bad", tick, peer, covers: ["code"] }));
-
-const describeFalseInvariant = (row: PropertyRow | null): Headline[] =>
-  row
-    ? [{ text: row.text, tone: "bad", tick: row.changedAt - 1, covers: ["invariant"], why: whyViolated("invariant") }]
-    : [];
-
-/** Report which peers are leaders. If the node elects none, report how many peers have each role. */
-function describeRoles({ shown, role }: HeadlineInput): Headline | null {
-  const leaders = leadersOf(shown, role);
-  if (!leaders) {
-    const counts = (role ? peersByValue(shown, role) : []).map(([word, peers]) => `${peers.length} ${word}`);
-    return counts.length && counts.length <= MAX_LISTED
-      ? { text: sentence(`${role}: ${counts.join(", ")}`), tone: "good" }
-      : null;
-  }
-  const each = leaders.map((peer) => [`peer ${peer} is leader`, termOf(shown, peer)].filter(Boolean).join(" in "));
-  const text = each.length > MAX_LISTED ? `${each.length} peers are leaders` : joinWords(each) || "no peer is leader";
-  return { text: sentence(text), tone: leaders.length === 1 ? "good" : "doubtful" };
-}
-
-// --- the store ---
-
-/** Report a write that is lost, or that only crashed peers hold. */
-function describeMissingWrite(durability: PropertyRow | undefined): Headline[] {
-  if (durability?.standing !== "violated" && !durability?.cures.length) return [];
-  const { text, brief, cures, changedAt, key } = durability;
-  const about = { tick: changedAt - 1, key, covers: ["durability"] };
-  return [cures.length ? { ...about, text: brief, tone: "doubtful", cures } : { ...about, text, tone: "bad" }];
-}
-
-/** Report the peers that the store is waiting for, if any. */
-function describeAwaitedPeers(progress: PropertyRow | undefined, isBad: boolean): Headline[] {
-  if (!progress?.cures.length) return [];
-  const { text, brief, cures, standing } = progress;
-  return [
-    {
-      text: brief || text,
-      tone: isBad ? "bad" : "doubtful",
-      cures,
-      covers: standing === "open" ? ["progress"] : [],
-    },
-  ];
-}
-
-function describeContradiction(consistency: PropertyRow | null): Headline[] {
-  if (!consistency) return [];
-  const { changedAt, key } = consistency;
-  return [
-    {
-      text: `Clients got answers about ${key} that contradict each other.`,
-      tone: "bad",
-      tick: changedAt - 1,
-      key,
-      covers: ["consistency"],
-    },
-  ];
-}
-
-/** Return an operation's crashed replicas if the remaining replicas are too few for a quorum, and otherwise []. */
-function findBlockingReplicas({ replicas, quorum }: OperationView, peers: readonly PeerView[]): PeerView[] {
-  const crashed = replicas.flatMap((replica) => (peers[replica - 1]?.state === "failed" ? [peers[replica - 1]!] : []));
-  return replicas.length - crashed.length < quorum ? crashed.sort((a, b) => a.peer - b.peer) : [];
-}
-
-/** Return a key that cannot reach a quorum until its crashed replicas are removed, if there is such a key. */
-function findStalledKey({ shown: { peers }, operations }: HeadlineInput): string | undefined {
-  if (!peers.some(({ state, known_by }) => state === "failed" && known_by)) return undefined;
-  // An operation's replicas are still the key's replicas if no peer has started and none was removed since then.
-  const lastStart = Math.max(...peers.filter(isUp).map(({ since }) => since));
-  return operations.findLast((operation) => {
-    const blocking = operation.started > lastStart ? findBlockingReplicas(operation, peers) : [];
-    return blocking.length > 0 && blocking.every(({ known_by }) => known_by);
-  })?.key;
-}
-
-function describeWaitingClients({ shown, operations }: HeadlineInput, now: number, usualTicks: number): Headline[] {
-  const open = operations.filter(({ ended, started }) => ended === null && now - started > usualTicks);
-  if (!open.length) return [];
-  const [first] = open as [OperationView];
-  const { key, started } = first;
-  const subject =
-    open.length > 1 ? `${open.length} clients are waiting. The first client has waited` : "A client has waited";
-  const blocking = findBlockingReplicas(first, shown.peers);
-  const cause = blocking.length ? ` ${peersAre(blocking)} down.` : "";
-  return [
-    { text: `${subject} ${now - started} ticks to ${requestOf(first)}.${cause}`, tone: "doubtful", tick: started, key },
-  ];
-}
-
-/** Report the most recent operation that ended without an answer, if any. */
-function describeUnanswered(operations: readonly OperationView[]): Headline[] {
-  const withoutAnswer = operations.filter(isUnanswered);
-  const last = withoutAnswer.toSorted((a, b) => a.ended! - b.ended!).at(-1);
-  if (!last) return [];
-  const { kind, key, ended, transaction, request } = last;
-  const more =
-    withoutAnswer.length > 1 ? `. It is the last of ${withoutAnswer.length} operations that got no answer` : "";
-  return [
-    {
-      text: `The ${request ? `request “${request}”` : `${kind} of ${key}`} ${OUTCOME_WORDS[endingOf(last)].past} at tick ${ended}${more}.`,
-      tone: "doubtful",
-      tick: ended!,
-      key,
-      why: `operation=${transaction}`,
-    },
-  ];
-}
-
-/** Report how many keys lack their newest version on some of their replicas. */
-function describeMissingCopies({ shown, keys }: HeadlineInput): Headline[] {
-  if (shown.unknown.includes("keys")) return [];
-  const lacking = keys.filter(({ replicas, holders }) => replicas.some((peer) => !holders.includes(peer)));
-  if (!lacking.length) return [];
-  const text = `${plural(lacking.length, "key")} ${lacking.length === 1 ? "has" : "have"} too few copies.`;
-  return [{ text, tone: "doubtful", key: lacking[0]!.key, covers: ["replicas"], isProgress: true }];
-}
-
-// --- membership ---
 
 /** Return the first headline for a membership test whose only problems concern keys. */
 function describeAllListed({ shown }: HeadlineInput): Headline {
-  const members = shown.peers.filter(({ state }) => state === "member").length;
-  return { text: `${plural(members, "member")}; no peer is down.`, tone: "plain" };
+  return { text: `${plural(countMembers(shown), "member")}; no peer is down.`, tone: "plain" };
 }
 
-/** Report if the live members have split into groups, each of which lists only its own members. */
-function describeSplit(shown: Snapshot, agreement: PropertyRow | undefined, isViolation: boolean): Headline[] {
-  if (
-    !agreement ||
-    agreement.standing === "holds" ||
-    agreement.isUntested ||
-    shown.ages === null ||
-    blockSizeOf(shown) > 1
-  )
-    return [];
-  const members = shown.peers.flatMap(({ peer, state }) => (state === "member" ? [peer] : []));
-  const sides = new Map<string, number[]>();
-  for (const member of members) {
-    const listed = members.filter((other) => other === member || ageOf(shown, member, other) !== NOT_LISTED).join();
-    sides.set(listed, [...(sides.get(listed) ?? []), member]);
-  }
-  if (sides.size < 2 || [...sides].some(([listed, side]) => listed !== side.join())) return [];
-  // In a large group the heartbeat ages may be a second old, so we confirm the split with the current `known_by`.
-  const leaving = shown.peers.filter(({ state }) => state === "leaving").length;
-  const isKnownBeyond = (side: number[]) =>
-    side.some((peer) => shown.peers[peer - 1]!.known_by >= side.length + leaving);
-  if ([...sides.values()].some(isKnownBeyond)) return [];
-  const [firstSide, other] = [...sides.values()] as [number[], number[]];
-  return [
-    {
-      text: `The peers have split into groups of ${joinWords([...sides.values()].map((side) => side.length))}. Each group lists only its own members.`,
-      tone: isViolation ? "bad" : "doubtful",
-      tick: agreement.changedAt - 1,
-      why: `removed=${other[0]}&by=${firstSide[0]}&tick=${shown.tick}`,
-      covers: LIST_PROPERTIES,
-      isProgress: true,
-    },
-  ];
-}
-
-/** Report that a live peer was removed. The sentence is in the past tense, so it stays true afterwards. */
-function describeFalseRemoval(accuracy: PropertyRow | null): Headline[] {
-  if (accuracy?.kind !== "removed-alive") return [];
-  const [[by, peer], tick] = [accuracy.peers, accuracy.changedAt - 1];
-  const text = `Peer ${by} considered peer ${peer} dead at tick ${tick}, although peer ${peer} was alive.`;
-  return [{ text, tone: "bad", tick, why: `removed=${peer}&by=${by}&tick=${tick + 1}`, covers: ["accuracy"] }];
-}
-
-/** Return "The test" or "The key …" if that is waiting for crashed peers to be removed, and otherwise undefined. */
-function nameStalledSubject(input: HeadlineInput, isStoreWaiting: boolean): string | undefined {
-  if (input.isMembershipTest) return input.isScripted ? "The test" : undefined;
-  const key = isStoreWaiting ? undefined : findStalledKey(input);
-  return key && `The key ${key}`;
-}
-
-/** Report crashed peers that live members still list. `stalled` names the test or key that waits for their removal. */
-function describeCrashed(peers: readonly PeerView[], stalled: string | undefined): Headline[] {
-  const crashed = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
-  if (!crashed.length) return [];
-  const members = others(crashed[0]!, peers);
-  const aware = crashed.map(({ known_by, suspected_by }) => members - known_by + suspected_by);
-  const part =
-    crashed.length > 1 ? "some have noticed" : `${formatCount(aware[0]!)} of ${formatCount(members)} have noticed`;
-  const noticed =
-    Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
-  const tick = Math.max(...crashed.map(({ since }) => since));
-  const waits = stalled
-    ? ` ${stalled} waits until the crashed ${crashed.length > 1 ? "peers are" : "peer is"} removed.`
-    : "";
-  return [
-    {
-      text: `${peersAre(crashed)} down; ${noticed}.${waits}`,
-      tone: "doubtful",
-      tick,
-      covers: ["completeness", "agreement"],
-      isProgress: true,
-    },
-  ];
-}
-
-/** Report crashed peers that no live member lists any more. The text `roles` is appended to the headline. */
-function describeRemoved({ shown: { peers }, node }: HeadlineInput, roles: string): Headline[] {
-  const crashed = peers.filter(({ state, known_by }) => state === "failed" && !known_by);
-  const unlisted =
-    conceptsOf(node).lists && peers.some(isUp)
-      ? `; all others have removed ${crashed.length === 1 ? "it" : "them"}`
-      : "";
-  return crashed.length && (node || unlisted)
-    ? [
-        {
-          text: `${peersAre(crashed)} down${unlisted}.${roles}`,
-          tone: "plain",
-          tick: Math.max(...crashed.map(({ since }) => since)),
-        },
-      ]
-    : [];
-}
-
-function describeJoining(peers: readonly PeerView[]): Headline[] {
-  const joiners = peers.filter(({ state }) => state === "joining");
-  return joiners.length
-    ? [{ text: `${peersAre(joiners)} joining.`, tone: "plain", covers: ["completeness", "agreement"] }]
-    : [];
-}
+const countMembers = ({ peers }: Snapshot): number => peers.filter(({ state }) => state === "member").length;

@@ -4,7 +4,8 @@
  * The text changes only when the next test starts, so that the user has time to read it.
  */
 import type { Check, OperationView, PeerView, RunGrade, Snapshot } from "../wire";
-import { type Headline, peersAre } from "./headline";
+import { peersAre } from "./findings";
+import type { Headline } from "./headline";
 import { endingOf, hasFailed, OUTCOME_WORDS } from "./operations";
 import { capitalize, joinWords, namePeers } from "./phrasing";
 import { whyOperation } from "./questions";
