@@ -3,7 +3,7 @@
  *
  * Besides obeying the play button, the page pauses by itself in two cases: while the user chooses an action (a *hold*),
  * and when the effects of an action on a paused run are over (the action has *played out*). `transition` is a pure
- * function, and `Run` executes the commands that it returns.
+ * function, and `PlaybackDriver` executes the commands that it returns.
  */
 import type { ActionInfo, RunState } from "../wire";
 
@@ -69,7 +69,7 @@ export type PlaybackEvent =
   /** Enough time has passed for the user to notice that the page has paused. */
   | { readonly type: "noticed" };
 
-/** A step for `Run` to execute. The first four go to the server, the next five move the cursor, and the rest branch. */
+/** A step to execute. The first four go to the server, the next five move the cursor, and the rest branch. */
 export type Command =
   | "pause"
   | "resume"

@@ -37,35 +37,31 @@
   const PART_LABELS = { root: "root cause", cause: "", missing: "", effect: "the effect" };
   let panel: HTMLElement | undefined = $state();
   let [stepsWidth, stepsHeight] = $state([0, 0]);
-  const { why } = $derived(run);
+  const { query } = $derived(run.why);
   /**
    * The id of the message that the question is about, if any. The pattern is strict because the id goes into a command.
    */
   const message = $derived(/^message=(\d+[ms]\d+(\+\d+)?)$/.exec(run.focus.why ?? "")?.[1]);
-  const steps = $derived(run.explanation?.steps ?? []);
-  const detailCount = $derived(why.answer?.steps.filter((step) => step.importance === "detail").length ?? 0);
+  const steps = $derived(run.why.explanation?.steps ?? []);
+  const detailCount = $derived(query.answer?.steps.filter((step) => step.importance === "detail").length ?? 0);
   /** Runs saved by older releases have explanations without a headline, so we fall back to the full answer. */
-  const headline = $derived(why.answer?.headline || why.answer?.answer || "");
+  const headline = $derived(query.answer?.headline || query.answer?.answer || "");
   let isUnfolded = $state(false);
   /** Whether the steps are visible. Next to a diagram they always are, because the diagram shows their numbers. */
   const hasSteps = $derived(isUnfolded || !isStage);
 
   $effect(() => {
     const question = run.focus.why;
-    untrack(() => {
-      run.step = null;
-      run.showsWhyDetails = false;
-      run.why.request(question);
-    });
+    untrack(() => run.why.load(question));
   });
-  onDestroy(() => run.why.request(null));
+  onDestroy(() => run.why.query.request(null));
 
   // When an answer arrives, go to its deciding tick, unless the user came through a link that names a tick.
   $effect(() => {
-    if (!why.answer?.steps.length) return;
+    if (!query.answer?.steps.length) return;
     untrack(() => {
-      const moment = decidingMoment(run.explanation!, message ? [] : run.allOperations);
-      if (!run.isMomentShown) run.openStep(moment.step, moment.tick);
+      const moment = decidingMoment(run.why.explanation!, message ? [] : run.allOperations);
+      if (!run.why.isMomentShown) run.why.openStep(moment.step, moment.tick);
     });
   });
   // Keep the open step visible, even when the picture loads and changes the available space.
@@ -74,7 +70,7 @@
     const list = panel?.querySelector("ol");
     if (!list || !hasSteps) return;
     FOLDS.find((fold) => ((list.dataset["fold"] = fold), list.scrollHeight <= list.clientHeight));
-    const chosen = run.step === null ? null : list.children[run.step];
+    const chosen = run.why.step === null ? null : list.children[run.why.step];
     if (list.scrollHeight > list.clientHeight) chosen?.scrollIntoView({ block: "nearest" });
     else if (chosen) list.scrollLeft += chosen.getBoundingClientRect().x - list.getBoundingClientRect().x - PEEK_PIXELS;
   });
@@ -100,20 +96,13 @@
   // Replaying a large run takes a while, so we show the seconds elapsed.
   let seconds = $state(0);
   $effect(() => {
-    if (why.answer || why.problem) return;
+    if (query.answer || query.problem) return;
     const clock = setInterval(() => (seconds += 1), 1000);
     return () => {
       clearInterval(clock);
       seconds = 0;
     };
   });
-
-  /** Show or hide the details. The open step stays open if it is still visible, although its index changes. */
-  function toggleDetails() {
-    const open = steps[run.step ?? -1];
-    run.showsWhyDetails = !run.showsWhyDetails;
-    run.step = open && steps.includes(open) ? steps.indexOf(open) : null;
-  }
 
   /** Open the previous or next step on the up and down arrow keys, and close the panel on Escape. */
   function onKey(event: KeyboardEvent) {
@@ -122,7 +111,7 @@
     event.preventDefault();
     if (!direction) return onclose();
     isUnfolded = true;
-    run.openStep(Math.min(steps.length - 1, Math.max(0, (run.step ?? -direction) + direction)));
+    run.why.openStep(Math.min(steps.length - 1, Math.max(0, (run.why.step ?? -direction) + direction)));
     void tick().then(() => panel?.querySelector<HTMLElement>(".chosen .step")?.focus());
   }
 </script>
@@ -152,18 +141,18 @@
   onkeydown={onKey}
 >
   <div class="top">
-    <h2 id="why-title"><Sentence text={why.answer?.question ?? "Why?"} /></h2>
+    <h2 id="why-title"><Sentence text={query.answer?.question ?? "Why?"} /></h2>
     <button class:bare={!isStage} aria-label={isStage ? null : "Close the explanation"} title="Esc" onclick={onclose}>
       {#if isStage}Back<span class="visually-hidden">: close the explanation</span>
         <kbd aria-hidden="true">Esc</kbd>{:else}<Icon name="cross" />{/if}
     </button>
-    {#if why.problem}
+    {#if query.problem}
       <div class="answer stack">
-        <p class="notice">{why.problem.title}</p>
-        <p class="quiet">{why.problem.detail}</p>
-        <div><button onclick={() => (panel?.focus(), why.retry())}>Try again</button></div>
+        <p class="notice">{query.problem.title}</p>
+        <p class="quiet">{query.problem.detail}</p>
+        <div><button onclick={() => (panel?.focus(), query.retry())}>Try again</button></div>
       </div>
-    {:else if !why.answer}
+    {:else if !query.answer}
       <p class="answer quiet">
         <span role="status">Replaying the run to find the cause…</span>
         {#if seconds > 1}<span aria-hidden="true">{seconds} s</span>{/if}
@@ -179,15 +168,15 @@
       </p>
     {/if}
   </div>
-  {#if isStage}<div class="pictures"><WhyPictures {run} explanation={run.explanation} /></div>{/if}
+  {#if isStage}<div class="pictures"><WhyPictures {run} explanation={run.why.explanation} /></div>{/if}
   <div class="steps stack" bind:clientWidth={stepsWidth} bind:clientHeight={stepsHeight}>
-    {#if !why.answer}
-      {#each why.problem || !hasSteps ? [] : ["2.5rem", "1rem", "1rem"] as height, i (i)}<div
+    {#if !query.answer}
+      {#each query.problem || !hasSteps ? [] : ["2.5rem", "1rem", "1rem"] as height, i (i)}<div
           class="skeleton"
           style:height
         ></div>{/each}
     {:else}
-      <MessageFaults {run} explanation={why.answer} />
+      <MessageFaults {run} explanation={query.answer} />
       {#if message}<DebugHere {run} options="--message {message}" label="Debug this message" />{/if}
       {#if isStage}
         <button
@@ -201,16 +190,18 @@
         </button>
       {/if}
       <div id="why-steps" class="account" hidden={!hasSteps}>
-        {#if why.answer.answer !== headline}<p class="exact small quiet"><Sentence text={why.answer.answer} /></p>{/if}
+        {#if query.answer.answer !== headline}
+          <p class="exact small quiet"><Sentence text={query.answer.answer} /></p>
+        {/if}
         <ol aria-label="Steps. Use the up and down arrow keys to move between them.">
           {#each steps as step, i (i)}
-            <li class={step.part} class:chosen={run.step === i} class:suspect={step.suspect}>
+            <li class={step.part} class:chosen={run.why.step === i} class:suspect={step.suspect}>
               <span class="number" aria-hidden="true">{i + 1}</span>
               <div>
                 <button
                   class="bare step"
-                  aria-current={run.step === i ? "step" : undefined}
-                  onclick={() => run.openStep(i)}
+                  aria-current={run.why.step === i ? "step" : undefined}
+                  onclick={() => run.why.openStep(i)}
                 >
                   <span class="small quiet">
                     tick {step.tick}
@@ -225,14 +216,14 @@
                   <span class="text"><Sentence text={step.text} /></span>
                   {#if step.suspect}<code class="place small">{step.suspect}</code>{/if}
                 </button>
-                {#if run.step === i && step.peers[0]}
+                {#if run.why.step === i && step.peers[0]}
                   <DebugHere
                     {run}
                     options={debugOptionsForTurn(step.tick, step.peers[0])}
                     label="Debug peer {step.peers[0]} here"
                   />
                 {/if}
-                {#if isStage && run.step !== i}
+                {#if isStage && run.why.step !== i}
                   <!-- In the full-page panel, only the open step shows links to its messages. -->
                 {:else if step.messages.length === 1}
                   {@render follow(step.messages[0]!, "Follow this message")}
@@ -250,15 +241,15 @@
           {/each}
         </ol>
         {#if detailCount}
-          <button class="link fold small" onclick={toggleDetails}>
-            {run.showsWhyDetails ? "Show only the main steps" : `Show ${plural(detailCount, "more step")}`}
+          <button class="link fold small" onclick={() => run.why.toggleDetails()}>
+            {run.why.showsDetails ? "Show only the main steps" : `Show ${plural(detailCount, "more step")}`}
           </button>
         {/if}
       </div>
-      {#if why.answer.notes?.length}
+      {#if query.answer.notes?.length}
         <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
         <div class="notes notice small" role="note" tabindex="0">
-          {#each why.answer.notes as note, i (i)}<p class="wrap"><Sentence text={note} /></p>{/each}
+          {#each query.answer.notes as note, i (i)}<p class="wrap"><Sentence text={note} /></p>{/each}
         </div>
       {/if}
     {/if}

@@ -15,7 +15,7 @@
   const tick = $derived(lastTickOf(run.shown!.tick));
   /** Whether the picture still shows another tick. Computing a tick takes a while for C++ and for large groups. */
   const isBehind = $derived(tick !== run.tick);
-  const step = $derived(run.step === null ? undefined : explanation?.steps[run.step]);
+  const step = $derived(run.why.step === null ? undefined : explanation?.steps[run.why.step]);
   const { key, operation, peers } = $derived(
     subjectsOf(explanation, step?.tick === tick ? step : undefined, run.operations, tick),
   );

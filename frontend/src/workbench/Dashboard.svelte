@@ -80,7 +80,7 @@
     if ((view.story === null) !== (before.story === null)) return router.go((appliedRoute = view));
     if (view.why !== null && before.why === null) {
       // The address has no tick during a replay, but the back button must return to the tick on screen.
-      router.syncUrl({ ...before, tick: run.askedAt ?? null });
+      router.syncUrl({ ...before, tick: run.why.origin?.pastTick ?? null });
       router.openOverlay();
     }
     if (view.why === null && before.why !== null) router.closeOverlay();

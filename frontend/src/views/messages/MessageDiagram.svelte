@@ -67,7 +67,7 @@
     void colours.dark;
     return canvasColors((name) => colours.token(name));
   });
-  const slice = $derived(run.explanation && explainedMessages(run.explanation));
+  const slice = $derived(run.why.explanation && explainedMessages(run.why.explanation));
   const order = $derived(
     run.focus.byRing
       ? [...run.shown!.peers].sort((a, b) => a.position - b.position).map((peer) => peer.peer)
@@ -111,7 +111,7 @@
       slice,
       focus: hit?.line ?? null,
       explained: operationIn(run.focus.why) ?? (run.selection?.type === "key" ? run.selection.operation : null) ?? null,
-      step: run.step,
+      step: run.why.step,
       selected: run.selection?.type === "peer" ? run.selection.peer : null,
     });
   });

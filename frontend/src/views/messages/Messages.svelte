@@ -60,7 +60,7 @@
   // The visible ticks follow the cursor. But while an explanation is open, a live run must not scroll it out of view.
   $effect(() => {
     const [cursor, visibleTicks, totalTicks] = [run.cursor, defaultTicks, ticks];
-    const isExplaining = run.why.answer !== null && !run.inPast;
+    const isExplaining = run.why.query.answer !== null && !run.inPast;
     if (!width || isExplaining) return;
     untrack(
       () => (span = span ? rangeShowing(span, cursor - 1, totalTicks) : rangeAround(cursor, visibleTicks, totalTicks)),
@@ -68,7 +68,7 @@
   });
   // When an explanation arrives, scroll to the ticks of its steps.
   $effect(() => {
-    const steps = run.explanation?.steps.map((step) => step.tick) ?? [];
+    const steps = run.why.explanation?.steps.map((step) => step.tick) ?? [];
     if (!steps.length || !width) return;
     untrack(() => (span = rangeContaining(steps, Math.min(defaultTicks, 16), defaultTicks * 2, ticks)));
   });
@@ -200,7 +200,7 @@
         onpan={pan}
         onzoom={zoom}
       />
-      {#if messages && !messages.total && !query.loading && !run.why.answer}
+      {#if messages && !messages.total && !query.loading && !run.why.query.answer}
         <div class="nothing raised row">
           <p>
             {isNarrow(filter)
@@ -234,7 +234,7 @@
     {#if show === "store" && hasGossip && run.size > 5 && messages && messages.every === 1}· gossip is hidden{/if}
     <span class="visually-hidden">{plural(run.size, "peer")}.</span>
   </p>
-  <MessageLegend node={run.node} {show} {messages} {bands} asked={run.why.answer !== null} />
+  <MessageLegend node={run.node} {show} {messages} {bands} asked={run.why.query.answer !== null} />
 </div>
 
 <style>
