@@ -10,7 +10,9 @@ of which 3 to 6 are skipped until the store starts:
 5. `checkMessages` is called on each peer, from the last peer to the first.
 6. The client operations of this tick start.
 
-Each inbox is received in reverse order (see `CourseNet.as_fetched`).
+`membership_turns` sends steps 1 to 3 to the C++ process in one request, and `turns` sends the rest.
+`_execute_calls` turns each reply into messages and events. Each inbox is received in reverse order
+(see `CourseNet.as_fetched`).
 """
 
 from array import array
@@ -21,6 +23,13 @@ from ringscope.actions.operations import ClientOperation
 from ringscope.emulnet.message import Envelope
 from ringscope.events import AnyEvent, NodeFailed
 from ringscope.nodes.cpp import wire
+from ringscope.nodes.cpp._reply import (
+    CallReport,
+    find_answer,
+    only_crashes,
+    payloads_of,
+    split_reply,
+)
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.cpp.peer import CppPeer
@@ -63,11 +72,50 @@ class CppCall(NamedTuple):
     place: int = -1
 
 
+class _Settings(NamedTuple):
+    """The facts that a host needs about its run, since it must not keep the scenario itself.
+
+    Attributes:
+        first_store_tick: The tick in which the key-value store starts, or `NEVER`.
+        lossy_ticks: The ticks in which the student's code sees that `dropmsg` is set.
+        is_store_test: Whether the scenario is one of the course's tests of the store.
+        has_fine_clock: Whether the clocks of the C++ library advance within a tick.
+        limit_scale: The factor for the limits that stop runaway code, or 0 for no limits.
+    """
+
+    seed: int
+    first_store_tick: int
+    last_tick: int
+    lossy_ticks: range
+    is_store_test: bool
+    has_fine_clock: bool
+    limit_scale: int
+
+    @classmethod
+    def of(cls, scenario: Scenario, code: CppCode, seed: int) -> "_Settings":
+        lossy_ticks = range(0)
+        if scenario.drop_messages:
+            first, end = course_driver.LOSS_TICKS
+            lossy_ticks = range(first + scenario.schedule_delay, end + scenario.schedule_delay)
+        return cls(
+            seed=seed,
+            first_store_tick=scenario.first_client_tick if code.operations else NEVER,
+            last_tick=scenario.ticks - 1,
+            lossy_ticks=lossy_ticks,
+            is_store_test=scenario.crud_test is not None,
+            has_fine_clock=scenario.rules >= FINE_CLOCK,
+            limit_scale=limit_scale(code, scenario),
+        )
+
+
 class CppHost(CourseHost[CppPeer]):
     """Runs all peers of a student's C++ solution in one child process.
 
+    The peers use `code`, `clock`, `clients` and `requests` (see `CppEnvironment`). The other public
+    attributes are options, which a caller can set before the first tick.
+
     Attributes:
-        launch: The options for starting the process. They can be replaced before the first tick.
+        launch: The options for starting the process.
         conf: The configuration text that the student's `Params` class reads.
         watched: The ticks in which calls of the student's functions are reported to `watcher`.
         watcher: Called with a `CppCall` for each such call.
@@ -77,50 +125,46 @@ class CppHost(CourseHost[CppPeer]):
 
     follows_rings = False
     lists: type[MemberLists] = LoggedLists
-    _options = 0
+    _runs_mp1 = True
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         code = scenario.code
         assert isinstance(code, CppCode)
         group = self.lists(scenario.peers, scenario, scenario.ticks, seed)
         super().__init__(scenario, group)
+        self._settings = _Settings.of(scenario, code, seed)
+        self._ports = ports
+
         self.code = code
-        self._seed = seed
-        self.conf = _course_conf(scenario)
-        self._post = ports.post
-        self._emit = ports.emit
         self.clock = ports.clock
         self.clients = LoggedClients(scenario.operation_timeout, self.emit, self._is_held)
         self.requests: list[tuple[wire.Call, int]] = []
+
         self.launch = Launch()
+        self.conf = _course_conf(scenario)
         self.watched: Container[int] = ()
         self.watcher: Callable[[CppCall], object] = lambda call: None
         self.tells_variables = False
         self.splits_mp1 = True
-        self._store_from = scenario.first_client_tick if code.operations else NEVER
-        self._last_tick = scenario.ticks - 1
-        self._asks_replicas = scenario.crud_test is not None
-        first, end = (tick + scenario.schedule_delay for tick in course_driver.LOSS_TICKS)
-        self._lossy = range(first, end if scenario.drop_messages else 0)
-        self._process: Process | None = None
+
+        self._process: Process | None = None  # The first request starts it.
         self._is_closed = False
-        self._has_fine_clock = scenario.rules >= FINE_CLOCK
-        self._crashes: list[wire.Call] = []  # Crashes that have not been sent to the process yet.
-        self._gossip: list[Envelope[Any]] = []
-        self._scale = limit_scale(code, scenario)
-        self._watch = RunawayWatch(code, self._scale)
-        self._failures = Failures(bool(self._scale))
-        self._events: list[AnyEvent] | None = None  # The current call's events, if it is watched.
+        self._runaway_watch = RunawayWatch(code, self._settings.limit_scale)
+        self._failures = Failures(has_limits=self._settings.limit_scale > 0)
+        self._crashes: list[wire.Call] = []  # The process has not been told about these yet.
+        self._gossip: list[Envelope[Any]] = []  # The network has not received these messages yet.
+        self._watched_call: CppCall | None = None  # This collects the current call's effects.
+
         if code.operations:
             actions = (*course_driver.course_timeline(scenario, seed), *scenario.timeline)
             code.prepare([action.key for action in actions if isinstance(action, ClientOperation)])
         scenario.check_code()
-        if self._options & wire.WITHOUT_MP1:
+        if not self._runs_mp1:
             code.check_takes_members()
 
     def _remove_limits(self) -> None:
         """Before the first tick, lift the limits of the run, and give each call more time."""
-        self._scale = 0
+        self._settings = self._settings._replace(limit_scale=0)
         self.launch = Launch(is_patient=True)
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> CppPeer:
@@ -130,7 +174,9 @@ class CppHost(CourseHost[CppPeer]):
         """Stop a peer. Its C++ objects are kept, because messages in flight may point into them."""
         super().stop(now, peer)
         self._crashes.append((wire.CRASH, peer, now, ()))
-        self.requests = [(call, number) for call, number in self.requests if call[1] != peer]
+        self.requests = [
+            (call, transaction) for call, transaction in self.requests if _peer_of(call) != peer
+        ]
 
     def close(self) -> None:
         """Stop the child process that runs the peers."""
@@ -152,7 +198,7 @@ class CppHost(CourseHost[CppPeer]):
         self._crashes = []
         loops: list[wire.Call] = []
         rings: list[wire.Call] = []
-        received = cast(LoggedLists, self.group).arrived = [0] * len(nodes)
+        received_counts = [0] * len(nodes)
         for peer, inbox in inboxes.items():
             node = nodes[peer - 1]
             time = clock(peer)
@@ -160,25 +206,26 @@ class CppHost(CourseHost[CppPeer]):
                 calls.append(self._construction(peer))
                 loops.append((wire.NODE_START, peer, time, ()))
             else:
-                loops.append((wire.FINISH if node.is_leaving else wire.NODE_LOOP, peer, time, ()))
+                step = wire.FINISH if node.is_leaving else wire.NODE_LOOP
+                loops.append((step, peer, time, ()))
                 rings.append((wire.UPDATE_RING, peer, time, ()))
-            if inbox:
-                received[peer - 1] = len(inbox)
-            calls.append(
-                (wire.RECEIVE_MP1, peer, time, [envelope[2].payload for envelope in inbox][::-1])
-            )
+            received_counts[peer - 1] = len(inbox)
+            calls.append((wire.RECEIVE_MP1, peer, time, payloads_of(inbox)))
+        cast(LoggedLists, self.group).arrived = received_counts
         calls += reversed(loops)
-        if now >= self._store_from:
+        if now >= self._settings.first_store_tick:
             calls += rings
-        self._execute_calls(now, calls, inboxes)
+        self._execute_calls(now, calls, inboxes, operations={})
         sent = self._gossip
         self._gossip = []
         return sent
 
     def _construction(self, peer: int) -> wire.Call:
+        """Return the call that creates the C++ objects of a new peer, which is then not new."""
         node = self.nodes[peer - 1]
         node.is_new = False
-        return wire.CONSTRUCT, peer, self.clock(peer), [b""] if node.keeps_keys else []
+        arguments = [b""] if node.keeps_keys else []  # Any argument keeps the old hash table.
+        return wire.CONSTRUCT, peer, self.clock(peer), arguments
 
     def start(self, now: int, peer: int, keep: bool) -> int:
         """Start a peer, and return the first tick in which its key-value store code runs.
@@ -186,7 +233,7 @@ class CppHost(CourseHost[CppPeer]):
         If `keep` is True, the peer gets back the disk that it had when it crashed.
         """
         super().start(now, peer, keep)
-        return max(now, self._store_from)
+        return max(now, self._settings.first_store_tick)
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
         """Call the student's `checkMessages` on each peer, then start queued client operations.
@@ -197,23 +244,21 @@ class CppHost(CourseHost[CppPeer]):
         loops: list[wire.Call] = []
         for peer, inbox in inboxes.items():
             time = self.clock(peer)
-            calls.append(
-                (wire.RECEIVE_MP2, peer, time, [envelope[2].payload for envelope in inbox][::-1])
-            )
+            calls.append((wire.RECEIVE_MP2, peer, time, payloads_of(inbox)))
             loops.append((wire.CHECK_MESSAGES, peer, time, ()))
         calls += reversed(loops)
         operations = {}
         requests = self.requests
         self.requests = []
         for call, transaction in requests:
-            _, coordinator, _, _ = call
-            if coordinator in inboxes:
+            if _peer_of(call) in inboxes:
                 operations[len(calls)] = transaction
                 calls.append(call)
             else:  # The coordinator has no turn in this tick.
                 self.requests.append((call, transaction))
         self._execute_calls(now, calls, inboxes, operations)
-        return [(peer, max(now + 1, self._store_from)) for peer in inboxes]
+        next_turn = max(now + 1, self._settings.first_store_tick)
+        return [(peer, next_turn) for peer in inboxes]
 
     def end_tick(self, now: int) -> Sequence[int]:
         """Time out overdue client operations, and return the peers whose code has crashed."""
@@ -222,9 +267,9 @@ class CppHost(CourseHost[CppPeer]):
         if self.reports_prints:
             for node in self.nodes:
                 node.end_line()
-        if now == self._last_tick and self.ends_with_run:
+        if now == self._settings.last_tick and self.ends_with_run:
             self.close()
-        self._watch.end_tick()
+        self._runaway_watch.end_tick()
         failed = self._failures.end_tick(now, self.running_peers, self.emit)
         return [peer for peer in failed if self.group.state[peer - 1] != DOWN]
 
@@ -234,12 +279,12 @@ class CppHost(CourseHost[CppPeer]):
         `choose` picks that peer at random, as the course's driver does. Returns None if the
         scenario is not one of the course's store tests, or if the solution has no store.
         """
-        if not (self._asks_replicas and self.code.operations):
+        if not (self._settings.is_store_test and self.code.operations):
             return None
         peer = choose()
         call = wire.FIND_NODES, peer, self.clock(peer), [wire.argument(key)]
-        records = self._execute_calls(now, [call], {peer: ()})
-        return next((record[1] for record in records if record[0] == wire.ANSWER), [])
+        records = self._execute_calls(now, [call], {peer: ()}, operations={})
+        return find_answer(records) or []
 
     def variables(self, now: int, peer: int) -> PeerVariables | None:
         """Return the C++ variables of `peer`, or None if it is down or the process has ended.
@@ -251,10 +296,10 @@ class CppHost(CourseHost[CppPeer]):
         if self._process is None or self._is_closed or not is_there:
             return None
         call = wire.SHOW_MEMBER, peer, self.clock(peer), ()
-        for record in self._exchange(now, [call], is_watched=False):
-            if record[0] == wire.ANSWER:
-                return PeerVariables.of(record[1], self.nodes[peer - 1].table)
-        return None
+        numbers = find_answer(self._exchange(now, [call], is_watched=False))
+        if numbers is None:
+            return None
+        return PeerVariables.of(numbers, self.nodes[peer - 1].table)
 
     # --- calls and their records ----------------------------------------------------------------
 
@@ -263,7 +308,7 @@ class CppHost(CourseHost[CppPeer]):
         now: int,
         calls: Sequence[wire.Call],
         inboxes: Mapping[int, Inbox],
-        operations: Mapping[int, int] | None = None,
+        operations: Mapping[int, int],
     ) -> list[wire.Record]:
         """Execute `calls` in the C++ process, send the resulting messages and emit the events.
 
@@ -271,87 +316,77 @@ class CppHost(CourseHost[CppPeer]):
         the index of each call that starts a client operation to that operation's number.
         """
         is_watched = now in self.watched
-        code = self.code
-        nodes = self.nodes
-        records = self._exchange(now, calls, is_watched)
-        stop = self._watch.find_stop(now, calls, inboxes, records) if self._scale else None
-        if stop:
+        records = self._exchange(now, calls, is_watched=is_watched)
+        runaway = None
+        if self._settings.limit_scale:
+            runaway = self._runaway_watch.find_stop(now, calls, inboxes, records)
+        if runaway:
             # The records of the last calls are incomplete, but a crash among them may explain why
             # the process was stopped.
-            records = [record for record in records if record[0] in (wire.CALL, wire.CRASHED)]
-        recent = self.clients.recent
-        posts = (self._gossip.append, self._post)
-        watched: list[CppCall] = []
-        # These variables describe the call that the following records belong to.
-        step = 0
-        peer = 0
-        transaction = 0
-        handled = None
-        for record in records:
-            if record[0] == wire.SENT:
-                _, target, channel, payload, stack = record
-                message = CppMessage(code, channel, payload, stack, transaction)
-                envelope = peer, target, message
-                posts[channel](envelope)
-                if step >= wire.CLIENT_CREATE:
-                    self.clients.record_student_id(transaction, message.own_transaction)
-                if is_watched:
-                    watched[-1].sent.append(envelope)
-            elif record[0] == wire.CALL:
-                _, number, index = record
-                step, peer, _, _ = calls[number]
-                handled = inboxes[peer][-1 - index] if index >= 0 else None
-                transaction = handled[2].transaction if handled else 0
-                if operations and not handled:
-                    transaction = operations.get(number, 0)
-                # Otherwise an endless exchange of messages would belong to the operation forever.
-                if transaction not in recent:
-                    transaction = 0
-                if is_watched:
-                    self._events = []
-                    name = wire.FUNCTIONS[step]
-                    watched.append(
-                        CppCall(now, peer, name, transaction, handled, [], [], self._events, index)
-                    )
-                continue
-            else:
-                node = nodes[peer - 1]
-                node.now = now
-                node.step = step
-                node.transaction = transaction
-                node.handled = handled
-                node.on_record(record)
+            records = only_crashes(records)
+
+        watched_calls = []
+        for report in split_reply(records, calls, inboxes, operations):
+            # Otherwise an endless exchange of messages would belong to the operation forever.
+            if report.transaction not in self.clients.recent:
+                report.transaction = 0
             if is_watched:
-                watched[-1].records.append(record)
-        self._events = None
-        stop = self._failures.stop or stop
-        if stop:
-            self._failures.stop = stop
-            code.has_run_away = True
-        for call in watched:
+                self._watched_call = _new_watched_call(now, report)
+                watched_calls.append(self._watched_call)
+            self._apply_report(now, report)
+        self._watched_call = None
+
+        # A crash in these records may have stopped the run already. Its message is then kept.
+        self._failures.stop = self._failures.stop or runaway
+        if self._failures.stop:
+            self.code.has_run_away = True
+        for call in watched_calls:
             self.watcher(call)
         return records
 
+    def _apply_report(self, now: int, report: CallReport) -> None:
+        """Send the messages of one call, and pass its other records to the peer."""
+        for record in report.records:
+            if record[0] == wire.SENT:
+                _, target, channel, payload, stack = record
+                message = CppMessage(self.code, channel, payload, stack, report.transaction)
+                envelope = report.peer, target, message
+                if channel == wire.MP1:
+                    self._gossip.append(envelope)
+                else:
+                    self._ports.post(envelope)
+                if report.step >= wire.CLIENT_CREATE:  # A client call shows the student's transID.
+                    self.clients.record_student_id(report.transaction, message.own_transaction)
+                if self._watched_call:
+                    self._watched_call.sent.append(envelope)
+            else:
+                node = self.nodes[report.peer - 1]
+                node.now = now
+                node.step = report.step
+                node.transaction = report.transaction
+                node.handled = report.handled
+                node.on_record(record)
+
     def _exchange(
-        self, now: int, calls: Sequence[wire.Call], is_watched: bool
+        self, now: int, calls: Sequence[wire.Call], *, is_watched: bool
     ) -> list[wire.Record]:
+        """Send `calls` to the process, which is started if necessary, and return its reply.
+
+        The reply is empty if the run was stopped. It is also empty if the process ends, and then
+        all running peers crash.
+        """
         if not calls or self._failures.stop:
             return []
         if self._is_closed:
             raise RuntimeError(f"the process of {self.code.name} has ended with its run")
+        settings = self._settings
         if self._process is None:
-            self._process = Process(self.code.program(), self._seed, self.conf, self.launch)
-        wanted = {
-            wire.HAS_FINE_CLOCK: self._has_fine_clock,
-            wire.TELLS_ALL: is_watched and (self.splits_mp1 or calls[-1][0] > wire.UPDATE_RING),
-            wire.TELLS_VARIABLES: is_watched and self.tells_variables,
-            wire.TELLS_PRINTS: self.reports_prints,
-            wire.IS_LOSSY: now in self._lossy,
-            wire.TELLS_LISTS: not self.code.logs_members,
-        }
-        options = self._options + sum(option for option, is_on in wanted.items() if is_on)
+            self._process = Process(self.code.program(), settings.seed, self.conf, self.launch)
+        options = self._request_options(now, calls, is_watched=is_watched)
         try:
-            return self._process.exchange(now, len(self.nodes), options, calls, self._scale)
+            return self._process.exchange(
+                now, len(self.nodes), options, calls, settings.limit_scale
+            )
         except ProcessEndedError as error:
             self._process.close()
             self._process = None  # A peer that starts later gets a new process.
@@ -360,6 +395,28 @@ class CppHost(CourseHost[CppPeer]):
                 self.on_error(NodeFailed(now, peer, self.code.name, 0, "the program", "", text))
             return []
 
+    def _request_options(self, now: int, calls: Sequence[wire.Call], *, is_watched: bool) -> int:
+        """Return the option bits in `wire` that apply to a request."""
+        options = 0
+        if not self._runs_mp1:
+            options |= wire.WITHOUT_MP1
+        if self._settings.has_fine_clock:
+            options |= wire.HAS_FINE_CLOCK
+        if now in self._settings.lossy_ticks:
+            options |= wire.IS_LOSSY
+        if self.reports_prints:
+            options |= wire.TELLS_PRINTS
+        if not self.code.logs_members:
+            options |= wire.TELLS_LISTS
+        if is_watched:
+            last_step, _, _, _ = calls[-1]
+            is_for_store = last_step > wire.UPDATE_RING
+            if is_for_store or self.splits_mp1:
+                options |= wire.TELLS_ALL
+            if self.tells_variables:
+                options |= wire.TELLS_VARIABLES
+        return options
+
     def _is_held(self, key: str) -> bool:
         return any(key in node.copies and node.copies[key].value is not None for node in self.nodes)
 
@@ -367,9 +424,9 @@ class CppHost(CourseHost[CppPeer]):
 
     def emit(self, event: AnyEvent) -> None:
         """Report an event."""
-        self._emit(event)
-        if self._events is not None:
-            self._events.append(event)
+        self._ports.emit(event)
+        if self._watched_call:
+            self._watched_call.events.append(event)
 
     def take_members(self, now: int, peer: int, members: Iterable[int], has_joined: bool) -> None:
         """Record the current member list of `peer`, and emit events for its changes."""
@@ -391,7 +448,7 @@ class CppStoreHost(CppHost):
     """
 
     lists = MemberLists
-    _options = wire.WITHOUT_MP1
+    _runs_mp1 = False
     new_network = staticmethod(Host.new_network)  # type: ignore[assignment]
 
     def own_membership_turns(self, *_: Any) -> None:  # type: ignore[override]
@@ -417,16 +474,38 @@ class CppStoreHost(CppHost):
                 numbers = array("i", sorted(ring.listed)).tobytes()
                 calls.append((wire.TAKE_MEMBERS, peer, time, [numbers]))
                 calls.append((wire.UPDATE_RING, peer, time, ()))
-        self._execute_calls(now, calls, inboxes)
+        self._execute_calls(now, calls, inboxes, operations={})
         return super().turns(now, inboxes)
+
+
+def _peer_of(call: wire.Call) -> int:
+    _, peer, _, _ = call
+    return peer
+
+
+def _new_watched_call(now: int, report: CallReport) -> CppCall:
+    return CppCall(
+        tick=now,
+        peer=report.peer,
+        name=wire.FUNCTIONS[report.step],
+        transaction=report.transaction,
+        handled=report.handled,
+        records=report.records,
+        sent=[],
+        events=[],
+        place=report.place,
+    )
 
 
 def _course_conf(scenario: Scenario) -> str:
     """Return the scenario's settings in the text format that the course's `Params` class reads."""
     if scenario.capabilities.has_clients:
         return f"MAX_NNB: {scenario.peers}\nCRUD_TEST: {scenario.crud_test or 'CREATE'}\n"
+    is_single_failure = scenario.single_failure is not False  # None means that it is not set.
     return (
-        f"MAX_NNB: {scenario.peers}\nSINGLE_FAILURE: {scenario.single_failure is not False:d}\n"
-        f"DROP_MSG: {scenario.drop_messages:d}\nMSG_DROP_PROB: {scenario.drop_probability}\n"
+        f"MAX_NNB: {scenario.peers}\n"
+        f"SINGLE_FAILURE: {is_single_failure:d}\n"
+        f"DROP_MSG: {scenario.drop_messages:d}\n"
+        f"MSG_DROP_PROB: {scenario.drop_probability}\n"
         "CRUD_TEST: CREATE\n"
     )
