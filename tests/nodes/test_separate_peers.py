@@ -1,11 +1,15 @@
-"""Shared state, the real clock and global randomness are named with their line."""
+"""Shared state, the real clock and global randomness are named with their line.
+
+Each case shows the source of its node. The comment `# here` marks the line that must be reported.
+"""
 
 import logging
 import random
 import re
 import time
 from pathlib import Path
-from textwrap import indent
+from textwrap import dedent
+from typing import NamedTuple
 
 import pytest
 from click.testing import CliRunner
@@ -54,11 +58,17 @@ class Detector(rs.Node):
     def on_heartbeat(self, sender):
         self.members[sender] = time.time()
 """
-SHARES = "mine.py:11: this line changes last_heard (from mine.py:3), which all peers share"
-CLOCK = "mine.py:8: time.time() reads the real clock (also in lines 12 and 15)"
-HELPER = (
-    "TABLE = {}\nclass Box: pass\ndef note(peer, now):\n    TABLE[peer] = now\n    return TABLE"
+GLOBAL_DICT_REPORT = (
+    "mine.py:11: this line changes last_heard (from mine.py:3), which all peers share"
 )
+WALL_CLOCK_REPORT = "mine.py:8: time.time() reads the real clock (also in lines 12 and 15)"
+#: Every node can import this module as `helper`.
+HELPER = """TABLE = {}
+class Box: pass
+def note(peer, now):
+    TABLE[peer] = now
+    return TABLE
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -67,78 +77,403 @@ def folder(tmp_path, monkeypatch):
     Path("helper.py").write_text(HELPER)
 
 
-def node(head, body, ticks=12):
-    """Return the scenario and the lines of a node whose class has this `body`."""
-    lines = [
-        "import ringscope as rs", *head.splitlines(), "class Mine(rs.Node):",
-        *indent(body, "    ").splitlines(), f"SCENARIO = 'MAX_NNB: 3\\nTICKS: {ticks}'",
-    ]  # fmt: skip
-    Path("mine.py").write_text("\n".join(lines))
-    return scenario_of(load_node(Path("mine.py"))), lines
+def load(source, ticks=12):
+    """Write `source` to `mine.py`, and return a scenario in which three peers run its node.
+
+    The empty first line of `source` becomes `import ringscope as rs`, so the code starts in line 2.
+    """
+    scenario = f"SCENARIO = 'MAX_NNB: 3\\nTICKS: {ticks}'"
+    Path("mine.py").write_text(f"import ringscope as rs{dedent(source)}{scenario}")
+    return scenario_of(load_node(Path("mine.py")))
 
 
-def ticking(*statements):
-    return "def tick(self):\n" + "".join(f"    {statement}\n" for statement in statements)
+def marked_place():
+    """Return the line of the loaded node that ends with `# here`, in the form `mine.py:5`."""
+    lines = Path("mine.py").read_text().splitlines()
+    [number] = [number for number, line in enumerate(lines, 1) if line.endswith("# here")]
+    return f"mine.py:{number}"
 
 
-def table(expression):
-    return ticking(f"t = {expression}", "t[self.id] = self.now  # here", "self.n = len(t)")
+# --- state that the peers share -------------------------------------------------------------------
 
 
-def counter(name, *before):
-    return ticking(*before, f"{name} += 1  # here", f"self.n = {name}")
+class Sharing(NamedTuple):
+    """A node whose peers share state, and the start of the name under which it is reported."""
+
+    reported_name: str
+    source: str
 
 
-CLOSURE = "def make():\n    seen = {}\n    return lambda: seen\nget = make()"
-COUNTER = "def make():\n    n = 0\n    def step():\n        nonlocal n\n        n += 1  # here\n"
-#: By way of sharing: the head of the file, the body of the class, and the name that is reported.
 SHARED = {
-    "global": ("T = {}", table("T"), "T (from mine.py:2)"),
-    "nested": ("C = {'a': ([], {})}", table("C['a'][1]"), "C (from"),
-    "rebound": ("N = 0", counter("N", "global N"), "N (from mine.py:2)"),
-    "new global": ("", table("globals().setdefault('T', {})").replace("  # here", "")
-                   .replace("{})", "{})  # here"), "T,"),
-    "class": ("", "T = {}\n" + table("Mine.T"), "Mine.T (from mine.py:3)"),
-    "class number": ("", "n = 0\n" + counter("type(self).n").replace("self.n", "self.m"), "Mine.n"),
-    "object": ("class B:\n    def __init__(self): self.t = {}", "b = B()\n" + table("self.b.t"),
-               "Mine.b.t"),
-    "slots": ("class B: __slots__ = ['n']\nb = B(); b.n = 0", counter("b.n"), "b.n (from"),
-    "other class": ("class B: t = {}", table("B().t"), "B.t"),
-    "enum": ("import enum\nclass E(enum.Enum): T = {}", table("E.T.value"), "E."),
-    "closure": (CLOSURE, table("get()"), "seen (from mine.py:3)"),
-    "nonlocal": (COUNTER + "        return n\n    return step\nstep = make()",
-                 ticking("self.n = step()"), "n (from"),
-    "default": ("def get(t={}): return t", table("get()"), "the default of t in get (from"),
-    "keyword": ("def get(*, t={}): return t", table("get()"), "the default of t in get"),
-    "function": ("def f(): pass\nf.t = {}", table("f.t"), "f.t"),
-    "helper": ("import helper", table("helper.TABLE"), "TABLE (from helper.py:1)"),
-    "late helper": ("", table("__import__('helper').TABLE"), "TABLE (from helper.py:1)"),
-    "cached dict": ("from functools import cache\n@cache\ndef get(): return {}",
-                    ticking("t = get()  # here", "t[self.id] = 1", "self.n = len(t)"), "get (from"),
-    "count": ("import itertools\nIDS = itertools.count()", ticking("self.n = next(IDS)  # here"),
-              "IDS"),
-    "generator": ("IDS = (n for n in range(999))", ticking("self.n = next(IDS)  # here"), "IDS"),
-    "random": ("import random\nR = random.Random(1)", ticking("self.n = R.random()  # here"), "R "),
-    "array": ("import numpy\nA = numpy.zeros(1)", counter("A[0]"), "A (from"),
-    "library": ("import math\nmath.heard_ = {}", table("math.heard_"), "math.heard_"),
-    "peers": ("ALL = {}", ticking("ALL[self.id] = self  # here", "self.n = len(ALL)"), "ALL"),
-    "mailbox": ("BOX = []", ticking("self.id == 1 and BOX.append(1)  # here",
-                                    "self.n = self.id == 3 and BOX.pop()"), "BOX"),
-    "beside a log": ("LOG, T = [], {}", table("LOG.append(1) or T"), "T (from"),
-}  # fmt: skip
+    "global": Sharing(
+        "T (from mine.py:2)",
+        """
+        T = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = T
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "nested": Sharing(
+        "C (from",
+        """
+        C = {"a": ([], {})}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = C["a"][1]
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "rebound": Sharing(
+        "N (from mine.py:2)",
+        """
+        N = 0
+
+        class Mine(rs.Node):
+            def tick(self):
+                global N
+                N += 1  # here
+                self.n = N
+        """,
+    ),
+    "new global": Sharing(
+        "T,",
+        """
+        class Mine(rs.Node):
+            def tick(self):
+                t = globals().setdefault("T", {})  # here
+                t[self.id] = self.now
+                self.n = len(t)
+        """,
+    ),
+    "class": Sharing(
+        "Mine.T (from mine.py:3)",
+        """
+        class Mine(rs.Node):
+            T = {}
+
+            def tick(self):
+                t = Mine.T
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "class number": Sharing(
+        "Mine.n",
+        """
+        class Mine(rs.Node):
+            n = 0
+
+            def tick(self):
+                type(self).n += 1  # here
+                self.m = type(self).n
+        """,
+    ),
+    "object": Sharing(
+        "Mine.b.t",
+        """
+        class B:
+            def __init__(self):
+                self.t = {}
+
+        class Mine(rs.Node):
+            b = B()
+
+            def tick(self):
+                t = self.b.t
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "slots": Sharing(
+        "b.n (from",
+        """
+        class B:
+            __slots__ = ["n"]
+
+        b = B()
+        b.n = 0
+
+        class Mine(rs.Node):
+            def tick(self):
+                b.n += 1  # here
+                self.n = b.n
+        """,
+    ),
+    "other class": Sharing(
+        "B.t",
+        """
+        class B:
+            t = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = B().t
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "enum": Sharing(
+        "E.",
+        """
+        import enum
+
+        class E(enum.Enum):
+            T = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = E.T.value
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "closure": Sharing(
+        "seen (from mine.py:3)",
+        """
+        def make():
+            seen = {}
+            return lambda: seen
+
+        get = make()
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = get()
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "nonlocal": Sharing(
+        "n (from",
+        """
+        def make():
+            n = 0
+
+            def step():
+                nonlocal n
+                n += 1  # here
+                return n
+
+            return step
+
+        step = make()
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = step()
+        """,
+    ),
+    "default": Sharing(
+        "the default of t in get (from",
+        """
+        def get(t={}):
+            return t
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = get()
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "keyword": Sharing(
+        "the default of t in get",
+        """
+        def get(*, t={}):
+            return t
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = get()
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "function": Sharing(
+        "f.t",
+        """
+        def f():
+            pass
+
+        f.t = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = f.t
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "helper": Sharing(
+        "TABLE (from helper.py:1)",
+        """
+        import helper
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = helper.TABLE
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "late helper": Sharing(
+        "TABLE (from helper.py:1)",
+        """
+        class Mine(rs.Node):
+            def tick(self):
+                t = __import__("helper").TABLE
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "cached dict": Sharing(
+        "get (from",
+        """
+        from functools import cache
+
+        @cache
+        def get():
+            return {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = get()  # here
+                t[self.id] = 1
+                self.n = len(t)
+        """,
+    ),
+    "count": Sharing(
+        "IDS",
+        """
+        import itertools
+
+        IDS = itertools.count()
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = next(IDS)  # here
+        """,
+    ),
+    "generator": Sharing(
+        "IDS",
+        """
+        IDS = (n for n in range(999))
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = next(IDS)  # here
+        """,
+    ),
+    "random": Sharing(
+        "R ",
+        """
+        import random
+
+        R = random.Random(1)
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = R.random()  # here
+        """,
+    ),
+    "array": Sharing(
+        "A (from",
+        """
+        import numpy
+
+        A = numpy.zeros(1)
+
+        class Mine(rs.Node):
+            def tick(self):
+                A[0] += 1  # here
+                self.n = A[0]
+        """,
+    ),
+    "library": Sharing(
+        "math.heard_",
+        """
+        import math
+
+        math.heard_ = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = math.heard_
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+    "peers": Sharing(
+        "ALL",
+        """
+        ALL = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                ALL[self.id] = self  # here
+                self.n = len(ALL)
+        """,
+    ),
+    "mailbox": Sharing(
+        "BOX",
+        """
+        BOX = []
+
+        class Mine(rs.Node):
+            def tick(self):
+                if self.id == 1:
+                    BOX.append(1)  # here
+                self.n = self.id == 3 and BOX.pop()
+        """,
+    ),
+    "beside a log": Sharing(
+        "T (from",
+        """
+        LOG = []
+        T = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                LOG.append(1)
+                t = T
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """,
+    ),
+}
 
 
 @pytest.mark.parametrize("way", SHARED)
 def test_shared_state_is_reported_with_the_line_of_the_change(way):
-    head, body, name = SHARED[way]
-    scenario, lines = node(head, body)
-    [line] = [number for number, text in enumerate(lines, 1) if text.endswith("# here")]
-    assert find_nondeterminism(scenario).startswith(f"mine.py:{line}: this line changes {name}")
+    case = SHARED[way]
+    scenario = load(case.source)
+    report = find_nondeterminism(scenario)
+    assert report.startswith(f"{marked_place()}: this line changes {case.reported_name}")
     assert not [state for state in scenario.code.shared.changed() if state.can_be_written]
 
 
+def test_a_helper_module_changing_its_own_global_is_reported():
+    scenario = load("""
+        from helper import note
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = len(note(self.id, 0))
+    """)
+    assert find_nondeterminism(scenario).startswith("helper.py:4: this line changes TABLE")
+
+
+# --- the real clock and global randomness ---------------------------------------------------------
+
+
 @pytest.mark.parametrize(
-    ("head", "expression", "said"),
+    ("imports", "expression", "report"),
     [
         ("import time", "time.monotonic() > 0", "time.monotonic() reads the real clock"),
         ("from time import perf_counter as p", "p() > 0", "time.perf_counter() reads"),
@@ -153,111 +488,315 @@ def test_shared_state_is_reported_with_the_line_of_the_change(way):
         ("import numpy as np", "np.random.rand()", "this line changes the generator of numpy"),
     ],
 )
-def test_the_clock_and_global_randomness_are_named_with_their_line(head, expression, said):
-    scenario, _ = node(head or "pass", ticking(f"self.n = {expression}"))
-    assert find_nondeterminism(scenario).startswith(f"mine.py:5: {said}")
+def test_the_clock_and_global_randomness_are_named_with_their_line(imports, expression, report):
+    scenario = load(f"""
+        {imports}
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = {expression}  # here
+    """)
+    assert find_nondeterminism(scenario).startswith(f"{marked_place()}: {report}")
 
 
 @pytest.mark.parametrize(
-    "head", ["import random; N = random.random()", "N = __import__('time').time()"]
+    "definition", ["import random; N = random.random()", "N = __import__('time').time()"]
 )
-def test_a_constant_that_differs_in_each_process_is_named(head):
-    assert find_nondeterminism(node(head, ticking("self.n = N"))[0]).startswith("mine.py:2: ")
+def test_a_constant_that_differs_in_each_process_is_named(definition):
+    scenario = load(f"""
+        {definition}  # here
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = N
+    """)
+    assert find_nondeterminism(scenario).startswith(f"{marked_place()}: ")
 
 
-@pytest.mark.parametrize(
-    ("definition", "call"),
-    [
-        ("def log(self, t): self.n = t > 0", "self.log(time.time())"),
-        ("def info(self, *ts): self.n = min(ts) > 0", "t = time.time(); self.info(t)"),
-        ("def start(self): self.log = [].append", "self.log(time.time())"),
-    ],
-)
-def test_the_clock_in_a_call_that_is_only_named_like_output_gets_a_warning(
-    definition, call, caplog
-):
-    scenario, _ = node("import time", ticking(call) + definition)
+def test_a_random_constant_in_a_helper_module_is_reported():
+    Path("helper.py").write_text("import random\nLIMIT = random.randint(5, 9)")
+    scenario = load("""
+        from helper import LIMIT
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = LIMIT
+    """)
+    assert find_nondeterminism(scenario).startswith("helper.py:2: this line uses randomness")
+
+
+NAMED_LIKE_OUTPUT = {
+    "method called log": """
+        import time
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.log(time.time())  # here
+
+            def log(self, t):
+                self.n = t > 0
+    """,
+    "method called info": """
+        import time
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = time.time(); self.info(t)  # here
+
+            def info(self, *ts):
+                self.n = min(ts) > 0
+    """,
+    "attribute called log": """
+        import time
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.log(time.time())  # here
+
+            def start(self):
+                self.log = [].append
+    """,
+}
+
+
+@pytest.mark.parametrize("what", NAMED_LIKE_OUTPUT)
+def test_the_clock_in_a_call_that_is_only_named_like_output_gets_a_warning(what, caplog):
+    scenario = load(NAMED_LIKE_OUTPUT[what])
     assert find_nondeterminism(scenario) is None
     [warning] = caplog.messages
-    assert warning.startswith("mine.py:5: time.time()")
+    assert warning.startswith(f"{marked_place()}: time.time()")
 
 
 def test_a_method_called_log_that_makes_two_runs_differ_is_refused_with_the_line_of_the_call():
-    body = ticking("self.log(random.random())") + "def log(self, n): self.n = n"
-    assert "mine.py:5: " in find_nondeterminism(node("import random", body)[0])
+    scenario = load("""
+        import random
 
+        class Mine(rs.Node):
+            def tick(self):
+                self.log(random.random())  # here
+
+            def log(self, n):
+                self.n = n
+    """)
+    assert f"{marked_place()}: " in find_nondeterminism(scenario)
+
+
+# --- code that affects no peer --------------------------------------------------------------------
 
 HARMLESS = {
-    "own method that prints": (
-        "import time",
-        ticking("self.log(time.time())") + "def log(self, t): self.n = 1; s = f'{t}'; print(s)",
-    ),
-    "logger beside a method of the same name": (
-        "import logging, time\nlogger = logging.getLogger('mine')",
-        ticking("logger.info(time.time())") + "def info(self, n): self.n = n",
-    ),
-    "constants": ("C = {'a': [1]}", "L = [1]\n" + ticking("self.c = C", "self.n = Mine.L[0]")),
-    "own copy": ("", "seen = []\n" + ticking("self.seen.append(1)")),
-    "logging": (
-        "import logging\nlog = logging.getLogger('mine')",
-        ticking("self.log = logging.getLogger(f'p{self.id}')", "log.warning('%s', self.now)"),
-    ),
-    "regex": ("import re", ticking("self.n = re.sub(f'{self.now}', '', 'a1')")),
-    "lru_cache": (
-        "from functools import lru_cache\n@lru_cache\ndef f(n): return [n]",
-        ticking("self.n = f(self.now)[0]"),
-    ),
-    "cached method": (
-        "from functools import cache",
-        "@cache\ndef own(self): return []\n" + ticking("self.n = self.own()", "self.n += [1]"),
-    ),
-    "memo": ("M = {}", ticking("self.n = M.setdefault(self.now, 2 * self.now)")),
-    "trace": ("T = []\nN = 0", ticking("global N", "N += 1", "T.append(self.id)")),
-    "flags": (
-        "import enum\nF = enum.Flag('F', 'A B')",
-        ticking("self.n = vars(self).setdefault('_f', F.A | F.B) is F.A | F.B"),
-    ),
-    "printed time": (
-        "import sys, time\nSTART = time.time()",
-        ticking("t = time.time()", "self.n = 1", "print(t - START, file=sys.stderr)"),
-    ),
-    "seeded": (
-        "import copy, random\nrandom.seed(1)\nN = random.random()",
-        ticking("self.n = N + random.Random(self.id).random() + copy.copy(self.random).random()"),
-    ),
-    "dataclass": (
-        "from dataclasses import *\n@dataclass\nclass M: a: list = field(default_factory=list)",
-        ticking("self.send(1, 'm', m=M())") + "def on_m(self, sender, m): m.a.append(1)",
-    ),
+    "own method that prints": """
+        import time
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.log(time.time())
+
+            def log(self, t):
+                self.n = 1
+                s = f"{t}"
+                print(s)
+    """,
+    "logger beside a method of the same name": """
+        import logging, time
+
+        logger = logging.getLogger("mine")
+
+        class Mine(rs.Node):
+            def tick(self):
+                logger.info(time.time())
+
+            def info(self, n):
+                self.n = n
+    """,
+    "constants": """
+        C = {"a": [1]}
+
+        class Mine(rs.Node):
+            L = [1]
+
+            def tick(self):
+                self.c = C
+                self.n = Mine.L[0]
+    """,
+    "own copy": """
+        class Mine(rs.Node):
+            seen = []
+
+            def tick(self):
+                self.seen.append(1)
+    """,
+    "logging": """
+        import logging
+
+        log = logging.getLogger("mine")
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.log = logging.getLogger(f"p{self.id}")
+                log.warning("%s", self.now)
+    """,
+    "regex": """
+        import re
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = re.sub(f"{self.now}", "", "a1")
+    """,
+    "lru_cache": """
+        from functools import lru_cache
+
+        @lru_cache
+        def f(n):
+            return [n]
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = f(self.now)[0]
+    """,
+    "cached method": """
+        from functools import cache
+
+        class Mine(rs.Node):
+            @cache
+            def own(self):
+                return []
+
+            def tick(self):
+                self.n = self.own()
+                self.n += [1]
+    """,
+    "memo": """
+        M = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = M.setdefault(self.now, 2 * self.now)
+    """,
+    "trace": """
+        T = []
+        N = 0
+
+        class Mine(rs.Node):
+            def tick(self):
+                global N
+                N += 1
+                T.append(self.id)
+    """,
+    "flags": """
+        import enum
+
+        F = enum.Flag("F", "A B")
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = vars(self).setdefault("_f", F.A | F.B) is F.A | F.B
+    """,
+    "printed time": """
+        import sys, time
+
+        START = time.time()
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = time.time()
+                self.n = 1
+                print(t - START, file=sys.stderr)
+    """,
+    "seeded": """
+        import copy, random
+
+        random.seed(1)
+        N = random.random()
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = N + random.Random(self.id).random() + copy.copy(self.random).random()
+    """,
+    "dataclass": """
+        from dataclasses import *
+
+        @dataclass
+        class M:
+            a: list = field(default_factory=list)
+
+        class Mine(rs.Node):
+            def tick(self):
+                self.send(1, "m", m=M())
+
+            def on_m(self, sender, m):
+                m.a.append(1)
+    """,
 }
 
 
 @pytest.mark.parametrize("what", HARMLESS)
 def test_shared_state_not_affecting_any_peer_is_accepted(what, capsys, caplog):
-    scenario, _ = node(*HARMLESS[what])
+    scenario = load(HARMLESS[what])
     assert find_nondeterminism(scenario) is None
-    assert (*capsys.readouterr(), caplog.text) == ("", "", "")
+    assert capsys.readouterr() == ("", "")
+    assert caplog.text == ""
     assert rs.run(scenario).properties.kept[0]
     assert logging.root.manager.disable == logging.NOTSET
 
 
-#: Values in a class: how one is made, how a peer adds its number, and how it is read.
-OWN = {
-    "deque": ("deque()", "self.v.append(self.id)", "[*self.v]"),
-    "defaultdict": ("defaultdict(int)", "self.v[self.id] += 1", "[*self.v]"),
-    "bytearray": ("bytearray()", "self.v.append(self.id)", "[*self.v]"),
-    "array": ("numpy.zeros(1, int)", "self.v[0] += self.id", "self.v.tolist()"),
-    "in tuples": ("(1, ([],))", "self.v[1][0].append(self.id)", "self.v[1][0]"),
-    "dataclass": ("Sum()", "self.v.n += self.id", "[self.v.n]"),
+def test_a_logger_set_up_by_a_handler_writes_each_line_only_once(capsys):
+    scenario = load("""
+        import logging
+
+        log = logging.getLogger("once")
+        READY = []
+
+        class Mine(rs.Node):
+            def tick(self):
+                if not READY:
+                    READY.append(log.addHandler(logging.StreamHandler()))
+                if self.now == 3:
+                    log.warning("peer %s", self.id)
+    """)
+    assert rs.run(scenario).history
+    assert sorted(capsys.readouterr().err.splitlines()) == ["peer 1", "peer 2", "peer 3"]
+    logging.getLogger("once").handlers.clear()
+
+
+# --- values in the body of a class ----------------------------------------------------------------
+
+
+class ClassValue(NamedTuple):
+    """Code that creates the class attribute `v`, adds `self.id` to it, and reads it as a list."""
+
+    create: str
+    add_id: str
+    read: str
+
+
+CLASS_VALUES = {
+    "deque": ClassValue("deque()", "self.v.append(self.id)", "list(self.v)"),
+    "defaultdict": ClassValue("defaultdict(int)", "self.v[self.id] += 1", "list(self.v)"),
+    "bytearray": ClassValue("bytearray()", "self.v.append(self.id)", "list(self.v)"),
+    "array": ClassValue("numpy.zeros(1, int)", "self.v[0] += self.id", "self.v.tolist()"),
+    "in tuples": ClassValue("(1, ([],))", "self.v[1][0].append(self.id)", "self.v[1][0]"),
+    "dataclass": ClassValue("Sum()", "self.v.n += self.id", "[self.v.n]"),
 }
-TYPES = "import numpy, dataclasses\nfrom collections import *\n"
-TYPES += "@dataclasses.dataclass\nclass Sum: n: int = 0\nclass Box: n = 0"
 
 
-@pytest.mark.parametrize("kind", OWN)
+@pytest.mark.parametrize("kind", CLASS_VALUES)
 def test_each_peer_of_each_run_has_its_own_copy_of_a_value_in_the_class(kind, capsys, caplog):
-    made, change, read = OWN[kind]
-    scenario, _ = node(TYPES, f"v = {made}\ndef start(self): {change}; print({read})")
+    value = CLASS_VALUES[kind]
+    scenario = load(f"""
+        import dataclasses, numpy
+        from collections import defaultdict, deque
+
+        @dataclasses.dataclass
+        class Sum:
+            n: int = 0
+
+        class Mine(rs.Node):
+            v = {value.create}
+
+            def start(self):
+                {value.add_id}
+                print({value.read})
+    """)
     for _ in range(2):
         assert rs.run(scenario).properties.kept[0]
         assert capsys.readouterr().out.split() == ["[1]", "[2]", "[3]"]
@@ -265,26 +804,65 @@ def test_each_peer_of_each_run_has_its_own_copy_of_a_value_in_the_class(kind, ca
 
 
 def test_per_peer_copies_of_class_values_do_not_change_the_state_hash():
-    body = ticking("self.n = self.now")
-    plain, with_table = (node(TYPES, head + body)[0] for head in ("", "T = deque([1]), []\n"))
+    plain = load("""
+        class Mine(rs.Node):
+            def tick(self):
+                self.n = self.now
+    """)
+    with_table = load("""
+        from collections import deque
+
+        class Mine(rs.Node):
+            T = deque([1]), []
+
+            def tick(self):
+                self.n = self.now
+    """)
     assert state_hash(run(with_table)) == state_hash(run(plain))
 
 
 def test_class_values_stay_shared_under_rules_7(capsys):
-    scenario, _ = node(TYPES, "v = deque()\ndef start(self): self.v.append(0); print(len(self.v))")
+    scenario = load("""
+        from collections import deque
+
+        class Mine(rs.Node):
+            v = deque()
+
+            def start(self):
+                self.v.append(0)
+                print(len(self.v))
+    """)
     run(scenario.with_(rules=7))
     assert capsys.readouterr().out.split() == ["1", "2", "3"]
 
 
 def test_an_object_that_is_compared_by_identity_is_not_copied(caplog):
-    scenario, _ = node(TYPES, "ROLE = Box()\n" + ticking("assert self.ROLE is Mine.ROLE"))
+    scenario = load("""
+        class Box:
+            n = 0
+
+        class Mine(rs.Node):
+            ROLE = Box()
+
+            def tick(self):
+                assert self.ROLE is Mine.ROLE
+    """)
     assert rs.run(scenario).properties.kept[0]
     assert caplog.text == ""
 
 
-@pytest.mark.parametrize(("made", "change"), [("Box()", "self.v.n += 1"), ("0", "Mine.v += 1")])
-def test_a_change_to_a_shared_class_value_gets_a_single_warning(made, change, caplog):
-    scenario, _ = node(TYPES, f"v = {made}\n" + ticking(change))
+@pytest.mark.parametrize(("value", "change"), [("Box()", "self.v.n += 1"), ("0", "Mine.v += 1")])
+def test_a_change_to_a_shared_class_value_gets_a_single_warning(value, change, caplog):
+    scenario = load(f"""
+        class Box:
+            n = 0
+
+        class Mine(rs.Node):
+            v = {value}
+
+            def tick(self):
+                {change}
+    """)
     assert rs.run(scenario).properties.kept[0]
     [warning] = caplog.messages
     assert re.match(
@@ -293,45 +871,57 @@ def test_a_change_to_a_shared_class_value_gets_a_single_warning(made, change, ca
     )
 
 
-@pytest.mark.parametrize("kind", OWN)
+@pytest.mark.parametrize("kind", CLASS_VALUES)
 def test_each_workload_model_has_its_own_copy_of_a_class_value(kind):
-    made, change, read = OWN[kind]
-    model = f"class W(rs.Workload):\n id, v = 1, {made}\n def add(self): {change}; return {read}"
-    body = "workload = W\ndef add(self, client): self.reply(client, [1])"
-    scenario, _ = node(f"{TYPES}\n{model}", body)
+    value = CLASS_VALUES[kind]
+    scenario = load(f"""
+        import dataclasses, numpy
+        from collections import defaultdict, deque
+
+        @dataclasses.dataclass
+        class Sum:
+            n: int = 0
+
+        class W(rs.Workload):
+            id = 1
+            v = {value.create}
+
+            def add(self):
+                {value.add_id}
+                return {value.read}
+
+        class Mine(rs.Node):
+            workload = W
+
+            def add(self, client):
+                self.reply(client, [1])
+    """)
     for _ in range(2):
         assert rs.run(scenario, "AT 5 ADD VIA 1").properties.kept.all()
 
 
 def test_a_value_shared_by_workload_models_gets_a_warning(caplog):
-    model = "class W(rs.Workload):\n v = Box()\n def add(self) -> None: self.v.n += 1"
-    scenario, _ = node(f"{TYPES}\n{model}", "workload = W\ndef add(self, c): self.reply(c)")
+    scenario = load("""
+        class Box:
+            n = 0
+
+        class W(rs.Workload):
+            v = Box()
+
+            def add(self) -> None:
+                self.v.n += 1
+
+        class Mine(rs.Node):
+            workload = W
+
+            def add(self, client):
+                self.reply(client)
+    """)
     assert rs.run(scenario, "AT 5 ADD VIA 1").properties.kept.all()
     assert "W.v.n changes" in caplog.text
 
 
-def test_a_logger_set_up_by_a_handler_writes_each_line_only_once(capsys):
-    scenario, _ = node(
-        "import logging\nlog, READY = logging.getLogger('once'), []",
-        ticking(
-            "READY or READY.append(log.addHandler(logging.StreamHandler()))",
-            "self.now == 3 and log.warning('peer %s', self.id)",
-        ),
-    )
-    assert rs.run(scenario).history
-    assert sorted(capsys.readouterr().err.splitlines()) == ["peer 1", "peer 2", "peer 3"]
-    logging.getLogger("once").handlers.clear()
-
-
-def test_a_random_constant_in_a_helper_module_is_reported():
-    Path("helper.py").write_text("import random\nLIMIT = random.randint(5, 9)")
-    scenario, _ = node("from helper import LIMIT", ticking("self.n = LIMIT"))
-    assert find_nondeterminism(scenario).startswith("helper.py:2: this line uses randomness")
-
-
-def test_a_helper_module_changing_its_own_global_is_reported():
-    scenario, _ = node("from helper import note", ticking("self.n = len(note(self.id, 0))"))
-    assert find_nondeterminism(scenario).startswith("helper.py:4: this line changes TABLE")
+# --- where and when a node is checked -------------------------------------------------------------
 
 
 def test_a_notebook_class_is_checked_for_shared_state_and_the_real_clock():
@@ -354,55 +944,95 @@ def test_a_notebook_class_is_checked_for_shared_state_and_the_real_clock():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["run", "grade", "verify", "hunt", "run read --node"])
-@pytest.mark.parametrize(("source", "said"), [(GLOBAL_DICT, SHARES), (WALL_CLOCK, CLOCK)], ids="ab")
-def test_each_command_reports_shared_state_and_the_real_clock(command, source, said):
+@pytest.mark.parametrize(
+    ("command", "exit_code"),
+    [("run", 2), ("grade", 2), ("verify", 1), ("hunt", 2), ("run read --node", 2)],
+)
+@pytest.mark.parametrize(
+    ("source", "report"),
+    [(GLOBAL_DICT, GLOBAL_DICT_REPORT), (WALL_CLOCK, WALL_CLOCK_REPORT)],
+    ids=["global dict", "wall clock"],
+)
+def test_each_command_reports_shared_state_and_the_real_clock(command, exit_code, source, report):
     Path("mine.py").write_text(source + "SCENARIO = 'MAX_NNB: 3\\nTICKS: 30'")
     done = CliRunner().invoke(main, f"{command} mine.py")
-    assert (done.exit_code, said in " ".join(done.output.split())) == (
-        1 + (command != "verify"),
-        True,
-    )
+    assert done.exit_code == exit_code
+    assert report in " ".join(done.output.split())
+
+
+def fresh_code(source, test):
+    """Load `source` with a comment that names `test`, since equal sources share their state."""
+    return from_source("mine", f"{source}# {test}")
 
 
 @pytest.mark.slow
 def test_a_nondeterministic_node_earns_no_points_and_fails_an_exercise_step():
-    scenario, *_ = course_scenarios(from_source("mine", GLOBAL_DICT + "# live"))
+    scenario, *_ = course_scenarios(fresh_code(GLOBAL_DICT, "live"))
     engine = RunEngine(RunInputs.of(scenario), "live")
     engine.finish()
     for section in engine.grade(scenario.ticks, False).mp1, grade_seed([scenario], 2).mp1:
-        assert (section.total, section.max, SHARES in section.checks[0].reason) == (0, 30, True)
-    step = next(exercise for exercise in exercises().values() if exercise.node == "detector").steps[
-        0
-    ]
-    result = check_step(step, from_source("mine", WALL_CLOCK + "# step"))
-    assert (result.passed, CLOCK in result.reason) == (False, True)
+        assert (section.total, section.max) == (0, 30)
+        assert GLOBAL_DICT_REPORT in section.checks[0].reason
+
+    exercise = next(exercise for exercise in exercises().values() if exercise.node == "detector")
+    result = check_step(exercise.steps[0], fresh_code(WALL_CLOCK, "step"))
+    assert result.passed is False
+    assert WALL_CLOCK_REPORT in result.reason
 
 
-@pytest.mark.parametrize("statement", ["T[self.id] = 1; self.n = len(T)", "self.n = time() > 0"])
-def test_late_nondeterminism_is_found_after_the_run(statement, monkeypatch):
+LATE = {
+    "shared state": """
+        T = {}
+
+        class Mine(rs.Node):
+            def tick(self):
+                if self.now > 50:
+                    T[self.id] = 1  # here
+                    self.n = len(T)
+    """,
+    "clock": """
+        from time import time
+
+        class Mine(rs.Node):
+            def tick(self):
+                if self.now > 50:
+                    self.n = time() > 0  # here
+    """,
+}
+
+
+@pytest.mark.parametrize("what", LATE)
+def test_late_nondeterminism_is_found_after_the_run(what, monkeypatch):
+    # The check before the run then ends after 20 ticks of the three peers.
     monkeypatch.setattr(determinism, "CHECKED_TURNS", 60)
-    head = "from time import time\nT = {}" if "time" in statement else "pass\nT = {}"
-    scenario, _ = node(head, ticking(f"if self.now > 50: {statement}"), ticks=60)
-    run = rs.run(scenario)
-    with pytest.raises(rs.ScenarioError, match=r"mine\.py:6: "):
-        _ = run.history
+    late_run = rs.run(load(LATE[what], ticks=60))
+    with pytest.raises(rs.ScenarioError, match=re.escape(f"{marked_place()}: ")):
+        _ = late_run.history
 
 
 def test_shared_state_only_warns_under_rules_7(caplog):
     text = "RULES: 7\nMAX_NNB: 3\nTICKS: 30\nAT 10 FAIL 2"
-    run = rs.run(parse_with_node(text, "old", "old.conf", from_source("mine", GLOBAL_DICT + "#")))
-    assert run.properties.kept.all()
-    assert caplog.text.count(SHARES) == 1
+    scenario = parse_with_node(text, "old", "old.conf", fresh_code(GLOBAL_DICT, "rules 7"))
+    assert rs.run(scenario).properties.kept.all()
+    assert caplog.text.count(GLOBAL_DICT_REPORT) == 1
 
 
 @pytest.mark.slow
 def test_hunt_finds_shared_state_used_only_after_a_fault():
-    body = "def on_beat(self, sender): self.heard = self.now\n" + ticking(
-        "self.send(self.id % 3 + 1, 'beat')",
-        "if self.now > vars(self).setdefault('heard', self.now) + 3: T.append(1); self.n = len(T)",
-    )
-    scenario, _ = node("T = []", body, ticks=60)
+    source = """
+        T = []
+
+        class Mine(rs.Node):
+            def on_beat(self, sender):
+                self.heard = self.now
+
+            def tick(self):
+                self.send(self.id % 3 + 1, "beat")
+                if self.now > vars(self).setdefault("heard", self.now) + 3:
+                    T.append(1)  # here
+                    self.n = len(T)
+    """
+    scenario = load(source, ticks=60)
     assert find_nondeterminism(scenario) is None
-    with pytest.raises(rs.ScenarioError, match=r"mine\.py:7: this line changes T"):
+    with pytest.raises(rs.ScenarioError, match=re.escape(f"{marked_place()}: this line changes T")):
         next(rs.hunt(scenario, schedules=50))
