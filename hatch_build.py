@@ -2,7 +2,7 @@
 
 A wheel gets machine code, and the tag of this Python and platform, if there is a C++ compiler and
 RINGSCOPE_PURE is not set.  Else it is for every platform, and compiles at its first run.
-RINGSCOPE_SKIP_PAGE leaves the page and the manual as they are. make.py sets it, and builds both.
+RINGSCOPE_SKIP_PAGE leaves the page and the manual as they are.
 """
 
 import os

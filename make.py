@@ -24,8 +24,10 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from importlib.util import find_spec
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from threading import Event, current_thread, main_thread
 from typing import TYPE_CHECKING, Any
+from zipfile import ZipFile
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -42,6 +44,7 @@ LOCKS = ROOT / "build/locks"
 FRONTEND = ROOT / "frontend"
 PAGE = ROOT / "backend/ringscope/server/static/index.html"
 SAVED_PAGE = PAGE.parent / "offline/page.js"
+VERSION_FILE = ROOT / "backend/ringscope/__init__.py"
 MANUAL = ROOT / "build/manual/index.html"
 #: Each environment gets pip as an ordinary package, which is much faster than `ensurepip`.
 PIP = "pip==26.3.1"
@@ -143,9 +146,9 @@ def on_signal(number: int, frame: object) -> None:
             process.terminate()
 
 
-def together(*steps: "Callable[[], None]") -> None:
-    """Run the steps in parallel, at most two at a time, starting them in the given order."""
-    with ThreadPoolExecutor(2) as pool:
+def together(*steps: "Callable[[], None]", at_once: int = 2) -> None:
+    """Run the steps in parallel, at most `at_once` at a time, starting them in the given order."""
+    with ThreadPoolExecutor(at_once) as pool:
         futures = [pool.submit(step) for step in steps]
         # On Windows, Ctrl-C does not interrupt a wait for threads, so we wake up for `on_signal`.
         while wait(futures, timeout=SIGNAL_HANDLING_SECONDS / 10).not_done:
@@ -262,14 +265,18 @@ def pip_command(environment: Path) -> "list[object]":
     return [python, "-m", "pip"]
 
 
-def pip_install(environment: Path, *words: object, **variables: str) -> None:
+def pip_install(environment: Path, *words: object) -> None:
     """Run `pip install` for a virtual environment, with `words` as further arguments.
 
-    uv does this instead if it is installed. `variables` are added to the environment variables.
+    uv does this instead if it is installed. Neither looks for dependencies, because each file of
+    pins is complete.
     """
-    for name, value in os.environ.items():
-        if name.upper() not in IGNORED_PIP_VARIABLES:
-            variables.setdefault(name, value)
+    words = "--no-deps", *words
+    variables = {
+        name: value
+        for name, value in os.environ.items()
+        if name.upper() not in IGNORED_PIP_VARIABLES
+    }
     # RECORD and INSTALLER are written last. A package that was interrupted before that would
     # otherwise count as installed.
     for notes in folder_of(environment, "purelib").glob("*.dist-info"):
@@ -310,16 +317,40 @@ def create(environment: Path) -> None:
             refuse(f"Cannot create {environment}: {error}")
 
 
+def write_link_wheel(environment: Path, folder: str) -> Path:
+    """Write a wheel into `folder` that links to this checkout and has the `ringscope` command.
+
+    `pip install --editable .` gives the same result, but first installs a build system into a
+    temporary environment. That was a quarter of the wait for the first page.
+    """
+    import tomllib  # This needs the Python of `check_python`.
+
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
+    version = re.findall(r'(?m)^__version__ = "(.+)"', VERSION_FILE.read_text("utf-8"))[0]
+    metadata = ["Metadata-Version: 2.1", "Name: ringscope", f"Version: {version}"]
+    metadata += [f"Requires-Dist: {package}" for package in project["dependencies"]]
+    commands = [f"{name} = {function}" for name, function in project["scripts"].items()]
+    info = f"ringscope-{version}.dist-info"
+    files = {
+        # Older Pythons on Windows read this file in the local code page. A relative path is ASCII.
+        "ringscope.pth": [os.path.relpath(ROOT / "backend", folder_of(environment, "purelib"))],
+        f"{info}/METADATA": metadata,
+        f"{info}/WHEEL": ["Wheel-Version: 1.0", "Root-Is-Purelib: true", "Tag: py3-none-any"],
+        f"{info}/entry_points.txt": ["[console_scripts]", *commands],
+    }
+    files[f"{info}/RECORD"] = [f"{name},," for name in [*files, f"{info}/RECORD"]]
+    wheel = Path(folder, f"ringscope-{version}-py3-none-any.whl")
+    with ZipFile(wheel, "w") as archive:
+        for name, lines in files.items():
+            archive.writestr(name, "\n".join(lines) + "\n")
+    return wheel
+
+
 def install_checkout(environment: Path, pins: str) -> None:
     """Install the packages in `pins`, and link to this checkout."""
     install_pins(environment, pins)
-    only_link = {"RINGSCOPE_PURE": "1", "RINGSCOPE_SKIP_PAGE": "1"}
-    pip_install(environment, "--no-deps", PIP, "--editable", ".", **only_link)
-    # The .pth file is UTF-8, but older Pythons on Windows read it in the local code page. A
-    # relative path avoids the problem, because it contains only ASCII.
-    for link in list(folder_of(environment, "purelib").glob("*ringscope.pth")):
-        link.unlink()  # uv shares the file with its cache.
-        link.write_text(os.path.relpath(ROOT / "backend", link.parent), encoding="ascii")
+    with TemporaryDirectory() as folder:
+        pip_install(environment, PIP, write_link_wheel(environment, folder))
     (environment / "installed").touch()
 
 
@@ -346,7 +377,7 @@ def installed(*meanwhile: "Callable[[], None]") -> None:
                 print("Installing Node ...", flush=True)
                 install_pins(VENV, node)
             print("Installing packages in .venv ...", flush=True)
-            together(lambda: install_checkout(VENV, pins), *meanwhile)
+            together(lambda: install_checkout(VENV, pins), *meanwhile, at_once=1 + len(meanwhile))
 
 
 def test_installed() -> None:
@@ -392,12 +423,8 @@ def compiled() -> None:
 
 
 def bytecode() -> None:
-    """Compile modules to bytecode, which the server's first start would otherwise have to do."""
-    if (VENV / "installed").exists():  # An import also covers the packages that the server uses.
-        program = "import ringscope.cli.serve, ringscope.server.web.factory, eventlet.wsgi"
-        attempt("python", "-c", program, stderr=subprocess.DEVNULL)
-    else:
-        attempt("python", "-m", "compileall", "-qq", "backend/ringscope")
+    """Compile Ringscope's modules to bytecode, which the server's first start would have to do."""
+    attempt("python", "-m", "compileall", "-qq", "backend/ringscope")
 
 
 def install_npm_packages(*, with_tools: bool) -> None:
@@ -414,7 +441,11 @@ def install_npm_packages(*, with_tools: bool) -> None:
             stamp.unlink()
         tools = "--include=dev" if with_tools else "--omit=dev"
         command = "npm", "ci", tools, "--loglevel=error"
-        call(*command, cwd=FRONTEND, stdout=subprocess.DEVNULL, advice=NO_NPM_ADVICE)
+        # Asking the registry about cached packages would double the time. But a cached list of
+        # versions can be too old, so we ask after a failure.
+        silent = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+        if attempt(*command, "--prefer-offline", cwd=FRONTEND, **silent)[0]:
+            call(*command, cwd=FRONTEND, stdout=subprocess.DEVNULL, advice=NO_NPM_ADVICE)
         for stamp in stamps:
             stamp.touch()
 
@@ -461,8 +492,7 @@ def page() -> None:
 
 def is_manual_stale() -> bool:
     """Return whether the manual's web pages are missing, or older than one of their sources."""
-    version = ROOT / "backend/ringscope/__init__.py"
-    sources = [version, ROOT / "mkdocs.yml", *ROOT.glob("*.md")]
+    sources = [VERSION_FILE, ROOT / "mkdocs.yml", *ROOT.glob("*.md")]
     for folder in "docs", "testcases":
         sources += [path for path in (ROOT / folder).rglob("*.*") if path.suffix != ".pyc"]
     return is_stale(MANUAL, *sources)

@@ -9,10 +9,13 @@ import signal
 import subprocess
 import sys
 import sysconfig
+import venv
 from pathlib import Path
 
 import pytest
 from uv import find_uv_bin
+
+import ringscope
 
 ROOT = Path(__file__).parents[1]
 PAGE = "backend/ringscope/server/static/index.html"
@@ -51,10 +54,13 @@ class Checkout:
         self.folder = folder
         for name in "make.py", "Makefile":
             shutil.copy(ROOT / name, folder)
-        sources = *PINS, "pyproject.toml", "backend/ringscope/a.py", "frontend/src/a.ts"
+        sources = *PINS, "backend/ringscope/a.py", "frontend/src/a.ts"
         stamps = (f".venv/{name}" for name in ("installed", "compiled", "test-installed"))
         for name in *sources, PAGE, SAVED_PAGE, MANUAL, *stamps, ".venv/page-tested":
             self.write(name, "")
+        shutil.copy(ROOT / "pyproject.toml", folder)
+        self.write("backend/ringscope/__init__.py", '__version__ = "1.2"')
+        shutil.copytree(ROOT / "backend/ringscope/system", folder / "backend/ringscope/system")
         for name in "installed", "tools-installed":
             self.write(f"frontend/node_modules/.{name}", "")
         self.add_package(".venv", "pip")
@@ -116,12 +122,12 @@ def checkout(tmp_path):
     [
         ("backend/ringscope/a.py", {"ringscope compile"}),
         ("frontend/src/a.ts", {"build-dashboard", "build-saved-page"}),
-        ("frontend/package-lock.json", {"--loglevel=error", "build-dashboard", "build-saved-page"}),
+        ("frontend/package-lock.json", {"--prefer-offline", "build-dashboard", "build-saved-page"}),
         ("frontend/node_modules/a.js", set()),
         ("tests/requirements.txt", set()),
         ("docs/how-to/a.md", {"docs/tools/build.py"}),
         ("docs/tools/requirements.txt", {"-r docs/tools/requirements.txt", "docs/tools/build.py"}),
-        ("requirements.txt", {"-r requirements.txt", "--editable .", "check-node.js", "compile"}),
+        ("requirements.txt", {"-r requirements.txt", "any.whl", "check-node.js", "compile"}),
     ],
 )
 def test_setup_repeats_only_the_steps_affected_by_a_change(checkout, changed, repeated):
@@ -177,7 +183,7 @@ def test_jupyterlab_is_pinned_to_the_same_packages_as_the_environment_that_compi
 @pytest.mark.slow
 @with_sh
 def test_nodejs_is_installed_if_missing(checkout):
-    checkout.write("pyproject.toml", "")
+    (checkout.folder / "pyproject.toml").touch()
     calls = checkout.make("installed", FAILING="node").calls
     assert calls[1].endswith("--require-hashes -r frontend/node-requirements.txt")
 
@@ -328,7 +334,7 @@ def test_ctrl_c_that_ends_an_installer_before_it_reaches_make_gets_no_advice(
     checkout, changed, tool
 ):
     checkout.write(changed, "")
-    checkout.write("pyproject.toml", "")
+    (checkout.folder / "pyproject.toml").touch()
     # The signal is sent as soon as make has collected the exit code of the tool.
     late_ctrl_c = "(while kill -0 $$; do :; done; kill -INT $PPID) 2>/dev/null & exit 1"
     checkout.write(tool, TOOL + late_ctrl_c).chmod(0o755)
@@ -382,6 +388,39 @@ def test_uv_installs_the_packages_and_pip_takes_over_if_it_fails(checkout, faili
     done = checkout.make("installed", FAILING=failing)
     installs = [call for call in done.calls if "--require-hashes -r requirements.txt" in call]
     assert (done.returncode, [call.split()[0] for call in installs]) == (0, tools)
+
+
+@pytest.mark.slow
+@with_sh
+def test_npm_asks_its_registry_if_its_cache_is_not_enough(checkout):
+    checkout.write("frontend/package-lock.json", "")
+    from_registry = "npm ci --omit=dev --loglevel=error"
+    from_cache = f"{from_registry} --prefer-offline"
+    done = checkout.make("run", FAILING=from_cache)
+    assert (done.returncode, done.calls[:2]) == (0, [from_cache, from_registry])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("installer", ["pip", "uv"])
+def test_the_link_wheel_installs_the_command_and_imports_the_checkout(installer, tmp_path):
+    make = runpy.run_path(str(ROOT / "make.py"))
+    environment = tmp_path / "environment"
+    venv.create(environment)
+    scripts = make["folder_of"](environment, "scripts")
+    python = shutil.which("python", path=scripts)
+    pip = [sys.executable, "-m", "pip", "--python", python, "install"]
+    uv = [find_uv_bin(), "pip", "install", "--python", python]
+    wheel = make["write_link_wheel"](environment, tmp_path)
+    subprocess.run([*(pip if installer == "pip" else uv), "--no-deps", wheel], check=True)
+    program = (
+        "import importlib.metadata, ringscope\n"
+        "print(importlib.metadata.version('ringscope'), ringscope.__file__, sep='\\n')"
+    )
+    output = subprocess.check_output([python, "-I", "-c", program], text=True)
+    version, file = output.splitlines()
+    assert version == ringscope.__version__
+    assert Path(file).samefile(ROOT / "backend/ringscope/__init__.py")
+    assert shutil.which("ringscope", path=scripts)
 
 
 def test_unknown_argument_is_refused(checkout):
