@@ -355,18 +355,18 @@ def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Itera
         yield inputs.conf.encode()
         return
     if form == "html":
-        from ringscope.runs.saved import SaveError, whole_page
         from ringscope.simulation.play import deferred_gc
 
-        try:
-            with deferred_gc():
+        with deferred_gc():  # This also speeds up the import, which loads about 200 modules.
+            from ringscope.runs.saved import SaveError, whole_page
+
+            try:
                 page = whole_page(inputs)
-                # The process ends soon, which frees the memory faster than the garbage collector
-                # would.
-                gc.freeze()
-            yield page.encode()
-        except SaveError as error:
-            raise BadInput(str(error)) from None
+            except SaveError as error:
+                raise BadInput(str(error)) from None
+            # The process ends soon, which frees the memory faster than the garbage collector would.
+            gc.freeze()
+        yield page.encode()
         return
     from ringscope.exports.formats import FORMATS
 

@@ -189,7 +189,7 @@ class MessageTracker:
         """Return the tracked messages that were sent or arrived in `tick`."""
         received: list[TracedMessage] = []
         undelivered: list[TracedMessage] = []
-        for message in self._arrivals(tick):
+        for message in self._take_arrivals(tick):
             if tick.peers_up[message.target - 1]:
                 received.append(message)
             else:
@@ -213,8 +213,8 @@ class MessageTracker:
                     self._due[message.arrival][position] = None
         return TickMessages(sent, received, undelivered)
 
-    def _arrivals(self, tick: ComputedTick) -> Iterator[TracedMessage]:
-        """Yield the messages that arrive in `tick`, and remove them from `in_flight`.
+    def _take_arrivals(self, tick: ComputedTick) -> list[TracedMessage]:
+        """Return the messages that arrive in `tick`, and remove them from `in_flight`.
 
         A message that is held back when it is due arrives in the tick in which it is released.
         """
@@ -228,10 +228,12 @@ class MessageTracker:
                         held.waits_since = held.waits_since or tick.number
             elif type(event) is MessagesReleased:
                 due |= dict.fromkeys(_positions(event))
+        arrivals = []
         for position in due:
             if message := self.in_flight.pop(position, None):
                 message.arrival = tick.number
-                yield message
+                arrivals.append(message)
+        return arrivals
 
 
 def _positions(event: MessagesHeld | MessagesReleased) -> Iterator[EventPosition]:

@@ -172,13 +172,16 @@ def _other_run(
     with closing(engine.cluster) as cluster:
         before = cluster.snapshot()
         pictures = [_fields(before)]
-        for tick in range(min(max(ticks) + 1, inputs.ticks)):
-            if error := engine.advance(tick + 1):
+        end = min(max(ticks) + 1, inputs.ticks)
+        while cluster.tick < end:
+            # Ticks without a picture are computed in batches, which is faster.
+            next_picture = min(tick for tick in ticks if tick >= cluster.tick)
+            if error := engine.advance(min(next_picture + 1, end)):
                 raise SaveError(
                     "The run cannot be saved. Ringscope repeated the run without one of the root "
                     f"causes in the explanation, and this repeated run failed: {error}."
                 )
-            if tick in ticks:
+            if cluster.tick - 1 in ticks:
                 after = cluster.snapshot()
                 pictures.append(difference(before, after))
                 before = after

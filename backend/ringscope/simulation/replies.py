@@ -341,9 +341,7 @@ class ReplyWatcher:
         transaction = started.transaction
         if started.tick != self._last_start:
             self._last_start = started.tick
-            for old in list(followed.values()):
-                if old.ended and old.ended.tick < started.tick - _LATE_TICKS:
-                    del followed[old.transaction]
+            self._forget_ended_before(started.tick - _LATE_TICKS)
         if not started.replicas or len(followed) >= _MAX_FOLLOWED:
             return
         node = self._nodes[started.coordinator - 1]
@@ -353,3 +351,10 @@ class ReplyWatcher:
         else:
             followed[transaction] = _FollowedInCode(started)
         self.active[transaction] = followed[transaction]
+
+    def _forget_ended_before(self, tick: int) -> None:
+        for operation in list(self._followed.values()):
+            if operation.started >= tick:  # They are in order of their start, and end after it.
+                break
+            if operation.ended and operation.ended.tick < tick:
+                del self._followed[operation.transaction]
