@@ -235,8 +235,11 @@ class LineParser:
 
 def tokenize(line: str) -> list[Token]:
     """Split a line into words, keeping quoted text together and dropping any `#` comment."""
-    words: list[Token] = []
     text = line.strip()
+    is_plain = '"' not in text and "#" not in text and len(text) <= MAX_TEXT
+    if is_plain:  # Most lines are, and splitting them is several times faster.
+        return list(map(Token, text.split()))
+    words: list[Token] = []
     position = 0
     while position < len(text):
         if position > MAX_TEXT:  # Ordinary lines are too short to need this.
