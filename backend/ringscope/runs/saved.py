@@ -36,7 +36,7 @@ from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.simulation.snapshot import KeyViewCache, Snapshot
 from ringscope.system.files import is_locked, wait_until_unlocked
-from ringscope.teaching.lessons.lesson_file import Lesson
+from ringscope.teaching.lessons._forms import Lesson
 from ringscope.teaching.story.build import build_story
 from ringscope.why.explanation import Explanation
 from ringscope.why.operation import explain

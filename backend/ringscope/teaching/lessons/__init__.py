@@ -1,6 +1,6 @@
 """Load lessons, which are TOML files that explain a run step by step, and check exercises.
 
-A lesson passes through three forms, all defined in `lesson_file`, where you should begin:
+A lesson passes through three forms. Begin with `_forms` and `lesson_file`, which define them:
 
 1. `LessonSource` is the content of the file.
 2. `ParsedLesson` has the parsed scenario and conditions (see `conditions`).

@@ -25,7 +25,7 @@ from ringscope.phrasing import OUTCOME_WORDS, join_words, name_peers, quote_name
 from ringscope.protocol.ring import Placement
 from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, Rerun
-from ringscope.teaching.lessons.lesson_file import (
+from ringscope.teaching.lessons._forms import (
     Choice,
     ChoiceSource,
     Highlight,
