@@ -9,6 +9,7 @@ from copy import copy
 from itertools import islice
 from typing import Any, NoReturn
 
+from ringscope.nodes._timers import Timer
 from ringscope.nodes.attributes import attributes_of
 from ringscope.nodes.look import COLORS, Cell, Color, Look
 from ringscope.nodes.look_view import (
@@ -21,7 +22,7 @@ from ringscope.nodes.look_view import (
     TimerView,
 )
 from ringscope.nodes.node import Node
-from ringscope.nodes.runner import NodeRunner, _Timer
+from ringscope.nodes.runner import NodeRunner
 from ringscope.nodes.values import as_text, describe_error, short_text
 from ringscope.phrasing import blank_unprintable, join_words
 
@@ -188,7 +189,7 @@ def _pointers(to: Any, peers: int) -> dict[int, str]:
 # --- timers and cells -----------------------------------------------------------------------------
 
 
-def _timer_view(call: _Timer, shown_arguments: Sequence[object], now: int) -> TimerView:
+def _timer_view(call: Timer, shown_arguments: Sequence[object], now: int) -> TimerView:
     text = getattr(call.handler, "__name__", "a timer")
     if shown_arguments:
         text = f"{text}({short_text(list(shown_arguments))[1:-1]})"

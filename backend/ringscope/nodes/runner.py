@@ -6,7 +6,7 @@ have handlers instead of coroutines. Handlers also keep all of a node's state in
 
 Start reading at `NodeRunner.turn`, which calls the handlers that are due in a tick. A handler calls
 back into the runner through the methods of `Node`. Its messages wait in an `_Outbox` until the turn
-ends, and its timers wait in `_Timers`.
+ends, and its timers wait in `Timers`.
 """
 
 import pickle
@@ -14,13 +14,12 @@ import sys
 import warnings
 import weakref
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import deepcopy
 from difflib import get_close_matches
 from enum import Enum
 from functools import lru_cache, partial
 from inspect import CORO_CREATED, GEN_CREATED, getcoroutinestate, getgeneratorstate, signature
-from operator import attrgetter
 from random import Random
 from types import AsyncGeneratorType, CodeType, CoroutineType, GeneratorType
 from typing import Any, NoReturn, Protocol
@@ -38,6 +37,7 @@ from ringscope.events import (
     Outcome,
     _OperationMessagesSent,
 )
+from ringscope.nodes._timers import Timer, Timers, timer_key
 from ringscope.nodes.attributes import AttributeWatcher, attributes_of
 from ringscope.nodes.clients import NodeClients
 from ringscope.nodes.inspection.feature_use import FeatureUse
@@ -75,7 +75,6 @@ MAX_MESSAGES = 50_000
 _PLAIN = frozenset({int, str, type(None)})
 #: The attributes that Ringscope gives to each node, and that the node can modify.
 _GIVEN = "disk", "members", "peers", "store"
-_DUE_TICK = attrgetter("due")
 
 
 class NodeEnvironment(Protocol):
@@ -119,65 +118,6 @@ class _Request(msgspec.Struct, frozen=True):
     transaction: int
     handler: Callable[..., object]
     arguments: tuple[Any, ...]
-
-
-class _Timer(msgspec.Struct, frozen=True):
-    """A handler call that the node has scheduled with `Node.after`.
-
-    Attributes:
-        key: The result of `_timer_key`. A new timer replaces the timer with the same key.
-        since: The tick in which the timer was set.
-        due: The tick in which the timer fires, unless the peer is paused or slowed.
-        transaction: The client operation that the node was handling when it set the timer, or 0.
-    """
-
-    key: object
-    since: int
-    due: int
-    transaction: int
-    handler: Callable[..., object]
-    arguments: tuple[Any, ...]
-
-
-class _Timers:
-    """The timers of one node.
-
-    Attributes:
-        pending: The timers by key. Removing one cancels it.
-        earliest: No timer is due before this tick. It may be too early until `update_earliest`.
-    """
-
-    def __init__(self) -> None:
-        self.pending: dict[object, _Timer] = {}
-        self.earliest = NEVER
-
-    def add(self, timer: _Timer) -> None:
-        """Add a timer, or replace the timer that has its key."""
-        self.pending[timer.key] = timer
-        if timer.due < self.earliest:
-            self.earliest = timer.due
-
-    def take_due(self, now: int) -> Iterator[_Timer]:
-        """Remove and yield the timers that are due by tick `now`, the earliest first."""
-        due = []
-        for timer in self.pending.values():  # A comprehension is slower for so few items.
-            if timer.due <= now:
-                due.append(timer)
-        if len(due) > 1:
-            due.sort(key=_DUE_TICK)
-        for timer in due:
-            # The handler of an earlier timer may have cancelled or replaced this one.
-            if self.pending.get(timer.key) is timer:
-                del self.pending[timer.key]
-                yield timer
-
-    def update_earliest(self) -> None:
-        """Set `earliest` to the tick of the next timer, or to `NEVER` if there is none."""
-        earliest = NEVER
-        for timer in self.pending.values():  # `min` would take three times as long.
-            if timer.due < earliest:
-                earliest = timer.due
-        self.earliest = earliest
 
 
 class _LatestCall:
@@ -334,7 +274,7 @@ class NodeRunner:
 
         # The work for later turns.
         self._requests: list[_Request] = []
-        self._timers = _Timers()
+        self._timers = Timers()
 
     # --- for the host -------------------------------------------------------------------------
 
@@ -359,7 +299,7 @@ class NodeRunner:
         return self._code
 
     @property
-    def timers(self) -> Iterable[_Timer]:
+    def timers(self) -> Iterable[Timer]:
         """The pending timers."""
         return self._timers.pending.values()
 
@@ -753,13 +693,13 @@ class NodeRunner:
             )
         if ticks < 1 or (whole_ticks := int(ticks)) != ticks:
             raise ValueError(f"after() needs a whole number of ticks (1 or more), found {ticks!r}")
-        key = _timer_key(method, arguments)
+        key = timer_key(method, arguments)
         due = self._now + whole_ticks
-        self._timers.add(_Timer(key, self._now, due, self._latest.transaction, method, arguments))
+        self._timers.add(Timer(key, self._now, due, self._latest.transaction, method, arguments))
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
         """Implement `Node.cancel`: remove the timer, and report a call that is used wrongly."""
-        if self._timers.pending.pop(_timer_key(method, arguments), None) is not None:
+        if self._timers.pending.pop(timer_key(method, arguments), None) is not None:
             return
         function = getattr(method, "__func__", None)
         report = self._code._doubt
@@ -857,12 +797,3 @@ def _accepts_argument_count(function: Callable[..., object], count: int) -> bool
     except TypeError:
         return False
     return True
-
-
-def _timer_key(method: object, arguments: tuple[Any, ...]) -> object:
-    """Return a hashable value that is equal for timers with the same method and arguments."""
-    if not arguments:
-        return method
-    if _PLAIN.issuperset(map(type, arguments)):
-        return method, arguments
-    return method, describe(arguments)

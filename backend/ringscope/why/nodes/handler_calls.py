@@ -28,8 +28,9 @@ from ringscope.history.message_tracker import (
     all_message_numbers,
     on_layer,
 )
+from ringscope.nodes._timers import timer_key
 from ringscope.nodes.inspection.tracing import tracing
-from ringscope.nodes.runner import NodeEnvironment, NodeRunner, _timer_key
+from ringscope.nodes.runner import NodeEnvironment, NodeRunner
 from ringscope.nodes.values import NodeMessage
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick, Rerun, RerunCache
@@ -363,7 +364,7 @@ class _WatchedRunner(NodeRunner):
         call.before = self._before_crash if is_restart else old
         if not self._latest.envelope:
             call.arguments = _arguments_by_name(handler, arguments)
-            call.setter = self._setters.pop(_timer_key(handler, arguments), None)
+            call.setter = self._setters.pop(timer_key(handler, arguments), None)
         sent = len(self._outbox.envelopes)
         events = len(self._events)
         has_lines = tracker.with_lines and call.is_complete
@@ -385,11 +386,11 @@ class _WatchedRunner(NodeRunner):
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
         super().set_timer(ticks, method, arguments)
         if self._current_call:
-            self._setters[_timer_key(method, arguments)] = self._current_call
+            self._setters[timer_key(method, arguments)] = self._current_call
             self._current_call.timers.append(getattr(method, "__name__", "a function"))
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
-        if self._current_call and _timer_key(method, arguments) in self._timers.pending:
+        if self._current_call and timer_key(method, arguments) in self._timers.pending:
             self._current_call.cancelled.append(getattr(method, "__name__", "a function"))
         super().cancel_timer(method, arguments)
 
