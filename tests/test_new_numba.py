@@ -13,12 +13,14 @@ import subprocess
 import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from types import SimpleNamespace
 from typing import NamedTuple
 
 import pytest
 
 import ringscope
-from ringscope.kernel import COMPILED, _notices
+from ringscope.kernel import COMPILED, Kernel, _notices
+from ringscope.kernel.ahead import KernelCall, fill_cache, is_compiled
 from ringscope.testcases import TESTCASES_DIR
 
 PACKAGE = Path(ringscope.__file__).parent
@@ -173,14 +175,42 @@ def test_notice_for_an_installation_is_not_repeated_by_a_later_process(
     tmp_path, monkeypatch, capsys
 ):
     monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path))
-    for message in "first", "second", "first":
-        _notices.say_once.cache_clear()
-        _notices.say_once_per_installation(message)
-    assert capsys.readouterr().err == "first\nsecond\n"
+    for message, cause in ("first", "a"), ("second", "b"), ("first", "c"):
+        monkeypatch.setattr(_notices, "_said", set())
+        _notices.say_once_per_installation(message, ValueError(cause))
+    assert capsys.readouterr().err == "first (a)\nsecond (b)\n"
 
 
 def test_notice_is_given_once_in_each_process_if_no_file_can_be_written(monkeypatch, capsys):
     monkeypatch.setattr(_notices, "cache_folders", list)
-    for _ in range(2):
-        _notices.say_once_per_installation("nothing is writable")
-    assert capsys.readouterr().err == "nothing is writable\n"
+    monkeypatch.setattr(_notices, "_said", set())
+    for cause in "a\nwith details", "b":
+        _notices.say_once_per_installation("first", ValueError(cause))
+    assert capsys.readouterr().err == "first (a)\n"
+
+
+@needs_numba
+def test_kernel_that_numba_cannot_compile_runs_as_plain_python(monkeypatch, capsys):
+    def refuse(_types):
+        raise NotImplementedError("a new numba")
+
+    monkeypatch.setattr(_notices, "_said", set())
+    kernels = [Kernel(lambda number: number + 1), Kernel(lambda number: number + 2)]
+    for kernel in kernels:
+        kernel.jitted = SimpleNamespace(compile=refuse)
+    assert [kernel(10) for kernel in kernels] == [11, 12]
+    assert capsys.readouterr().err.count("(a new numba)") == 1
+
+
+@needs_numba
+def test_cache_is_not_marked_as_filled_if_numba_cannot_compile(tmp_path, monkeypatch):
+    monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path))
+    monkeypatch.setattr(_notices, "_said", set())
+    kernel = Kernel(lambda number: number)
+    calls = [KernelCall(kernel, "i8")]
+    marks = []
+    for jitted in None, SimpleNamespace(compile=lambda _types: None):
+        kernel.jitted = jitted
+        fill_cache(calls)
+        marks.append(is_compiled(calls))
+    assert marks == [False, True]

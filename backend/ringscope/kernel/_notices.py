@@ -2,10 +2,11 @@
 
 import sys
 from contextlib import suppress
-from functools import cache
 
 from ringscope.kernel.digest import hashed
 from ringscope.system.files import cache_folders, is_writable
+
+_said: set[str] = set()
 
 
 def write(text: str) -> None:
@@ -15,14 +16,16 @@ def write(text: str) -> None:
         sys.stderr.flush()
 
 
-@cache
-def say_once(message: str) -> None:
-    """Print `message`, unless this process has printed it before."""
-    write(f"{message}\n")
+def say_once(message: str, error: Exception | None = None) -> None:
+    """Print `message` with its cause `error`, unless this process has printed the message before."""
+    if message not in _said:
+        _said.add(message)
+        cause = f" ({describe_error(error)})" if error else ""
+        write(f"{message}{cause}\n")
 
 
-def say_once_per_installation(message: str) -> None:
-    """Print `message`, unless a file in the cache shows that any process has printed it before."""
+def say_once_per_installation(message: str, error: Exception) -> None:
+    """Like `say_once`, but leave a file in the cache, so that no other process repeats it."""
     for folder in filter(is_writable, cache_folders()):
         try:
             folder.mkdir(parents=True, exist_ok=True)
@@ -32,7 +35,7 @@ def say_once_per_installation(message: str) -> None:
         except OSError:
             continue
         break
-    say_once(message)
+    say_once(message, error)
 
 
 def describe_error(error: Exception) -> str:

@@ -19,9 +19,6 @@ from ringscope.kernel import Kernel, _notices, _tricks, compiler, progress
 from ringscope.kernel.digest import KernelDigest, hashed, name_of
 from ringscope.system.files import cache_folders, is_writable
 
-#: The names of the kernels that numba has failed to compile in this process.
-_failed: set[str] = set()
-
 
 def cached(function: Callable[..., Any], digest: KernelDigest) -> Any:
     """Wrap `function` with numba's JIT compiler, and with the best disk cache that works."""
@@ -53,13 +50,12 @@ def try_compile(kernel: Kernel, arguments: Iterable[object] | str) -> bool:
         with progress.shown(kernel.digest.kernels):
             kernel.jitted.compile(types)
     except Exception as error:  # We cannot know how a later numba will fail.
-        if not _failed:
-            _notices.say_once(
-                f"numba {numba.__version__} cannot compile {name_of(kernel)}, so it runs as plain "
-                "Python. The results are the same, but runs with many peers can take hundreds of "
-                f"times as long. ({_notices.describe_error(error)})"
-            )
-        _failed.add(name_of(kernel))
+        _notices.say_once(
+            f"numba {numba.__version__} cannot compile a part of the simulation, so that part runs "
+            "as plain Python. The results are the same, but runs with many peers can take hundreds "
+            "of times as long.",
+            error,
+        )
         return False
     return True
 
