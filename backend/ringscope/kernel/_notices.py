@@ -17,7 +17,7 @@ def write(text: str) -> None:
 
 
 def say_once(message: str, error: Exception | None = None) -> None:
-    """Print `message` with its cause `error`, unless this process has printed the message before."""
+    """Print `message` with its cause `error`, unless this process has already printed it."""
     if message not in _said:
         _said.add(message)
         cause = f" ({describe_error(error)})" if error else ""
