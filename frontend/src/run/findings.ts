@@ -7,7 +7,7 @@
 import type { FaultView, Mark, OperationView, PeerView, Snapshot } from "../wire";
 import { NOT_LISTED } from "../wire";
 import { groupBy, leadersOf, peersByValue, termOf } from "./attributes";
-import type { Headline, HeadlineInput } from "./headline";
+import type { Headline, HeadlineInput } from "./headlineTypes";
 import type { PropertyRow } from "./history";
 import { conceptsOf } from "./node";
 import { isUnanswered, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
