@@ -60,17 +60,17 @@ SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
 SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
 EVERYDAY = [
     quick("--help", Bound(18, 290, "")),
-    quick("run read", Bound(138, 85_000)),
-    quick("why read --operation 103", Bound(202, 61_000)),
-    quick("grade", Bound(144, 200_000)),
+    quick("run read", Bound(137, 85_000)),
+    quick("why read --operation 103", Bound(201, 61_000)),
+    quick("grade", Bound(143, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(260, 680_000), "grade a node"),
-    slow(command("hunt --schedules 8 --jobs 1"), Bound(290, 180_000, "numpy rich"), "hunt"),
-    slow(command(SWEEP), Bound(253, 111_000), "sweep"),
-    slow(command("export read --format html"), Bound(306, 700_000), "saved page"),
-    slow(JUMPS, Bound(207, 46_000), "jumps"),
-    slow(LARGE, Bound(279, 380_000), "1000 peers"),
-    slow(SERVE, Bound(688, 8_200, "flask jinja2 numpy"), "start of the server"),
+    slow(command("grade gossip --jobs 1"), Bound(259, 680_000), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(289, 180_000, "numpy rich"), "hunt"),
+    slow(command(SWEEP), Bound(252, 111_000), "sweep"),
+    slow(command("export read --format html"), Bound(305, 700_000), "saved page"),
+    slow(JUMPS, Bound(206, 46_000), "jumps"),
+    slow(LARGE, Bound(278, 380_000), "1000 peers"),
+    slow(SERVE, Bound(687, 8_200, "flask jinja2 numpy"), "start of the server"),
 ]
 
 
