@@ -114,6 +114,33 @@ def test_kernel_is_compiled_even_if_caching_fails(result: Result, trouble: str) 
 
 
 @pytest.mark.slow
+def test_damaged_cache_is_replaced(result: Result, copy: Path) -> None:
+    result(step=1, times=2)
+    [index] = copy.rglob("*.nbi")
+    index.write_bytes(b"")
+    notice, value = result(TOLD, step=1, times=2).splitlines()
+    assert (notice.split()[0], value) == ("Compiling", "21")
+    assert result(TOLD, step=1, times=2) == "21"
+
+
+@pytest.mark.slow
+def test_kernel_is_compiled_even_if_numbas_cache_has_another_interface(result: Result) -> None:
+    changed = (
+        "from numba.core.caching import FunctionCache; FunctionCache.save_overload = lambda: None\n"
+        "from ringscope.inner.caller import result; result(1)\n"
+        "print(list(result._by_types.values()) == [result.jitted])"
+    )
+    assert result(changed, step=1, times=2).split() == ["True", "21"]
+
+
+@pytest.mark.slow
+def test_users_numba_function_can_call_a_kernel(result: Result) -> None:
+    users = "from ringscope.inner.called import twice; import numba\n"
+    users += "print(numba.njit(lambda number: twice(number))(4))"
+    assert result(users, step=1, times=2).split() == ["8", "21"]
+
+
+@pytest.mark.slow
 def test_first_compilation_prints_a_notice_and_shows_progress_at_a_terminal(result: Result) -> None:
     notice = "Compiling the simulation, for the first run only. This may take a minute."
     assert result(TOLD, step=2, times=2).splitlines() == [notice, "22"]

@@ -19,7 +19,7 @@ from typing import NamedTuple
 import pytest
 
 import ringscope
-from ringscope.kernel import COMPILED, Kernel, _notices
+from ringscope.kernel import COMPILED, UNCOMPILED_NOTICE, Kernel, _notices
 from ringscope.kernel.ahead import KernelCall, fill_cache, is_compiled
 from ringscope.testcases import TESTCASES_DIR
 
@@ -203,14 +203,26 @@ def test_kernel_that_numba_cannot_compile_runs_as_plain_python(monkeypatch, caps
 
 
 @needs_numba
-def test_cache_is_not_marked_as_filled_if_numba_cannot_compile(tmp_path, monkeypatch):
+def test_a_kernel_that_numba_cannot_compile_does_not_hold_back_the_others(tmp_path, monkeypatch):
+    """The server uses machine code only once `is_compiled` is true."""
     monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path))
     monkeypatch.setattr(_notices, "_said", set())
-    kernel = Kernel(lambda number: number)
-    calls = [KernelCall(kernel, "i8")]
-    marks = []
-    for jitted in None, SimpleNamespace(compile=lambda _types: None):
-        kernel.jitted = jitted
-        fill_cache(calls)
-        marks.append(is_compiled(calls))
-    assert marks == [False, True]
+    refused = Kernel(lambda number: number)
+    refused.jitted = None
+    accepted = Kernel(lambda number: -number)
+    compiled = []
+    accepted.jitted = SimpleNamespace(compile=compiled.append)
+    calls = [KernelCall(refused, "i8"), KernelCall(accepted, "i8, b1")]
+    assert not is_compiled(calls)
+    fill_cache(calls)
+    assert [tuple(map(str, types)) for types in compiled] == [("int64", "bool")]
+    assert is_compiled(calls)
+
+
+@needs_numba
+def test_outdated_prebuilt_code_and_an_unusable_numba_give_one_notice(monkeypatch, capsys):
+    monkeypatch.setattr(_notices, "_said", set())
+    monkeypatch.setattr("ringscope.kernel.extension.installed", SimpleNamespace)
+    monkeypatch.setattr("ringscope.kernel.has_numba", lambda: False)
+    assert [Kernel(lambda number: number)(number) for number in (1, 2)] == [1, 2]
+    assert capsys.readouterr().err.splitlines() == [UNCOMPILED_NOTICE]

@@ -29,6 +29,11 @@ from ringscope.kernel.digest import KernelDigest, digest_of
 P = ParamSpec("P")
 R = TypeVar("R")
 
+UNCOMPILED_NOTICE = (
+    "numba is missing, switched off or too new, so nothing is compiled: the results are the same, "
+    "but runs with many peers take hundreds of times as long"
+)
+
 
 @cache
 def has_numba() -> bool:
@@ -52,10 +57,7 @@ def uncompiled_notice() -> str | None:
     """Return a warning for the user if the inner loops run as slow plain Python, or else None."""
     if COMPILED and (extension.installed() is not None or has_numba()):
         return None
-    return (
-        "numba is missing, switched off or too new, so nothing is compiled: the results are the "
-        "same, but runs with many peers take hundreds of times as long"
-    )
+    return UNCOMPILED_NOTICE
 
 
 def kernel(function: Callable[P, R]) -> Callable[P, R]:
@@ -123,6 +125,11 @@ class Kernel:
 
             if try_compile(self, arguments):
                 return cast("Callable[..., Any]", self.jitted)
+        elif extension.installed() is not None and find_spec("numba") is not None:
+            from ringscope.kernel._notices import say_once
+
+            # The extension is outdated, which `uncompiled_notice` does not know in advance.
+            say_once(UNCOMPILED_NOTICE)
         return self.py_func
 
     @cached_property
@@ -141,6 +148,13 @@ class Kernel:
         from ringscope.kernel.jit import cached
 
         return cached(self.py_func, self.digest)
+
+    @property
+    def _numba_type_(self) -> Any:
+        """The type of this kernel in a user's own `njit` function. Our code does not rely on it."""
+        from ringscope.kernel.compiler import inner_type
+
+        return inner_type(self.py_func)
 
     def __reduce__(self) -> tuple[object, ...]:
         return kernel, (self.py_func,)

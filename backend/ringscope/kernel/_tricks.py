@@ -10,10 +10,12 @@ in turn. The text of this file is part of every kernel's digest, so any edit rec
 """
 
 import warnings
-from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager, nullcontext, suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import cache
 from pathlib import Path
+from pickle import UnpicklingError
+from shutil import rmtree
 from typing import Any
 
 import numba
@@ -105,43 +107,8 @@ def find_cached_in(folder: Path, function: Function, **options: bool) -> Any | N
     Gain: with a filled cache that is read-only, `ringscope grade` takes 1.2 s instead of 20 s.
     """
     try:
-        from numba.core.caching import (
-            CompileResultCacheImpl,
-            FunctionCache,
-            UserProvidedCacheLocator,
-        )
-
-        class Locator(UserProvidedCacheLocator):
-            @classmethod
-            def from_function(cls, *arguments: Any) -> "Locator":
-                return cls(*arguments)  # The base class would demand a writable folder.
-
-            def get_cache_path(self) -> str:
-                return str(folder)
-
-            def get_source_stamp(self) -> None:
-                return None  # The folder's name already identifies the code.
-
-        class Files(CompileResultCacheImpl):
-            _locator_classes = (Locator,)
-
-            def get_filename_base(self, *_: Any) -> str:
-                return "code"  # Windows limits paths to 260 characters.
-
-        class Cache(FunctionCache):
-            _impl_class = Files
-
-            def load_overload(self, *arguments: Any) -> Any:
-                with suppress(OSError):  # The folder may belong to another user.
-                    return super().load_overload(*arguments)
-                return None
-
-            def save_overload(self, *arguments: Any) -> None:
-                with suppress(OSError):  # The disk may be full.
-                    super().save_overload(*arguments)
-
         jitted = numba.njit(**options)(function)
-        jitted._cache = Cache(function)
+        jitted._cache = _define_cache(folder)(function)
         # If numba ignored our classes, it might load outdated code from another folder.
         if jitted.stats.cache_path != str(folder):
             raise LookupError("the chosen cache folder is ignored")
@@ -149,6 +116,54 @@ def find_cached_in(folder: Path, function: Function, **options: bool) -> Any | N
         _report_loss("a read-only installation may compile again for each command", error)
         return None
     return jitted
+
+
+def _define_cache(folder: Path) -> Any:
+    """Return a subclass of numba's cache that uses `folder`, and whose errors stop no run."""
+    from numba.core.caching import CompileResultCacheImpl, FunctionCache, UserProvidedCacheLocator
+
+    class Locator(UserProvidedCacheLocator):
+        @classmethod
+        def from_function(cls, *arguments: Any) -> "Locator":
+            return cls(*arguments)  # The base class would demand a writable folder.
+
+        def get_cache_path(self) -> str:
+            return str(folder)
+
+        def get_source_stamp(self) -> None:
+            return None  # The folder's name already identifies the code.
+
+    class Files(CompileResultCacheImpl):
+        _locator_classes = (Locator,)
+
+        def get_filename_base(self, *_: Any) -> str:
+            return "code"  # Windows limits paths to 260 characters.
+
+    class Cache(FunctionCache):
+        _impl_class = Files
+
+        def load_overload(self, *arguments: Any) -> Any:
+            with _surviving_cache_errors(folder):
+                return super().load_overload(*arguments)
+            return None
+
+        def save_overload(self, *arguments: Any) -> None:
+            with _surviving_cache_errors(folder):
+                super().save_overload(*arguments)
+
+    return Cache
+
+
+@contextmanager
+def _surviving_cache_errors(folder: Path) -> Iterator[None]:
+    try:
+        yield
+    except OSError:
+        pass  # The disk may be full, or the folder may belong to another user.
+    except (EOFError, UnpicklingError):
+        rmtree(folder, ignore_errors=True)  # A file is damaged, and numba would never replace it.
+    except Exception as error:
+        _report_loss("each command compiles the simulation again", error)
 
 
 def watch_compiler(on_function: Callable[[str], object]) -> AbstractContextManager[object]:

@@ -10,7 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from ringscope.kernel import Kernel, extension, has_numba
+from ringscope.kernel import UNCOMPILED_NOTICE, Kernel, extension, has_numba
 from ringscope.kernel._notices import describe_error
 from ringscope.kernel.digest import hashed
 from ringscope.system.files import cache_folders, holding_lock, is_writable
@@ -43,7 +43,7 @@ def not_built(calls: Sequence[KernelCall]) -> list[KernelCall]:
 def fill_cache(calls: Sequence[KernelCall]) -> None:
     """Compile `calls` with numba now, unless numba's cache already has them.
 
-    If numba fails, the remaining calls are left out, and `is_compiled` stays false.
+    A call that numba cannot compile counts as done, because it will run as plain Python.
     """
     if not calls or not has_numba():
         return
@@ -51,8 +51,7 @@ def fill_cache(calls: Sequence[KernelCall]) -> None:
 
     with progress.shown(_kernels_in(calls)):
         for kernel, signature in calls:
-            if not jit.try_compile(kernel, signature):
-                return
+            jit.try_compile(kernel, signature)
     for marker in _cache_markers(calls):
         with suppress(OSError):
             marker.parent.mkdir(parents=True, exist_ok=True)
@@ -83,8 +82,11 @@ def compile_missing(calls: Sequence[KernelCall], warn: Callable[[str], object]) 
         try:
             build_extension(calls)
         except CannotBuildError as reason:
-            warn(f"Commands will take about a second longer to start: {reason}.")
-            fill_cache(missing)
+            if has_numba():
+                warn(f"Commands will take about a second longer to start: {reason}.")
+                fill_cache(missing)
+            else:
+                warn(UNCOMPILED_NOTICE)
 
 
 def build_extension(calls: Sequence[KernelCall], folder: Path = extension.FILE.parent) -> None:

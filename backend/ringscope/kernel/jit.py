@@ -7,7 +7,6 @@ functions in other modules. We therefore put the kernel's digest into the path o
 import os
 import sys
 from collections.abc import Callable, Iterable
-from itertools import chain
 from pathlib import Path
 from shutil import rmtree
 from types import FunctionType
@@ -64,7 +63,9 @@ def _folder_of(function: Callable[..., Any], digest: KernelDigest) -> Path:
     """Return the cache folder for this version of `function`, and delete those of older ones."""
     name = f"{function.__name__.strip('<>')}-{hashed(name_of(function), sys.version)}"
     folders = [home / f"{name}-{digest.text}" for home in cache_folders()]
-    folder = next(chain(filter(is_writable, folders), filter(os.path.isdir, folders), folders))
+    # Without a writable folder, one that another user has filled is still useful.
+    usable = list(filter(is_writable, folders)) or list(filter(os.path.isdir, folders)) or folders
+    folder = usable[0]
     if is_writable(folder) and not folder.exists():
         for old in folder.parent.glob(f"{name}-*"):
             rmtree(old, ignore_errors=True)

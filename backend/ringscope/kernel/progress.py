@@ -3,15 +3,11 @@
 import sys
 from collections.abc import Callable, Iterator, Set
 from contextlib import contextmanager
-from threading import RLock
 
 from ringscope.kernel import _notices, _tricks
 
 #: Called with the number of the kernel that is being compiled, and the number of all kernels.
 listeners: list[Callable[[int, int], object]] = []
-
-#: numba compiles one function at a time, so threads lose nothing by waiting for each other here.
-_lock = RLock()
 
 
 class _Progress:
@@ -50,15 +46,14 @@ def shown(kernels: Set[str]) -> Iterator[None]:
 
     If such contexts are nested, only the outermost one shows progress.
     """
-    with _lock:
-        if _Progress.current is not None:
+    if _Progress.current is not None:
+        yield
+        return
+    progress = _Progress(kernels)
+    _Progress.current = progress
+    try:
+        with _tricks.watch_compiler(progress.on_function):
             yield
-            return
-        progress = _Progress(kernels)
-        _Progress.current = progress
-        try:
-            with _tricks.watch_compiler(progress.on_function):
-                yield
-        finally:
-            _Progress.current = None
-            progress.erase()
+    finally:
+        _Progress.current = None
+        progress.erase()
