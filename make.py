@@ -24,7 +24,6 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from importlib.util import find_spec
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from threading import Event, current_thread, main_thread
 from typing import TYPE_CHECKING, Any
 from zipfile import ZipFile
@@ -317,8 +316,8 @@ def create(environment: Path) -> None:
             refuse(f"Cannot create {environment}: {error}")
 
 
-def write_link_wheel(environment: Path, folder: str) -> Path:
-    """Write a wheel into `folder` that links to this checkout and has the `ringscope` command.
+def write_link_wheel(environment: Path) -> Path:
+    """Write a wheel for `environment` that links to this checkout and has the `ringscope` command.
 
     `pip install --editable .` gives the same result, but first installs a build system into a
     temporary environment. That was a quarter of the wait for the first page.
@@ -329,6 +328,9 @@ def write_link_wheel(environment: Path, folder: str) -> Path:
     version = re.findall(r'(?m)^__version__ = "(.+)"', VERSION_FILE.read_text("utf-8"))[0]
     metadata = ["Metadata-Version: 2.1", "Name: ringscope", f"Version: {version}"]
     metadata += [f"Requires-Dist: {package}" for package in project["dependencies"]]
+    for extra, packages in project["optional-dependencies"].items():
+        metadata.append(f"Provides-Extra: {extra}")
+        metadata += [f"Requires-Dist: {package}; extra == '{extra}'" for package in packages]
     commands = [f"{name} = {function}" for name, function in project["scripts"].items()]
     info = f"ringscope-{version}.dist-info"
     files = {
@@ -339,7 +341,7 @@ def write_link_wheel(environment: Path, folder: str) -> Path:
         f"{info}/entry_points.txt": ["[console_scripts]", *commands],
     }
     files[f"{info}/RECORD"] = [f"{name},," for name in [*files, f"{info}/RECORD"]]
-    wheel = Path(folder, f"ringscope-{version}-py3-none-any.whl")
+    wheel = environment / f"ringscope-{version}-py3-none-any.whl"
     with ZipFile(wheel, "w") as archive:
         for name, lines in files.items():
             archive.writestr(name, "\n".join(lines) + "\n")
@@ -349,8 +351,8 @@ def write_link_wheel(environment: Path, folder: str) -> Path:
 def install_checkout(environment: Path, pins: str) -> None:
     """Install the packages in `pins`, and link to this checkout."""
     install_pins(environment, pins)
-    with TemporaryDirectory() as folder:
-        pip_install(environment, PIP, write_link_wheel(environment, folder))
+    # pip would otherwise keep any Ringscope that has the same version.
+    pip_install(environment, "--force-reinstall", PIP, write_link_wheel(environment))
     (environment / "installed").touch()
 
 
@@ -444,7 +446,8 @@ def install_npm_packages(*, with_tools: bool) -> None:
         # Asking the registry about cached packages would double the time. But a cached list of
         # versions can be too old, so we ask after a failure.
         silent = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-        if attempt(*command, "--prefer-offline", cwd=FRONTEND, **silent)[0]:
+        from_cache = "--fetch-retries=0", "--prefer-offline"
+        if attempt(*command, *from_cache, cwd=FRONTEND, **silent)[0]:
             call(*command, cwd=FRONTEND, stdout=subprocess.DEVNULL, advice=NO_NPM_ADVICE)
         for stamp in stamps:
             stamp.touch()

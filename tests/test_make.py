@@ -395,7 +395,7 @@ def test_uv_installs_the_packages_and_pip_takes_over_if_it_fails(checkout, faili
 def test_npm_asks_its_registry_if_its_cache_is_not_enough(checkout):
     checkout.write("frontend/package-lock.json", "")
     from_registry = "npm ci --omit=dev --loglevel=error"
-    from_cache = f"{from_registry} --prefer-offline"
+    from_cache = f"{from_registry} --fetch-retries=0 --prefer-offline"
     done = checkout.make("run", FAILING=from_cache)
     assert (done.returncode, done.calls[:2]) == (0, [from_cache, from_registry])
 
@@ -410,7 +410,7 @@ def test_the_link_wheel_installs_the_command_and_imports_the_checkout(installer,
     python = shutil.which("python", path=scripts)
     pip = [sys.executable, "-m", "pip", "--python", python, "install"]
     uv = [find_uv_bin(), "pip", "install", "--python", python]
-    wheel = make["write_link_wheel"](environment, tmp_path)
+    wheel = make["write_link_wheel"](environment)
     subprocess.run([*(pip if installer == "pip" else uv), "--no-deps", wheel], check=True)
     program = (
         "import importlib.metadata, ringscope\n"
