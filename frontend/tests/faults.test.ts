@@ -2,7 +2,8 @@ import { describe, expect, it } from "vitest";
 import type { FaultView } from "../src/wire";
 import { layoutFaults, MAX_CHORDS, pairsOf } from "../src/ring/faultShapes";
 import { splitOf } from "../src/run/split";
-import { ringGeometry, layoutNodes } from "../src/ring/ringLayout";
+import { layoutNodes } from "../src/ring/ringLayout";
+import { ringGeometry } from "../src/ring/ringSize";
 import { fault, peer } from "./fixtures";
 
 const oneWay = (sources: readonly number[], targets: readonly number[]) => [{ sources, targets }];

@@ -4,7 +4,9 @@ import { damageLabels, groupDamage, keyLocator, lackingLabel } from "../src/ring
 import { placeMarkLabels } from "../src/ring/labelPlacement";
 import { roundMarkLabels, statusLabels } from "../src/ring/markLabels";
 import { CLIENT_MARK, voteMark } from "../src/ring/peerMarks";
-import { layoutNodes, placeLabels, ringGeometry } from "../src/ring/ringLayout";
+import { placeLabels } from "../src/ring/peerLabels";
+import { layoutNodes } from "../src/ring/ringLayout";
+import { ringGeometry } from "../src/ring/ringSize";
 import { boxAround, sharedArea } from "../src/ring/tags";
 import type { Damage, DamagedKey, DamageKind } from "../src/run/damage";
 import { actualAppearance } from "../src/run/peers";
@@ -23,7 +25,7 @@ function ringOf(size: number, width: number, height: number, crashes = 3) {
   const peers = Array.from({ length: size }, (_, i) =>
     peer(i + 1, { position: (i * 0.7548776662) % 1, state: i < crashes ? "failed" : "member", known_by: i }),
   );
-  const frame = ringGeometry(width, height, size, 1, false, true);
+  const frame = ringGeometry(width, height, size, { hasTags: true });
   const nodes = layoutNodes(peers, frame, new Set([1, 2, 3, 4]));
   const appearances = peers.map((view) => actualAppearance(view, peers));
   return { frame, nodes, appearances, locate: keyLocator(frame, (angle) => angle) };

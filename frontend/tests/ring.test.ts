@@ -1,17 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { flightAt, createFlights, MAX_FLIGHTS, progress } from "../src/ring/flights";
-import {
-  along,
-  ringGeometry,
-  layoutNodes,
-  markAt,
-  shiftedLike,
-  placeLabels,
-  positionsAfter,
-  positionsOf,
-  spread,
-  TURN,
-} from "../src/ring/ringLayout";
+import { placeLabels } from "../src/ring/peerLabels";
+import { layoutNodes, markAt, shiftedLike, positionsAfter, positionsOf, spread, TURN } from "../src/ring/ringLayout";
+import { along } from "../src/ring/ringPaths";
+import { ringGeometry } from "../src/ring/ringSize";
 import { boxAround, placeTags, sharedArea } from "../src/ring/tags";
 import { textWidth } from "../src/ring/textWidth";
 import { roleOf } from "../src/run/messages";
@@ -90,7 +82,7 @@ describe("positions of peers", () => {
 });
 
 describe("the mark of a key", () => {
-  const frame = ringGeometry(760, 600, 10, 1.6, true);
+  const frame = ringGeometry(760, 600, 10, { scale: 1.6, isPlain: true });
   const half = 0.6 * frame.em;
 
   it("is at its position if there is room", () => {
@@ -106,6 +98,21 @@ describe("the mark of a key", () => {
         expect(Math.hypot(mark.x - node.x, mark.y - node.y)).toBeGreaterThan(node.r + 0.9 * half);
     }
   });
+});
+
+it.each([
+  ["only discs", 10, {}, 2.1],
+  ["value tags", 10, { hasTags: true }, 3.6],
+  ["numbers outside the discs", 100, {}, 3.6],
+])("a ring without labels leaves a margin for %s", (_, peerCount, options, marginEm) => {
+  const { hasLabels, cx, radius, em } = ringGeometry(360, 600, peerCount, options);
+  expect(hasLabels).toBe(false);
+  expect((cx - radius) / em).toBeCloseTo(marginEm);
+});
+
+it("a narrow ring makes space for attributes only if it is plain", () => {
+  const hasLabels = (isPlain: boolean) => ringGeometry(360, 600, 5, { isPlain, attributeCharacters: 9 }).hasLabels;
+  expect([hasLabels(true), hasLabels(false)]).toEqual([true, false]);
 });
 
 describe("discs and labels", () => {
@@ -150,7 +157,7 @@ describe("discs and labels", () => {
   ])("of any length stay inside %i by %i pixels", (width, height, scale) => {
     for (const n of [3, 10, 50, 1000])
       for (const note of ["coordinator", "suspected by 998/999", "a_word_that_is_longer_than_any_margin"]) {
-        const frame = ringGeometry(width, height, n, scale, scale > 1);
+        const frame = ringGeometry(width, height, n, { scale, isPlain: scale > 1 });
         const notes = new Map(Array.from({ length: Math.min(n, 50) }, (_, i) => [n - i, note]));
         for (const { x, y, size, anchor, number, lines } of placeLabels(
           layoutNodes(scattered(n), frame, new Set(notes.keys())),
@@ -172,7 +179,10 @@ describe("discs and labels", () => {
   });
 
   it("are omitted if they would shrink the ring too much", () => {
-    const [wide, high] = [ringGeometry(900, 800, 10, 1.6, true), ringGeometry(600, 800, 10, 1.6, true)];
+    const [wide, high] = [
+      ringGeometry(900, 800, 10, { scale: 1.6, isPlain: true }),
+      ringGeometry(600, 800, 10, { scale: 1.6, isPlain: true }),
+    ];
     expect([wide.hasLabels, high.hasLabels]).toEqual([true, false]);
     expect(high.radius).toBeGreaterThan(0.35 * 600);
   });
@@ -182,6 +192,27 @@ describe("discs and labels", () => {
     const nodes = layoutNodes([peer(1, { position: 0.005 })], frame, NO_PEERS);
     const [label] = placeLabels(nodes, new Map([[1, "suspected by 7/7"]]), frame);
     expect(label!.x - nodes[0]!.x).toBeGreaterThan(nodes[0]!.r);
+  });
+
+  it("get a leader only if they are far from their disc", () => {
+    const frame = ringGeometry(760, 600, 10);
+    const leaders = (peers: ReturnType<typeof scattered>) => {
+      const notes = new Map(peers.map(({ peer }) => [peer, "suspected by 3/7"]));
+      return placeLabels(layoutNodes(peers, frame, NO_PEERS), notes, frame).filter(({ leader }) => leader);
+    };
+    expect(leaders([peer(1, { position: 0.25 })])).toEqual([]);
+    expect(leaders(Array.from({ length: 5 }, (_, i) => peer(i + 1, { position: 0.08 })))).not.toEqual([]);
+  });
+
+  it("are dropped if they still overlap, unless they show attributes", () => {
+    // So many peers at the bottom push one label onto another.
+    const peers = scattered(19).map((view) => ({ ...view, position: 0.5 }));
+    const frame = ringGeometry(760, 600, peers.length);
+    const nodes = layoutNodes(peers, frame, NO_PEERS);
+    const notes = new Map(peers.map(({ peer }) => [peer, "failed"]));
+    const attributes = new Map(peers.map(({ peer }) => [peer, ["failed"]]));
+    expect(placeLabels(nodes, notes, frame)).toHaveLength(18);
+    expect(placeLabels(nodes, new Map(), frame, attributes)).toHaveLength(19);
   });
 
   it("are thinned out in large clusters, except highlighted ones", () => {
@@ -214,7 +245,7 @@ it.each([
   [760, 480],
   [340, 440],
 ])("the values of three neighbours hide no disc and not each other, in %i by %i pixels", (width, height) => {
-  const frame = ringGeometry(width, height, 10, 1, false, true);
+  const frame = ringGeometry(width, height, 10, { hasTags: true });
   const order = layoutNodes(scattered(10), frame, NO_PEERS).sort((a, b) => a.angle - b.angle);
   const discs = order.map((node) => boxAround(node, node.r));
   for (let first = 0; first < 10; first++) {

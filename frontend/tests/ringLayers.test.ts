@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { chooseAttributes, LabelSpace } from "../src/ring/peerLayer";
 import { EMPTY_RING, type RingInput, styleOf } from "../src/ring/ringContent";
-import { ringGeometry } from "../src/ring/ringLayout";
+import { ringGeometry } from "../src/ring/ringSize";
 import { layoutPointers, layoutShapes } from "../src/ring/ringShapes";
 import { chooseCaption } from "../src/ring/ringTexts";
 import type { PeerAppearance } from "../src/run/peers";

@@ -1,7 +1,8 @@
 <script lang="ts">
   /** Draws the dashed arrows between peers that a user's node requests in its `_look_` method. */
   import type { PeerAppearance } from "../run/peers";
-  import { along, bend, type Point, type RingGeometry, type RingNode } from "./ringLayout";
+  import type { Point, RingGeometry, RingNode } from "./ringLayout";
+  import { along, bend } from "./ringPaths";
 
   let {
     frame,

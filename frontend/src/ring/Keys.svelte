@@ -5,7 +5,8 @@
   import { lacksCopy } from "../run/peers";
   import { arrowStep } from "../ui/keyboard";
   import type { KeyView, Snapshot } from "../wire";
-  import { arc, type RingGeometry, type RingNode, positionsAfter, positionsOf, polar, spoke, TURN } from "./ringLayout";
+  import { type RingGeometry, type RingNode, positionsAfter, positionsOf, polar, TURN } from "./ringLayout";
+  import { arc, spoke } from "./ringPaths";
 
   let {
     frame,

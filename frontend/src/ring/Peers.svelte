@@ -5,7 +5,9 @@
   import { address } from "../run/peers";
   import { arrowStep } from "../ui/keyboard";
   import type { PeerView } from "../wire";
-  import { type RingGeometry, type PeerLabel, LINE, peerMarkPosition, type RingNode, polar, spoke } from "./ringLayout";
+  import type { PeerLabel } from "./peerLabels";
+  import { type RingGeometry, LINE, peerMarkPosition, type RingNode, polar } from "./ringLayout";
+  import { spoke } from "./ringPaths";
   import MarkGlyph from "./MarkGlyph.svelte";
   import PeerGlyph from "./PeerGlyph.svelte";
   import type { PeerMark } from "./peerMarks";

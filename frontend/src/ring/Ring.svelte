@@ -45,7 +45,8 @@
     selectedPeerOf,
     styleOf,
   } from "./ringContent";
-  import { type Point, ringGeometry } from "./ringLayout";
+  import type { Point } from "./ringLayout";
+  import { ringGeometry } from "./ringSize";
   import { layoutPointers, layoutShapes } from "./ringShapes";
   import { findHovered, type Hovered, type RingTarget, selectionOf } from "./ringTarget";
   import { chooseCaption, layoutMarkLabels, layoutTexts } from "./ringTexts";
@@ -94,10 +95,10 @@
 
   const labelSpace = new LabelSpace();
   const attributes = $derived(chooseAttributes(input));
-  const labelCharacters = $derived(labelSpace.reserve(content, attributes));
+  const attributeCharacters = $derived(labelSpace.reserve(content, attributes));
   // A ring that may get values reserves their space from the start, or it would shrink at the first operation.
   const hasTags = $derived(input.followed !== null || input.style.hasKeyCircle);
-  const frame = $derived(ringGeometry(width, height, peers.length, scale, isPlain, hasTags, labelCharacters));
+  const frame = $derived(ringGeometry(width, height, peers.length, { scale, isPlain, hasTags, attributeCharacters }));
 
   // --- shapes ---
 

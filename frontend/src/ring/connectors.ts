@@ -2,7 +2,8 @@
 import { plural } from "../run/phrasing";
 import { repliesOf, type Reply } from "../run/replies";
 import { type Hop, MAX_PATH, type OperationView } from "../wire";
-import { along, type RingGeometry, type RingNode, toPolar, type Point, polar, TURN } from "./ringLayout";
+import { type RingGeometry, type RingNode, toPolar, type Point, polar, TURN } from "./ringLayout";
+import { along } from "./ringPaths";
 
 export interface Connector {
   readonly path: string;

@@ -6,7 +6,8 @@
  */
 import type { FaultImpact, FaultView } from "../wire";
 import type { LinkGroup } from "../wire";
-import { along, bend, curve, type RingGeometry, type RingNode, type Point, polar } from "./ringLayout";
+import { type RingGeometry, type RingNode, type Point, polar } from "./ringLayout";
+import { along, bend, curve } from "./ringPaths";
 import type { Box } from "./tags";
 
 /** A fault that affects more links than this is drawn as a badge instead of as chords. */

@@ -2,7 +2,8 @@
 import { HELD, IN_FLIGHT, type MessageRole, roleOf } from "../run/messages";
 import { HUES } from "../ui/hues";
 import type { MessageView, NodeInfo } from "../wire";
-import { along, bend, type RingGeometry, type RingNode, type Point } from "./ringLayout";
+import type { RingGeometry, RingNode, Point } from "./ringLayout";
+import { along, bend } from "./ringPaths";
 
 /** The animation of one message. It follows a curve from `from` to `to`, whose control point is `by`. */
 export interface Flight {

@@ -4,7 +4,8 @@ import { lacksCopy, type Status } from "../run/peers";
 import type { KeyView } from "../wire";
 import type { DamageGroup } from "./keyMarks";
 import type { RingContent, RingDifferences } from "./ringContent";
-import { type RingGeometry, spoke, TURN } from "./ringLayout";
+import { type RingGeometry, TURN } from "./ringLayout";
+import { spoke } from "./ringPaths";
 
 export interface KeyCircle {
   readonly hasKeys: boolean;

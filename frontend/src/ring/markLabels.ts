@@ -6,7 +6,8 @@ import type { FaultDrawing } from "./faultShapes";
 import type { Anchor, MarkLabel } from "./labelPlacement";
 import { faultName } from "./legend/entries";
 import { isStopped, type PeerMark, stopOf, voteMark } from "./peerMarks";
-import { type PeerLabel, peerMarkPosition, type Point, type RingGeometry, type RingNode, toPolar } from "./ringLayout";
+import type { PeerLabel } from "./peerLabels";
+import { peerMarkPosition, type Point, type RingGeometry, type RingNode, toPolar } from "./ringLayout";
 
 type Words = Pick<MarkLabel, "text" | "tone">;
 

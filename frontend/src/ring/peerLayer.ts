@@ -18,15 +18,8 @@ import {
   voteMark,
 } from "./peerMarks";
 import { hasLooks, isRemote, type RingContent, type RingInput, selectedPeerOf } from "./ringContent";
-import {
-  LARGE,
-  layoutNodes,
-  MAX_HIGHLIGHTED,
-  type PeerLabel,
-  placeLabels,
-  type RingGeometry,
-  type RingNode,
-} from "./ringLayout";
+import { type PeerLabel, placeLabels } from "./peerLabels";
+import { LARGE, layoutNodes, MAX_HIGHLIGHTED, type RingGeometry, type RingNode } from "./ringLayout";
 
 /** The attribute lines to write next to a peer, by peer number. */
 export type Attributes = ReadonlyMap<number, readonly string[]>;

@@ -4,7 +4,8 @@ import type { KeyPlace } from "./copyTags";
 import { type FaultDrawing, layoutFaults } from "./faultShapes";
 import { type Attributes, layoutPeers, type PeerLayer } from "./peerLayer";
 import type { RingInput } from "./ringContent";
-import { arc, markAt, type RingGeometry, type RingNode, shiftedLike, TURN } from "./ringLayout";
+import { markAt, type RingGeometry, type RingNode, shiftedLike, TURN } from "./ringLayout";
+import { arc } from "./ringPaths";
 
 /** The distance that the arrows of messages keep from the center, as a fraction of the ring's radius. */
 const HOP_CLEARANCE = 0.6;

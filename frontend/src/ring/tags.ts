@@ -1,5 +1,6 @@
 /** Places tags, which are small labels next to discs, such as the value of a copy. Each goes where it hides least. */
-import { LINE, type PeerLabel, type Point, polar, type RingGeometry, TURN } from "./ringLayout";
+import type { PeerLabel } from "./peerLabels";
+import { LINE, type Point, polar, type RingGeometry, TURN } from "./ringLayout";
 import { textWidth } from "./textWidth";
 
 /** A rectangle. `x` and `y` are its center. */
