@@ -281,7 +281,7 @@ def test_prebuilt_code_never_gets_an_argument_of_another_type(other, monkeypatch
     """It does not check its arguments, and would write to memory that is not theirs."""
     prebuilt = {"i8[::1]": lambda _: "prebuilt"}
     monkeypatch.setattr(extension, "find", lambda _, signature: prebuilt.get(signature))
-    monkeypatch.setattr("ringscope.kernel.has_numba", lambda: False)
+    monkeypatch.setattr("ringscope.kernel.load_numba", lambda: False)
     way = Kernel(lambda _: "plain")
     arguments = np.zeros(4, np.int64), other, np.zeros(9, np.int64)
     assert [way(argument) for argument in arguments] == ["prebuilt", "plain", "prebuilt"]

@@ -223,6 +223,6 @@ def test_a_kernel_that_numba_cannot_compile_does_not_hold_back_the_others(tmp_pa
 def test_outdated_prebuilt_code_and_an_unusable_numba_give_one_notice(monkeypatch, capsys):
     monkeypatch.setattr(_notices, "_said", set())
     monkeypatch.setattr("ringscope.kernel.extension.installed", SimpleNamespace)
-    monkeypatch.setattr("ringscope.kernel.has_numba", lambda: False)
+    monkeypatch.setattr("ringscope.kernel.load_numba", lambda: False)
     assert [Kernel(lambda number: number)(number) for number in (1, 2)] == [1, 2]
     assert capsys.readouterr().err.splitlines() == [UNCOMPILED_NOTICE]

@@ -36,10 +36,10 @@ UNCOMPILED_NOTICE = (
 
 
 @cache
-def has_numba() -> bool:
-    """Return whether numba is installed, switched on, and has the documented names that we use."""
+def load_numba() -> bool:
+    """Prepare numba to compile kernels, and return whether it is installed, usable and on."""
     try:
-        import_module("ringscope.kernel.jit")
+        import_module("ringscope.kernel.jit").compiler.register_wrapper(Kernel)
         # If numba is switched off, its decorator returns the function unchanged.
         return not isinstance(import_module("numba").njit(lambda: 0), FunctionType)
     except Exception:  # A numba that does not suit this Python or numpy can raise anything.
@@ -55,7 +55,7 @@ COMPILED = os.environ.get("NUMBA_DISABLE_JIT", "0") == "0" and (
 
 def uncompiled_notice() -> str | None:
     """Return a warning for the user if the inner loops run as slow plain Python, or else None."""
-    if COMPILED and (extension.installed() is not None or has_numba()):
+    if COMPILED and (extension.installed() is not None or load_numba()):
         return None
     return UNCOMPILED_NOTICE
 
@@ -120,7 +120,7 @@ class Kernel:
         prebuilt = extension.find(self.digest, extension.signature_of(arguments))
         if prebuilt is not None:
             return prebuilt
-        if has_numba():
+        if load_numba():
             from ringscope.kernel.jit import try_compile
 
             if try_compile(self, arguments):
@@ -143,7 +143,7 @@ class Kernel:
     @cached_property
     def jitted(self) -> Any:
         """The function wrapped by numba's JIT compiler, or the plain function without numba."""
-        if not has_numba():
+        if not load_numba():
             return self.py_func
         from ringscope.kernel.jit import cached
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from ringscope.kernel import UNCOMPILED_NOTICE, Kernel, extension, has_numba
+from ringscope.kernel import UNCOMPILED_NOTICE, Kernel, extension, load_numba
 from ringscope.kernel._notices import describe_error
 from ringscope.kernel.digest import hashed
 from ringscope.system.files import cache_folders, holding_lock, is_writable
@@ -45,7 +45,7 @@ def fill_cache(calls: Sequence[KernelCall]) -> None:
 
     A call that numba cannot compile counts as done, because it will run as plain Python.
     """
-    if not calls or not has_numba():
+    if not calls or not load_numba():
         return
     from ringscope.kernel import jit, progress
 
@@ -82,7 +82,7 @@ def compile_missing(calls: Sequence[KernelCall], warn: Callable[[str], object]) 
         try:
             build_extension(calls)
         except CannotBuildError as reason:
-            if has_numba():
+            if load_numba():
                 warn(f"Commands will take about a second longer to start: {reason}.")
                 fill_cache(missing)
             else:
@@ -131,7 +131,7 @@ def _compile(calls: Sequence[KernelCall], file: Path) -> None:
     # Check this first. Otherwise the build would fail only after numba has done all its work.
     if not Path(sysconfig.get_path("include"), "Python.h").is_file():
         raise CannotBuildError("Python's C headers are not installed")
-    if not has_numba():  # This also imports `compiler`, without which no kernel can be compiled.
+    if not load_numba():
         raise CannotBuildError("numba is missing, switched off or too new")
     exports = [(call.symbol, call.signature, call.kernel.py_func) for call in calls]
     try:

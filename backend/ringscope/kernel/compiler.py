@@ -10,7 +10,7 @@ from typing import Any
 import numba
 from numba.extending import overload, typeof_impl
 
-from ringscope.kernel import Kernel, _tricks
+from ringscope.kernel import _tricks
 from ringscope.kernel.arrays import borrowed
 
 
@@ -40,10 +40,9 @@ def parse_signature(signature: str) -> tuple[Any, ...]:
     return tuple(eval(f"({signature},)", dict(vars(numba.types))))
 
 
-@typeof_impl.register(Kernel)
-def _type_of_kernel(kernel: Kernel, _context: Any) -> Any:
-    """Return the type that numba uses for `kernel` when it compiles a function that calls it."""
-    return inner_type(kernel.py_func)
+def register_wrapper(wrapper_class: type) -> None:
+    """Let compiled code call the instances of a class, each of which wraps its `py_func`."""
+    typeof_impl.register(wrapper_class)(lambda wrapper, _context: inner_type(wrapper.py_func))
 
 
 @overload(borrowed, strict=False)

@@ -14,7 +14,7 @@ from typing import Any
 
 import numba
 
-from ringscope.kernel import Kernel, _notices, _tricks, compiler, progress
+from ringscope.kernel import _notices, _tricks, compiler, progress
 from ringscope.kernel.digest import KernelDigest, hashed, name_of
 from ringscope.system.files import cache_folders, is_writable
 
@@ -33,12 +33,13 @@ def cached(function: Callable[..., Any], digest: KernelDigest) -> Any:
         return compiler.outer(function)
 
 
-def try_compile(kernel: Kernel, arguments: Iterable[object] | str) -> bool:
+def try_compile(kernel: Any, arguments: Iterable[object] | str) -> bool:
     """Compile `kernel.jitted`, or load it from the cache, and return whether that has succeeded.
 
     The kernel is not run. The first failure in a process is reported to the user.
 
     Args:
+        kernel: A `Kernel`.
         arguments: The arguments of a call, or their types in numba's notation, such as "i8, b1".
     """
     try:
