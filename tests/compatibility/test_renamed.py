@@ -12,6 +12,7 @@ from ringscope.course.editions import EDITION_OF_LOGS
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.reports.grade_book import StudentRow
 from ringscope.history.properties.single_copy import Call
+from ringscope.scenario import parse_scenario
 
 
 def test_host_members_can_be_set_and_called():
@@ -61,6 +62,16 @@ def test_log_set_is_created_from_logs_and_wanted(found):
     assert grader.LogSet("ann", "mp2", {}, wanted).wanted == wanted
     assert replace(found, logs=logs).wanted == found.wanted
     assert grader.grade_log_set(replace(found, wanted=("delete",))).section.total == 7
+
+
+def test_log_set_without_logs_tells_wanted_scenarios_from_notes():
+    current = grader.LogSet("ann", "mp2", {}, ("late",))
+    assert (current.wanted, current.notes) == ((), ("late",))
+    scenario = parse_scenario("MAX_NNB: 10", "own")
+    old = grader.LogSet("ann", "mp1", {}, ("own",), (), scenario)
+    assert (old.wanted, old.notes, old.scenario) == (("own",), (), scenario)
+    current = grader.LogSet("ann", "mp1", {}, (), scenario)
+    assert (current.notes, current.scenario) == ((), scenario)
 
 
 def test_identify_logs_orders_the_logs_of_a_student(tmp_path):
