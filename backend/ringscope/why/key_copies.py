@@ -26,7 +26,6 @@ from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes import has_handlers
 from ringscope.why.nodes.handler_calls import HandlerTracker
 from ringscope.why.nodes.handler_steps import call_steps
-from ringscope.why.nodes.story import story_ticks
 
 #: The most steps about changes of copies, about missing messages, and about handler calls.
 _CHANGES = 5
@@ -136,6 +135,8 @@ class KeyCopies:
         The steps show whether the loss of a copy was noticed, and what happened to the messages
         about the key. There are steps only if some peers have the copy and others are missing it.
         """
+        from ringscope.why.nodes.story import story_ticks
+
         if not (self.now.lacking and self.now.peers):
             return
         yield from self._removal_steps()

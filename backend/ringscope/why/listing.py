@@ -28,7 +28,6 @@ from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, changed_members
 from ringscope.why.nodes.handler_steps import call_steps, trigger_of, unhandled
 from ringscope.why.nodes.node_detection import last_update_step
-from ringscope.why.nodes.story import place_of, story_ticks
 
 #: The most list changes that get a step in the explanation.
 _MAX_CHANGES = 4
@@ -192,6 +191,8 @@ class Listing:
         first = max(0, len(self._changes) - _MAX_CHANGES)
         steps += [self._change_step(index) for index in range(first, len(self._changes))]
         if self._handlers and self.state.is_listed and self.state.undid is None:
+            from ringscope.why.nodes.story import story_ticks
+
             ticks = story_ticks(self._rerun, self._last)
             steps.append(last_update_step(self._handlers, self._observer, self._member, ticks))
         attempt = self._join_attempt
@@ -221,6 +222,8 @@ class Listing:
         """The recorded handler calls, or None if a built-in protocol keeps the member lists."""
         if self._rerun.scenario.membership != "NODE":
             return None
+        from ringscope.why.nodes.story import story_ticks
+
         ticks = {*story_ticks(self._rerun, self._last), *self._joining_ticks}
         for change in self._changes[-_MAX_CHANGES:]:
             ticks.update((change.tick, change.tick - 1))
@@ -274,6 +277,8 @@ class Listing:
         call = self._find_call(change)
         if call is None:
             return new_step(fact)
+        from ringscope.why.nodes.story import place_of
+
         place = call.places.get(self._member) or place_of(call, "members")
         fact = replace(fact, trigger=trigger_of(call).clause, place=place)
         return new_step(fact, "cause", [call.cause.traced] if call.cause else [])

@@ -46,7 +46,6 @@ from ringscope.why.minimal_causes import (
     all_have_impact,
     takes_all,
 )
-from ringscope.why.nodes.claim_story import claim_steps, error_steps
 from ringscope.why.nodes.counterexample import Counterexample, find_counterexample
 from ringscope.why.operation import outcome_of
 from ringscope.why.traced_operation import TracedRun
@@ -217,10 +216,14 @@ class ExplainedViolation:
         if self._transaction:
             return self._operation()
         if found := self.counterexample:
+            from ringscope.why.nodes.claim_story import claim_steps
+
             is_stuck = self._name == "eventually" and verdict.kind != "relapse"
             steps = claim_steps(rerun, found, self.causes.roots, self._incidents, is_stuck)
             return _Subject(steps, ends=found.held())
         if verdict.kind == "exception":
+            from ringscope.why.nodes.claim_story import error_steps
+
             roots = self.causes.roots
             return _Subject(error_steps(rerun, verdict.peers[0], tick, roots, self._incidents))
         if verdict.kind == "removed-alive":
