@@ -6,18 +6,21 @@ Run this in a clone, after `make test`, which installs the Socket.IO client. Eac
 commits, with an empty cache of kernels, and times:
 
 - `first`: from `git clone`, through `make run`, until the page and a frame have arrived.
-- `later`: the same for a second `make run`, when everything is built.
+- `result`: from `git clone`, until the course's READ test has run to its end and is graded.
+- `later`: like `first`, for a second `make run`, when everything is built.
 - `worker`: the first run that needs a worker process, until its request is answered.
 
 The caches of pip, uv and npm are left as they are. PYTHON and PATH choose the tools, as for make.
 """
 
+import json
 import os
 import re
 import signal
 import subprocess
 import sys
 import time
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -66,8 +69,13 @@ class _Checkout:
         began = time.perf_counter()
         run(["git", "clone", "--no-checkout", ".", self._clone])
         run(["git", "checkout", commit], cwd=self._clone)
-        with _make_run(self._clone, self._environment):
-            self.seconds = {"first": [time.perf_counter() - began], "later": [], "worker": []}
+        self.seconds: dict[str, list[float]] = defaultdict(list)
+        with _make_run(self._clone, self._environment) as address:
+            self.seconds["first"].append(time.perf_counter() - began)
+            finished = start_run(address, 10, 700, tick=700)
+            if not json.loads(ask(f"{address}/api/runs/{finished}/grade"))["final"]:
+                raise CannotMeasureError("the finished run has no final grade")
+            self.seconds["result"].append(time.perf_counter() - began)
         run(["make", "setup"], cwd=self._clone)
 
     def start_again(self) -> None:
