@@ -4,12 +4,14 @@ import pytest
 
 from ringscope.events import (
     AnyEvent,
+    CopyDropped,
     CopyStored,
     OperationEnded,
     OperationStarted,
     ReplicaAnswered,
 )
 from ringscope.protocol.ring import Ring
+from ringscope.protocol.store.buggy_stores import node_class
 from ringscope.protocol.store.coordinator import RESEND_TICKS, StoreConfig
 from ringscope.protocol.store.messages import (
     Copy,
@@ -25,9 +27,10 @@ from ringscope.protocol.store.messages import (
     WriteRequest,
     make_repair_version,
 )
-from ringscope.protocol.store.node import KeyValueNode, LateStart
+from ringscope.protocol.store.node import LateStart
 from ringscope.protocol.store.roster import Roster
 from ringscope.protocol.store.stabilisation import NEVER
+from ringscope.scenario.rules import RULES
 
 RING = Ring(range(1, 6), 3)
 KEY = "key"
@@ -41,14 +44,15 @@ WRITE = WriteRequest(1, KEY, COPY, "create", dict.fromkeys(REPLICAS[:2], 0))
 class Bench:
     """One node, what it sends and what it reports."""
 
-    def __init__(self, peer: int = 9, is_late: bool = False) -> None:
+    def __init__(self, peer: int = 9, is_late: bool = False, store: str = "SOUND") -> None:
         self.peer = peer
         self.sent: list[tuple[int, StoreMessage]] = []
         self.events: list[AnyEvent] = []
         late = LateStart(50) if is_late else None
         roster = Roster(5, StoreConfig())
         roster.is_founded = True
-        self.node = KeyValueNode(peer, StoreConfig(), roster, self.post, self.events.append, late)
+        make_node = node_class(store, max(RULES))
+        self.node = make_node(peer, StoreConfig(), roster, self.post, self.events.append, late)
         if not is_late:
             self.node.hand_over.found(RING, RING)
 
@@ -305,3 +309,103 @@ def test_a_serving_node_sends_its_term_to_an_uninformed_member() -> None:
 
 def test_a_contested_copy_is_still_contested_after_a_hand_over() -> None:
     assert restarted(with_contested_copy(REPLICAS[1])).node.replica.is_contested(KEY)
+
+
+# --- buggy stores: each has the bug that the lesson Detective describes --------------------------
+
+READ = QueryRequest("read", 1, KEY, None, (50, 1, 9), REPLICAS)
+OLDER = Copy((40, 2, 8), "older")
+
+
+def outcomes(bench: Bench) -> list[tuple[str, str | None]]:
+    return [(end.outcome, end.value) for end in bench.events if isinstance(end, OperationEnded)]
+
+
+@pytest.mark.parametrize(("store", "first"), [("SOUND", QueryRequest), ("CASE-1", WriteRequest)])
+def test_case_1_writes_without_a_query_but_still_queries_for_a_read(store, first) -> None:
+    bench = Bench(store=store)
+    bench.begin(CREATE, 50)
+    assert [type(message) for _, message in bench.sent] == [first] * 3
+    bench = Bench(store=store)
+    bench.begin(READ, 50)
+    assert [type(message) for _, message in bench.sent] == [QueryRequest] * 3
+
+
+@pytest.mark.parametrize(("store", "outcome"), [("SOUND", "timeout"), ("CASE-2", "failure")])
+def test_case_2_reports_a_timeout_as_a_failure(store, outcome) -> None:
+    bench = Bench(store=store)
+    bench.begin(CREATE, 50)
+    bench.turn(60)
+    assert outcomes(bench) == [(outcome, "value")]
+
+
+@pytest.mark.parametrize(("store", "ends"), [("SOUND", []), ("CASE-3", [("success", "older")])])
+def test_case_3_ends_a_read_after_one_reply(store, ends) -> None:
+    bench = Bench(store=store)
+    bench.begin(READ, 50)
+    bench.turn(52, (REPLICAS[0], Reply(1, READ.version, OLDER, KNOWN)))
+    assert outcomes(bench) == ends
+
+
+@pytest.mark.parametrize(("store", "value", "age", "is_kept"), [
+    ("CASE-4", None, 20, True),
+    ("CASE-4", None, 21, False),
+    ("CASE-4", "value", 21, True),
+    ("SOUND", None, 21, True),
+])  # fmt: skip
+def test_case_4_drops_only_tombstones_older_than_20_ticks(store, value, age, is_kept) -> None:
+    bench = Bench(REPLICAS[0], store=store)
+    bench.node.restore_from_disk(50, {KEY: Copy((50, 1, 9), value)})
+    bench.turn(50 + age)
+    assert (KEY in bench.node.copies) == is_kept
+    assert bench.events == ([] if is_kept else [CopyDropped(50 + age, bench.peer, KEY)])
+
+
+@pytest.mark.parametrize(("store", "copies"), [("SOUND", {KEY: COPY}), ("CASE-5", {})])
+def test_case_5_hands_no_copy_to_a_new_replica(store, copies) -> None:
+    second = Bench(REPLICAS[1], store=store)
+    third = Bench(REPLICAS[2], store=store)
+    third.turn(50, (9, WRITE))
+    assert restarted(second, third).node.copies == copies
+
+
+@pytest.mark.parametrize(("store", "ends"), [("SOUND", []), ("CASE-6", [("success", "value")])])
+def test_case_6_confirms_a_write_as_soon_as_it_is_sent(store, ends) -> None:
+    bench = Bench(store=store)
+    bench.begin(CREATE, 50)
+    promise = Reply(1, CREATE.version, None, KNOWN, is_promise=True)
+    bench.turn(52, (REPLICAS[0], promise), (REPLICAS[1], promise))
+    assert bench.sent == [(replica, WRITE) for replica in REPLICAS]
+    assert outcomes(bench) == ends
+
+
+@pytest.mark.parametrize(("store", "kept"), [("SOUND", COPY), ("CASE-7", OLDER)])
+def test_case_7_keeps_the_copy_that_arrives_last(store, kept) -> None:
+    replica = Bench(REPLICAS[0], store=store).node.replica
+    replica.store(KEY, COPY)
+    replica.store(KEY, OLDER)
+    assert replica.copies == {KEY: kept}
+
+
+@pytest.mark.parametrize(("store", "tick"), [("SOUND", 40), ("CASE-8", 70)])
+def test_case_8_gives_a_copy_from_the_disk_the_tick_of_the_restart(store, tick) -> None:
+    node = Bench(REPLICAS[0], store=store).node
+    node.restore_from_disk(70, {KEY: OLDER})
+    assert (node.copies[KEY].value, node.copies[KEY].version[0]) == ("older", tick)
+
+
+@pytest.mark.parametrize(("store", "answers"), [("SOUND", False), ("CASE-9", True)])
+def test_case_9_answers_before_the_hand_over(store, answers) -> None:
+    bench = Bench(REPLICAS[0], is_late=True, store=store)
+    bench.turn(51, (9, READ))
+    assert (9 in dict(bench.sent)) == answers
+    assert bench.node.can_answer(KEY, REPLICAS) == answers
+
+
+@pytest.mark.parametrize(("store", "ends"), [("SOUND", []), ("CASE-10", [("success", "value")])])
+def test_case_10_returns_a_value_that_only_one_replica_has(store, ends) -> None:
+    bench = Bench(store=store)
+    bench.begin(READ, 50)
+    newer = Reply(1, READ.version, Copy((45, 3, 7), "value"), KNOWN)
+    bench.turn(52, (REPLICAS[0], newer), (REPLICAS[1], Reply(1, READ.version, OLDER, KNOWN)))
+    assert outcomes(bench) == ends

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from tests.waiting import PATIENCE
 
+import ringscope
 from ringscope.grader.programs.sandbox import Sandboxes, SandboxLimits
 from ringscope.scenario import COURSE_SCENARIOS
 from ringscope.system import IS_WINDOWS
@@ -57,6 +58,19 @@ def submission(tmp_path: Path, needs_make: None) -> MakeSubmission:
         return folder
 
     return make
+
+
+@pytest.fixture
+def small_ringscope(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make the grader copy a package of a few files, because the real one has hundreds."""
+    package = tmp_path / "installed" / "ringscope"
+    for name in (
+        "__init__.py", "kernel/_built_gossip.so", "__pycache__/events.pyc", "kernels/cached.nbi",
+        "server/static/index.html", "manual/index.html", "testcases/nodes/solution.py",
+    ):  # fmt: skip
+        (package / name).parent.mkdir(parents=True, exist_ok=True)
+        (package / name).touch()
+    monkeypatch.setattr(ringscope, "__file__", str(package / "__init__.py"))
 
 
 #: For a test of what only bubblewrap can prevent.
