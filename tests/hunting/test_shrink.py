@@ -12,8 +12,16 @@ from ringscope.hunting.shrink import ENOUGH_RUNS, MOST_RUNS, ShrinkState, _cut_l
 SEEN = Violation("consistency", 30, "A stub reports this.")
 
 
-def load(*lines):
-    return rs.load("\n".join(["MAX_NNB: 3", "TICKS: 40", *lines, ""]))
+class Patient(rs.Node):
+    PATIENCE = 4
+    FANOUT = 2  # This is also the name of a built-in setting, whose default is 3.
+
+    def tick(self):
+        self.deadline = self.PATIENCE * self.FANOUT
+
+
+def load(*lines, **options):
+    return rs.load("\n".join(["MAX_NNB: 3", "TICKS: 40", *lines, ""]), **options)
 
 
 def always_fails(scenario, seed):
@@ -75,3 +83,37 @@ def test_try_change_still_accepts_settings_under_the_keyword_rules():
     state = ShrinkState(load(), 1, SEEN, always_fails)
     assert state.try_change(rules={"ticks": 35})
     assert state.scenario.ticks == 35
+
+
+@pytest.mark.parametrize(("name", "value"), [("PATIENCE", 9), ("FANOUT", 3), ("FANOUT", 5)])
+def test_shrinking_keeps_the_constants_that_the_scenario_sets_for_a_node(name, value):
+    scenario = load(f"{name}: {value}", "AT 20 FAIL 1", node=Patient)
+    shrunk = shrink(scenario, 1, SEEN, always_fails).scenario
+    assert shrunk.timeline == ()
+    assert shrunk.changed_constants == {name: value}
+
+
+def test_variant_has_no_comments_no_seed_and_no_settings_with_default_values():
+    scenario = load("# A remark.", "SEED: 7", "FANOUT: 3", "T_FAIL: 7", "REPLICAS: 3")
+    state = ShrinkState(scenario, 7, SEEN, always_fails)
+    assert state.try_change()
+    assert set(state.scenario.text.splitlines()) - {""} == {"MAX_NNB: 3", "TICKS: 40", "T_FAIL: 7"}
+    assert state.seed == 7
+
+
+@pytest.mark.parametrize(("found", "is_kept"), [
+    (Violation("consistency", 12, "It has another tick and other words."), True),
+    (Violation("durability", 30, SEEN.text), False),
+    (None, False),
+])  # fmt: skip
+def test_variant_is_kept_only_if_it_has_the_same_kind_of_violation(found, is_kept):
+    state = ShrinkState(load(), 1, SEEN, lambda *_: found)
+    assert state.try_change(settings={"ticks": 35}) == is_kept
+    assert (state.scenario.ticks, state.broken) == ((35, found) if is_kept else (40, SEEN))
+
+
+@pytest.mark.parametrize(("peers", "fewest"), [(5, 3), (2, 2)])
+def test_group_that_never_answers_is_not_shrunk_below_three_peers(peers, fewest):
+    silence = Violation("progress", 30, "A stub reports this.", kind="never-answered")
+    scenario = rs.load(f"MAX_NNB: {peers}\nTICKS: 40\n")
+    assert shrink(scenario, 1, silence, lambda *_: silence).scenario.peers == fewest

@@ -1,25 +1,30 @@
 """The verdict and points of C++ after its official runs; see "Confirmation" in the manual."""
 
+from types import SimpleNamespace
+
 import pytest
 from msgspec.structs import replace
 from tests.grader.programs.submission_examples import check_of, run_of
 
 from ringscope.course.report import Cause, Report, Section
 from ringscope.grader.causes import defects
-from ringscope.grader.confirming.confirm import with_official_points
+from ringscope.grader.confirming import confirm
+from ringscope.grader.confirming.confirm import Confirmer, with_official_points
 from ringscope.grader.confirming.official_runs import OfficialRuns, has_passed, pad_seeds
 from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.confirming.verdict import Evidence, decide_verdict
 from ringscope.grader.standing import ScenarioPoints, Standing, with_obstacle
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.review import Review
-from ringscope.scenario import parse_scenario
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.scenario.run_id import run_id
 
 ERROR = Diagnostic("MP2Node.cpp", 7, "error", "no such member")
 SUSPICION = Diagnostic("Log.h", 0, "hand-in", "changed")
 DEFECT = Cause("Lost reply", "No reply came.")
 READ = parse_scenario("MAX_NNB: 10\nCRUD_TEST: READ\n", "read")
+SOLUTION = "mine@1234"
 
 
 def official_of(**points):
@@ -33,6 +38,19 @@ def official_of(**points):
 def standing_of(**fields):
     scenarios = [ScenarioPoints("create", 3, 3, ""), ScenarioPoints("read", 4, 10, "")]
     return Standing("mine", 1, scenarios, **fields)
+
+
+def confirmer_of(review):
+    """Return a `Confirmer` for a stub of a solution, so that nothing has to be compiled."""
+    sources = NodeSources("MP2Node.cpp", {"MP2Node.cpp": ""})
+    scenario = SimpleNamespace(
+        name="read",
+        crud_test="READ",
+        single_failure=None,
+        code=SimpleNamespace(reference=SOLUTION, review=review, sources=sources),
+        capabilities=SimpleNamespace(name="mine"),
+    )
+    return Confirmer(standing_of(), [scenario], [1], explains=False, jobs=1)
 
 
 def report_of(seed, points, properties=()):
@@ -174,3 +192,41 @@ def test_heading_says_how_far_the_points_can_be_trusted(cause, state, words):
     heading = standing_of(next=cause, confirmation=Confirmation(state)).heading
     assert words in heading
     assert ("provisional" in heading) == ("provisional" in words)
+
+
+@pytest.mark.parametrize(("review", "expected"), [
+    (Review(), []),
+    (Review(warnings=[SUSPICION]), []),
+    (Review(errors=[ERROR], hand_in=[ERROR]), [("build", False, SOLUTION)]),
+    (Review(hand_in=[ERROR]), [("hand-in", False, SOLUTION)]),
+    (Review(changes=[SUSPICION]), [("hand-in", None, SOLUTION)]),
+])  # fmt: skip
+def test_obstacle_check_replaces_only_the_earlier_check_of_the_same_solution(review, expected):
+    stale = replace(check_of(0, name="mine.hand-in"), owner=SOLUTION)
+    of_run = replace(check_of(0, name="read.progress"), owner=run_id(READ, 1))
+    of_other_solution = replace(check_of(0, name="other.hand-in"), owner="other@5678")
+    live = report_of(1, 7, [of_run, stale, of_other_solution])
+    report = confirmer_of(review).with_obstacle_check(live)
+    assert report.properties[-2:] == [of_run, of_other_solution]
+    assert [(check.kind, check.passed, check.owner) for check in report.properties[:-2]] == expected
+    assert report.mp2 == live.mp2
+
+
+@pytest.mark.parametrize(("review", "error", "results", "live_runs_decide"), [
+    (Review(), OSError("disk full"), [], True),
+    (Review(), ScenarioError("a file is half written"), [None], False),
+    (Review(errors=[ERROR]), ScenarioError("a file is half written"), [False], False),
+])  # fmt: skip
+def test_save_during_the_grading_prevents_a_pass_but_a_failure_of_the_machine_does_not(
+    monkeypatch, review, error, results, live_runs_decide
+):
+    def read_files(*_):
+        raise error
+
+    monkeypatch.setattr(confirm, "_read_files", read_files)
+    confirmer = confirmer_of(review)
+    [confirmed] = confirmer.run(None)
+    assert confirmed.official is None
+    assert confirmed.standing.confirmation.live_runs_decide == live_runs_decide
+    report = confirmer.with_obstacle_check(report_of(1, 10))
+    assert [check.passed for check in report.properties] == results
