@@ -1,5 +1,5 @@
 /** The input and the result of headline.ts, which findings.ts needs too. */
-import type { Cure, KeyView, Mark, NodeInfo, OperationView, PropertyChange, Snapshot } from "../wire";
+import type { Cure, KeyView, Mark, NodeInfo, OperationView, PropertyChange, Snapshot, ToleranceReport } from "../wire";
 
 /** The data from which the headlines of one snapshot are computed. */
 export interface HeadlineInput {
