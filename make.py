@@ -320,7 +320,7 @@ def write_link_wheel(environment: Path) -> Path:
     """Write a wheel for `environment` that links to this checkout and has the `ringscope` command.
 
     `pip install --editable .` gives the same result, but first installs a build system into a
-    temporary environment. That was a quarter of the wait for the first page.
+    temporary environment. That would be a quarter of the wait for the first page.
     """
     import tomllib  # This needs the Python of `check_python`.
 

@@ -18,7 +18,7 @@ from ringscope.server.storage.open_database import open_database
 from ringscope.site.browser import mmh3 as stand_in
 from ringscope.site.browser.journal import restore_database
 from ringscope.site.browser.workers import InlineWorkerPool
-from ringscope.site.javascript import TranslationError, translate
+from ringscope.site.javascript import TranslationError, all_kernels, translate
 
 
 @pytest.mark.slow
@@ -42,6 +42,13 @@ load_engine()
 @pytest.mark.slow
 def test_the_engine_can_be_imported_without_the_kernel_package() -> None:
     subprocess.run([sys.executable, "-c", LOAD_ENGINE], check=True)
+
+
+@pytest.mark.slow
+def test_every_kernel_can_be_translated_to_javascript() -> None:
+    script = translate(all_kernels())
+    for protocol in "gossip", "all_to_all":
+        assert f"run_ticks-ringscope.protocol.membership.{protocol}" in script
 
 
 def halve(row):
