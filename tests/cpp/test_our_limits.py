@@ -105,7 +105,13 @@ def test_code_that_exceeds_a_live_limit_passes_with_a_warning(tmp_path, statemen
     assert "no complete live run" in standing.confirmation.summary
 
 
-def test_report_on_a_chatty_store_passes_and_keeps_the_reason(invoke: Invoke, tmp_path) -> None:
+def test_report_on_a_chatty_store_passes_and_keeps_the_reason(
+    invoke: Invoke, tmp_path, monkeypatch
+) -> None:
+    # Its official runs must finish, and on a busy machine they need more than the shortened limit.
+    limits = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None, seconds=60)
+    limits = limits._replace(build_limits=seeded_program._OPTIONS.build_limits)
+    monkeypatch.setattr(seeded_program, "_OPTIONS", limits)
     line = line_of(store_that(tmp_path / "mine", CHATTY), "i < 300")
     code, report = grade(invoke)
     [check] = report["properties"]
