@@ -1,4 +1,5 @@
 /** Draws messages on a canvas as dots that fly along curves from sender to receiver. */
+import { filterMessages } from "../run/messageRows";
 import { HELD, IN_FLIGHT, type MessageRole, roleOf } from "../run/messages";
 import { HUES } from "../ui/hues";
 import type { MessageView, NodeInfo } from "../wire";
@@ -70,22 +71,13 @@ export function withoutBackground(
   peers: ReadonlySet<number>,
   node: NodeInfo | null,
 ): MessageView {
-  const { kinds, sources, targets, fates, membership } = messages;
-  const kept = kinds.flatMap((kind, i) => {
-    const role = roleOf(kind, node, i < membership);
-    const isBackground = i < membership || role === "gossip" || role === "repair";
-    const isAmongPeers = !peers.size || (peers.has(sources[i]!) && peers.has(targets[i]!));
-    return isAmongPeers && !isBackground ? [i] : [];
+  const kept = filterMessages(messages, ({ kind, source, target, isMembership }) => {
+    const role = roleOf(kind, node, isMembership);
+    const isBackground = isMembership || role === "gossip" || role === "repair";
+    const isAmongPeers = !peers.size || (peers.has(source) && peers.has(target));
+    return isAmongPeers && !isBackground;
   });
-  const pick = <T>(column: readonly T[]) => kept.map((i) => column[i]!);
-  return {
-    kinds: pick(kinds),
-    sources: pick(sources),
-    targets: pick(targets),
-    fates: pick(fates),
-    every: 1,
-    membership: 0,
-  };
+  return { ...kept, every: 1 };
 }
 
 /** The fraction of its curve at which a lost or cut message stops. */
