@@ -5,8 +5,8 @@ costs only this trick. The function then tells the user once, and returns a valu
 caller can continue more slowly. Only `write_extension` raises, and `ahead` handles that.
 
 Keep a trick only if it saves a tenth of a wait that users have. The gains below are CPU times with
-numba 0.68, measured with and without the trick. `tests/test_new_numba.py` removes each private name
-in turn. The text of this file is part of every kernel's digest, so any edit recompiles all kernels.
+numba 0.68. `tests/test_new_numba.py` removes each private name in turn. The text of this file is
+part of every kernel's digest, so any edit recompiles all kernels.
 """
 
 import warnings
@@ -104,7 +104,8 @@ def find_cached_in(folder: Path, function: Function, **options: bool) -> Any | N
 
     numba's own cache chooses its folder, refuses one that is read-only, and fails on a full disk.
 
-    Gain: with a filled cache that is read-only, `ringscope grade` takes 1.2 s instead of 20 s.
+    Gain: a read-only cache stays usable. `ringscope grade` takes 1.2 s with a filled cache, and
+    20 s if it has to compile.
     """
     try:
         jitted = numba.njit(**options)(function)
