@@ -10,6 +10,7 @@ import ringscope as rs
 from ringscope import time_limit
 from ringscope.cli import main
 from ringscope.hunting import RandomSchedules, quiet_scenario, search
+from ringscope.hunting._examination import Examination
 from ringscope.hunting.guarantees import first_violation
 from ringscope.hunting.search import GRACE_SECONDS
 
@@ -56,3 +57,16 @@ def test_shrinking_is_cut_short_and_keeps_the_violation(clock):
     assert finding.advice[0].startswith("Ringscope stopped shrinking this scenario early")
     scenario = rs.load(finding.conf)
     assert first_violation(scenario, scenario.seed, ["durability"]) == finding.broken
+
+
+@pytest.mark.slow
+def test_ctrl_c_after_the_time_is_over_keeps_the_violation(clock, monkeypatch):
+    def interrupt(self, error):
+        raise KeyboardInterrupt
+
+    clock(0.002)
+    monkeypatch.setattr(Examination, "report_despite", interrupt)
+    reports = []
+    with pytest.raises(KeyboardInterrupt):
+        reports.extend(search(LOSSES, promise=["durability"], seconds=4))
+    assert [finding.broken.property for finding in reports[-1].findings] == ["durability"]

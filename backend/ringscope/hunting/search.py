@@ -398,14 +398,16 @@ class _Search:
         progress.shrinking = True
         examination = Examination(self._job, violated, self._executor)
         try:
-            for state in examination.shrink():
-                progress.lines = len(state.actions)
-                progress.variants = state.runs
-                progress.smallest = examination.cut_short
-                yield progress
-            finding = examination.explain()
-        except EXAMINATION_ERRORS as error:
-            finding = examination.report_despite(error)
+            try:
+                for state in examination.shrink():
+                    progress.lines = len(state.actions)
+                    progress.variants = state.runs
+                    progress.smallest = examination.cut_short
+                    yield progress
+                finding = examination.explain()
+            except EXAMINATION_ERRORS as error:
+                # This can run the scenario once more, so Ctrl-C can come here too.
+                finding = examination.report_despite(error)
         except KeyboardInterrupt:
             progress.findings.append(examination.cut_short())
             yield progress
