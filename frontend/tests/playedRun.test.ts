@@ -116,6 +116,17 @@ describe("pausing at a snapshot, when 50 are computed", () => {
     expect({ sent, cursor: run.cursor }).toEqual({ sent: ["step 10", "step 5"], cursor: 65 });
   });
 
+  it("shows the last of three snapshots that are requested during one slow step", async () => {
+    const { run, sent, server } = await open();
+    server.delayMs = 100;
+    for (const snapshot of [60, 65, 72]) {
+      void run.pauseAt(snapshot);
+      await settle();
+    }
+    await vi.runAllTimersAsync();
+    expect({ sent, cursor: run.cursor }).toEqual({ sent: ["step 10", "step 5", "step 7"], cursor: 72 });
+  });
+
   it("stops at the end of a saved run", async () => {
     const { run, sent } = await open({}, { offline: true });
     await run.pauseAt(80);

@@ -182,7 +182,8 @@ export abstract class PlayedRun extends LoadedRun {
   /** Pause at snapshot `tick`. If the run has not reached it yet, wait until the server has computed it. */
   async pauseAt(tick: number): Promise<void> {
     this.playing = false;
-    await this.computing;
+    // Another call may have waited for the same request, and have sent the next one before this call continues.
+    while (this.computing) await this.computing;
     this.follow(tick);
     await this.computing;
   }
