@@ -45,7 +45,7 @@ beforeEach(async () => {
   api.startRun.mockImplementation(async ({ name, scenario }) => ({
     id: name ?? scenario,
     ticks: 700,
-    node: { language },
+    node: { language, source: "my-store/" },
   }));
   api.readDeterminism.mockResolvedValue({ difference: null });
   api.fetchTopic.mockImplementation(async (run) => ({ run }));
@@ -71,6 +71,11 @@ describe("grading a node", () => {
     expect(started()).toHaveLength(2);
     await gradeAll("store@2");
     expect(started()).toHaveLength(4);
+  });
+
+  it("knows the node's source on a later visit, which starts no run", async () => {
+    await gradeAll("store@1");
+    expect((await gradeAll("store@1")).findings.source).toBe("my-store/");
   });
 
   it.each([

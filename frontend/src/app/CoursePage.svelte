@@ -42,7 +42,7 @@
   /** The best name that is known for the node's file or folder. It is undefined for the built-in store. */
   const file = $derived.by(() => {
     if (!nodeName) return undefined;
-    return served?.source || grading.source || served?.file || nodeName;
+    return served?.source || grading.findings.source || served?.file || nodeName;
   });
   const subject = $derived.by(() => {
     if (tested?.kind === "example") return `The example ${file}`;

@@ -17,6 +17,8 @@ interface ScenarioToRun extends Scenario {
 class Findings {
   /** The server's description of the node. It is null before the first run, and for the built-in store. */
   subject: Subject | null = $state.raw(null);
+  /** The name of the node's source, as its runs report it. */
+  source: string | undefined = $state();
   isCpp = $state(false);
   /** The grades by `gradeKey`. */
   readonly grades = new SvelteMap<string, RunGrade>();
@@ -30,8 +32,6 @@ const gradeKey = ({ name, uploadedText = "" }: ScenarioToRun) => `${name} ${uplo
 
 export class CourseGrading {
   readonly findings: Findings;
-  /** The name of the node's source, as its runs report it. */
-  source: string | undefined = $state();
   /** If the node is not deterministic, the description of how its runs differ. It then earns no points. */
   refusal: string | null = $state(null);
   /** The error of the request that has interrupted the grading, or null. */
@@ -84,7 +84,7 @@ export class CourseGrading {
     const request = nodeText === undefined ? { scenario: name } : { name, text: nodeText };
     // This is an ordinary run, so that a row can link to it and a guest may start it.
     const run = await startRun({ ...request, paused: true });
-    this.source = run.node?.source;
+    this.findings.source = run.node?.source;
     if (this.node) {
       if (run.subject) this.findings.subject = run.subject;
       if (run.node?.language === "C++") this.findings.isCpp = true;
