@@ -31,6 +31,7 @@ STORE_VARIANTS = {
     "needs-all-peers": [
         (_ASK, f"        if len(self.members) < len(self.peers):\n            return\n{_ASK}")
     ],
+    "ignores-updates": [("        elif ok:\n", '        elif ok and kind != "update":\n')],
     "confirms-early": [
         (
             '        self.ask(client, "update", key, value)\n',

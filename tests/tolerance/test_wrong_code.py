@@ -2,8 +2,8 @@
 
 import pytest
 from tests.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
-from tests.tolerance.conftest import report_on
-from tests.tolerance.stores import edited_node
+from tests.tolerance.conftest import report_on, verdict_on
+from tests.tolerance.stores import edited_node, store_variant
 
 from ringscope.scenario import load_scenario
 from zoo.bugs import BUGS
@@ -168,3 +168,26 @@ def test_no_store_of_the_course_is_blamed_for_an_answer_during_a_long_split(sett
     timeline = "AT 120 PARTITION 5,8,10 | 1-4,6,7,9 UNTIL 250\nAT 220 READ banut VIA 1"
     report = report_on("create", timeline, **settings)
     assert (report.result, report.guarantee) == ("beyond_limits", "consistency")
+
+
+STALE_READ = (
+    "MAX_NNB: 6\nTICKS: 240\nAT 60 CREATE tea green\nAT 80 UPDATE tea black\nAT 200 READ tea\n"
+)
+
+
+@pytest.mark.parametrize("fault", ["AT 50 DELAY 1 UNTIL 120", "AT 70 DROP 0.05 UNTIL 90"])
+@pytest.mark.parametrize("is_added", [False, True])
+def test_a_fault_does_not_explain_harm_that_the_run_has_without_it(tmp_path, fault, is_added):
+    text, timeline = (STALE_READ, fault) if is_added else (STALE_READ + fault, "")
+    verdict = verdict_on(text, timeline, node=store_variant(tmp_path, "ignores-updates"))
+    assert (verdict.cause, verdict.fault_tolerance) == ("bug", "broken")
+    assert "consistency" not in verdict.inapplicable
+    assert [answer.result for answer in verdict.tolerance.faults] == ["broken"] * is_added
+    assert verdict_on(text, timeline, node=store_variant(tmp_path, "correct")).has_passed
+
+
+def test_a_key_whose_replicas_leave_after_a_write_is_lost_with_their_state(tmp_path):
+    text = "MAX_NNB: 9\nTICKS: 40\nAT 26 CREATE coffee old VIA 8\nAT 29 READ coffee VIA 8\n"
+    text += "".join(f"AT 28 LEAVE {peer}\n" for peer in (1, 6, 9))
+    report = report_on(text, node=store_variant(tmp_path, "correct"))
+    assert (report.result, report.limit) == ("beyond_limits", "lost-newest")

@@ -38,15 +38,10 @@ def rank_harm(harm: Harm) -> tuple[int, bool]:
 
 def attribute(period: Period, faults: Sequence[Fault]) -> list[Harm]:
     """Return the harm in `period`, the worst first, and say whether `faults` have caused it."""
-    run = period.run
     # Code that was stopped for taking too long would take as long in the control.
-    if not period.findings or run.record.was_stopped(period.tick):
+    if not period.findings or period.run.record.was_stopped(period.tick):
         return [Harm(finding, is_planned=finding.is_planned) for finding in period.findings]
-    control = run.control(faults, period.tick)
-    audit = None
-    if period.audit and (period.audit.damage or period.audit.wrong_answers or period.audit.error):
-        audit = control.audit(period.audit.tick)
-    baseline = Period(control, period.since, period.tick, audit)
+    baseline = period.without(faults)
     return sorted((_compare(finding, baseline) for finding in period.findings), key=rank_harm)
 
 

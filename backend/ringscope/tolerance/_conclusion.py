@@ -22,7 +22,6 @@ from ringscope.tolerance._finding import (
 )
 from ringscope.tolerance._harm import Period
 from ringscope.tolerance._survival import Survival
-from ringscope.tolerance.excuses.table import OUTSIDE
 from ringscope.tolerance.recovery import Doubt
 from ringscope.tolerance.unanswered import RECENT_FAULT
 from ringscope.tolerance.wording import name_faults
@@ -66,15 +65,7 @@ def _list_findings(period: Period, answers: Sequence[EpisodeAnswer]) -> list[Fin
     for answer in answers:
         bugs += (harm.finding for harm in answer.harms if harm.finding.result == "broken")
     others = [finding for finding in period.findings if finding.result != "broken"]
-    return [*bugs, *filter(_is_measured_harm, others)]
-
-
-def _is_measured_harm(finding: Finding) -> bool:
-    if finding.kind == AUDIT_ERROR:
-        return False  # It has happened only in the copy, and in a state that the code may reject.
-    # Outside the node's assumptions, a property gives no verdict. Damage is still measured.
-    is_outside = finding.limit is not None and finding.limit.name == OUTSIDE
-    return finding.kind == DAMAGED_KEYS or not is_outside
+    return [*bugs, *(finding for finding in others if finding.is_measured)]
 
 
 def _as_harm(period: Period, finding: Finding) -> FinalHarm:

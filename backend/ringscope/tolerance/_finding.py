@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from ringscope.tolerance.excuses.table import REASONS
+from ringscope.tolerance.excuses.table import OUTSIDE, REASONS
 from ringscope.tolerance.report import FaultTolerance
 from ringscope.tolerance.unanswered import Limit, Unanswered
 from ringscope.tolerance.violation import Violation
@@ -37,6 +37,8 @@ class Finding(NamedTuple):
         timeouts: For missing answers, all these operations. The example comes first.
         is_invented: Whether a key has a value that nobody wrote, which nothing can excuse.
         is_unreadable: Whether the only damage is that keys get no answer.
+        is_bug_in_control: Whether a limit covers the harm, but a run with fewer faults has shown
+            that it is a bug.
     """
 
     kind: str
@@ -51,6 +53,7 @@ class Finding(NamedTuple):
     timeouts: tuple[Unanswered, ...] = ()
     is_invented: bool = False
     is_unreadable: bool = False
+    is_bug_in_control: bool = False
 
     @classmethod
     def of(cls, violation: Violation) -> "Finding":
@@ -71,6 +74,15 @@ class Finding(NamedTuple):
         return bug._replace(
             result="beyond_limits", text=text, limit=limit_of(violation.excuse_name)
         )
+
+    @property
+    def is_measured(self) -> bool:
+        """Whether this harm counts for the result of the run even if it is no bug."""
+        if self.kind == AUDIT_ERROR:
+            return False  # It happened only in the copy, and in a state that the code may reject.
+        # Outside the node's assumptions, a property gives no verdict. Damage is still measured.
+        is_outside = self.limit is not None and self.limit.name == OUTSIDE
+        return self.kind == DAMAGED_KEYS or not is_outside
 
     @property
     def is_planned(self) -> bool:

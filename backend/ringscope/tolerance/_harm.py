@@ -3,9 +3,10 @@
 from collections.abc import Container, Iterator, Sequence
 from functools import cached_property
 
+from ringscope.faults.fault import Fault
 from ringscope.history._damage import list_damaged_keys
 from ringscope.history.properties import PropertySummary, assumptions
-from ringscope.phrasing import peer_set, pluralize, verb
+from ringscope.phrasing import capitalize, peer_set, pluralize, verb
 from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._computed_values import may_compute_values
 from ringscope.tolerance._episodes import STATE_PROPERTIES
@@ -85,6 +86,7 @@ class Period:
             is_misplaced = summary.name == "replicas" and not summary.kept
             if is_misplaced and self.run.record.is_complete(self.tick):
                 names.add(summary.name)
+        bugs.update(finding.guarantee for finding in self.findings if finding.is_bug_in_control)
         return names - bugs
 
     @cached_property
@@ -99,7 +101,16 @@ class Period:
             *self._list_timeouts(),
         ]
         findings = [self._allow_for_assignment(finding) for finding in findings]
+        findings = [self._test_limit(finding) for finding in findings]
         return sorted(findings, key=lambda finding: rank_of(finding.result))
+
+    def without(self, faults: Sequence[Fault]) -> "Period":
+        """Return the same period of the run without `faults`."""
+        control = self.run.control(faults, self.tick)
+        audit = None
+        if self.audit and (self.audit.damage or self.audit.wrong_answers or self.audit.error):
+            audit = control.audit(self.audit.tick)
+        return Period(control, self.since, self.tick, audit)
 
     def includes(self, tick: int) -> bool:
         """Return whether `tick` is not before the period."""
@@ -231,6 +242,33 @@ class Period:
             cases=len(entries),
             timeouts=tuple(entries),
         )
+
+    def _test_limit(self, finding: Finding) -> Finding:
+        """Call `finding` a bug despite its limit, if a simpler run has as much harm from a bug.
+
+        A limit says only that the faults may have done the harm.
+        """
+        may_be_bug = finding.result == "beyond_limits" and self.run.scenario.code is not None
+        if not may_be_bug or finding.timeouts or not finding.is_measured:
+            return finding
+        for other in self._bugs_with_fewer_faults:
+            if other.kind == finding.kind and other.cases >= finding.cases:
+                return finding._replace(
+                    result="broken",
+                    text=capitalize(finding.text),
+                    limit=None,
+                    guarantee=other.guarantee,
+                    is_bug_in_control=True,
+                )
+        return finding
+
+    @cached_property
+    def _bugs_with_fewer_faults(self) -> list[Finding]:
+        faults = self.run.list_removable_faults(self.tick)
+        # Code that was stopped for taking too long would take as long in the control.
+        if not faults or self.run.record.was_stopped(self.tick):
+            return []
+        return [found for found in self.without(faults).findings if found.result == "broken"]
 
     def _allow_for_assignment(self, finding: Finding) -> Finding:
         """Do not call it a bug if it follows a situation that the assignment does not have."""

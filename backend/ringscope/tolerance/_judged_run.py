@@ -11,6 +11,7 @@ from contextlib import closing
 from functools import partial
 
 from ringscope.actions.action import Action
+from ringscope.faults.fault import Fault
 from ringscope.history.properties import (
     PropertyChange,
     PropertySummary,
@@ -37,6 +38,7 @@ class JudgedRun:
 
     Args:
         without: The faults of the scenario that this run leaves out, if it is a control.
+        original: The run that has those faults, if this is a control.
 
     Attributes:
         changes: The changes of the run's properties so far. If this is None, they are computed by
@@ -44,7 +46,11 @@ class JudgedRun:
     """
 
     def __init__(
-        self, record: RunRecord, experiments: Experiments, without: frozenset[Action] = frozenset()
+        self,
+        record: RunRecord,
+        experiments: Experiments,
+        without: frozenset[Action] = frozenset(),
+        original: "JudgedRun | None" = None,
     ) -> None:
         self.record = record
         self.scenario = record.scenario
@@ -52,6 +58,7 @@ class JudgedRun:
         self.changes: Sequence[PropertyChange] | None = None
         self._experiments = experiments
         self._without = without
+        self._original = original
         self._controls: dict[Hashable, None] = {}  # The last used name comes last.
         self._changes_by_name: dict[str, list[PropertyChange]] = defaultdict(list)
         self._first_violations: dict[str, PropertyChange] = {}
@@ -96,8 +103,21 @@ class JudgedRun:
         start = partial(measure_limit, timeout, self._new_copy)
         return self._experiments.get(("limit", timeout.operation.transaction, self._without), start)
 
+    def list_removable_faults(self, tick: int) -> list[Fault]:
+        """Return the faults before `tick` to remove for the next simpler run, if there is one.
+
+        The user's faults go first, and then the scenario's. A course test keeps its own crashes.
+        """
+        added = self.record.added[: count_before(self.record.added, tick)]
+        if added or self.record.is_course_test:
+            return added
+        faults = (line for line in self.scenario.timeline if isinstance(line, Fault))
+        return [fault for fault in faults if fault.tick < tick and fault not in self._without]
+
     def control(self, faults: Collection[Action], tick: int) -> "JudgedRun":
         """Return this run without `faults`, computed for at least `tick` ticks."""
+        if self._original:
+            return self._original.control(self._without.union(faults), tick)
         # The page asks at every tick, so a control runs up to a quarter further than needed.
         stride = max(_MIN_CONTROL_TICKS, 2 ** tick.bit_length() // 8)
         until = min(tick + -tick % stride, self.scenario.ticks)
@@ -113,7 +133,7 @@ class JudgedRun:
 
     def _run_control(self, without: frozenset[Action], until: int) -> "Steps[JudgedRun]":
         record = RunRecord(self.scenario, is_course_test=self.record.is_course_test)
-        control = JudgedRun(record, self._experiments, without)
+        control = JudgedRun(record, self._experiments, without, self)
         monitor, observers = new_monitor(self.scenario)
         control.changes = monitor.changes
         dispatcher = EventDispatcher([*observers, *record.observers])

@@ -57,12 +57,13 @@ def _list_excuses(record: RunRecord, tick: int) -> list[str]:
     if scenario.capabilities.uses_ring:
         # As in the built-in store, each side of a split has a ring of its own.
         others.append(_SPLIT_OF_KEY)
-        if not scenario.capabilities.listed_properties:
-            others.append(_WRITE_OF_KEY)
     # The course's test crashes more peers at once than a Python node tolerates by default.
-    if follows_assignment(record) and not record._has_unscripted_stop(tick):
-        return others
-    return [*others, _STATE_OF_KEY]
+    if not follows_assignment(record) or record._has_unscripted_stop(tick):
+        others.append(_STATE_OF_KEY)
+    # A missed write is only a possibility, so the reasons that are certain come first.
+    if scenario.capabilities.uses_ring and not scenario.capabilities.listed_properties:
+        others.append(_WRITE_OF_KEY)
+    return others
 
 
 class RunBlame:

@@ -238,12 +238,12 @@ EXCUSES = {excuse.name: excuse for excuse in (
         partial(_removal, Silences.by_chance),
     ),
     Excuse(
-        "missed-write", ["replicas"], "a replica had missed a write",
+        "missed-write", ["replicas"], "a replica may have missed a write",
         "The assignment does not require you to repair a write that a replica has missed.",
         lambda run, broken: _limits(run, broken).missed_write(broken.key), is_of_key=True,
     ),
     Excuse(
-        "replicas-disagree", ["progress"], "the replicas of an operation disagreed",
+        "replicas-disagree", ["progress"], "the replicas of an operation may have disagreed",
         "The assignment lets an operation fail if its replicas disagree.",
         _replicas_disagree,
     ),
