@@ -4282,6 +4282,7 @@ export interface ListEntry {
  *     warning: A sentence on a setting that keeps the test from testing its fault, or "".
  *     listed: The guarantees that the node lists in `properties`.
  *     is_one_of_several: Whether other scenarios were graded together with this one.
+ *     changed_settings: The settings in which a test of the course differs from the original.
  */
 export interface RunFacts {
   run: string;
@@ -4293,6 +4294,7 @@ export interface RunFacts {
   warning: string;
   listed: readonly string[];
   is_one_of_several: boolean;
+  changed_settings: readonly string[];
 }
 
 /**

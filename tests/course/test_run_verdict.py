@@ -21,8 +21,7 @@ TEST = "MAX_NNB: 10\nTICKS: 150\nSINGLE_FAILURE: 1\n"
         ("MAX_NNB: 6\nTICKS: 90\nAT 30 FAIL 3\n", "passed", None, "passed"),
         (LATE_CRASH, "undecided", "scenario.completeness", "undecided"),
         (TEST, "passed", None, "passed"),
-        # The test alone loses points, although the properties are only open.
-        (TEST.replace("150", "105"), "failed", "single.completeness", "undecided"),
+        (TEST.replace("150", "105"), "undecided", "single.completeness", "undecided"),
         # With a line of its own, the properties count besides the points.
         (f"{TEST}AT 149 JOIN 11\n", "undecided", "scenario.completeness", "undecided"),
     ],
@@ -44,9 +43,16 @@ def test_injected_action_affects_the_verdict_like_a_scenario_line():
     assert rs.run(inputs.conf).verdict.outcome != "passed"
 
 
-@pytest.mark.parametrize(("ticks", "outcome"), [(200, "passed"), (110, "failed")])
-def test_a_large_group_gets_its_verdict_without_a_whole_log(ticks, outcome, invoke):
-    Path("large.conf").write_text(f"MAX_NNB: {GRADED_PEERS + 1}\nTICKS: {ticks}\nSINGLE_FAILURE: 1")
+@pytest.mark.parametrize(
+    ("settings", "outcome"),
+    [
+        ("TICKS: 200", "passed"),
+        ("TICKS: 110", "undecided"),
+        ("TICKS: 200\nT_FAIL: 2\nT_CLEANUP: 4", "failed"),
+    ],
+)
+def test_a_large_group_gets_its_verdict_without_a_whole_log(settings, outcome, invoke):
+    Path("large.conf").write_text(f"MAX_NNB: {GRADED_PEERS + 1}\n{settings}\nSINGLE_FAILURE: 1")
     graded = json.loads(invoke("grade", "large.conf", "--json").stdout)
     assert rs.run("large.conf").verdict.outcome == graded["verdict"] == outcome
 

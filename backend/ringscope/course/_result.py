@@ -41,7 +41,8 @@ from ringscope.tolerance._ending import Ending, FinalDoubt, FinalHarm
 #: - "guarantee": A guarantee is violated. If the faults explain this, the user has asked for it.
 #: The causes of an undecided result:
 #: - "unconfirmed": The course may give other points for the C++, or our limits have stopped it.
-#: - "too-early": A fault is still active, or the peers still have time to recover.
+#: - "too-early": A fault is still active, the peers still have time to recover, or the course's
+#:   test has not ended.
 #: - "no-evidence": Other evidence is missing.
 ResultCause = Literal[
     "course", "missed-harm", "no-fault", "survived", "excused",
@@ -94,7 +95,8 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str]) -> 
     outcome = verdict_of([report])
     if harm and outcome != "failed":
         return _with_survival_check(report, facts, False, harm.text)
-    if doubt and outcome == "passed":
+    # If no check applies at all, the result is undecided too, but no check says why.
+    if doubt and deciding_check(report) is None:
         return _with_survival_check(report, facts, None, doubt.text)
     return report
 
@@ -214,8 +216,10 @@ def _explain_doubt(report: Report) -> Result:
         if other.kind == "hand-in" or _is_missing_run(other):
             return Result("undecided", "unconfirmed", report, other)
     check = deciding_check(report)
-    if check is None:  # The report has no checks at all.
+    if check is None:  # No check applies.
         return Result("undecided", "no-evidence", report)
+    if check.max:
+        return Result("undecided", "too-early", report, check)
     facts = _find_facts(report, check)
     doubt = next(iter(facts.ending.doubts), None) if facts else None
     is_early = doubt is not None and doubt.kind in ("active-fault", "too-early")

@@ -208,7 +208,9 @@ def _describe_cause(result: Result) -> str:
         return ""
     problem = result.harm or result.doubt
     if problem is None or facts is None:
-        return describe_check(result.report, result.check) if result.check else "Nothing was run."
+        if result.check is None:
+            return "No check applies."
+        return describe_check(result.report, result.check)
     text = problem.text
     if result.doubt and result.doubt.kind == "too-early":
         text = f"The run has ended too early. {text}"
@@ -291,10 +293,10 @@ def _advise(result: Result) -> str:
             return "Fix this, and grade again."
         case "code":
             return "This is a bug under any faults. Fix the code, and run again."
-        case "points" if is_users_code:
-            return f"Fix your code. {_ASK_WHY}"
         case "points":
-            return _ASK_WHY
+            return _advise_on_points(result.report, is_users_code=is_users_code)
+        case "too-early" if result.doubt is None:
+            return f"{_NO_CHANGE} Remove the setting TICKS, or raise it."
     if facts and result.harm:
         return _advise_on_harm(result.harm, facts)
     if result.doubt:
@@ -302,6 +304,17 @@ def _advise(result: Result) -> str:
     if facts is None or result.check is None:
         return ""
     return _advise_on_guarantee(result.check, facts)
+
+
+def _advise_on_points(report: Report, *, is_users_code: bool) -> str:
+    changed = dict.fromkeys(name for facts in report.facts for name in facts.changed_settings)
+    if changed:
+        return (
+            f"The course's test has {verb(len(changed), 'another value', 'other values')} for "
+            f"{join_words(changed)}. That can cost correct code points, too, so also try the "
+            f"course's settings. {_ASK_WHY}"
+        )
+    return f"Fix your code. {_ASK_WHY}" if is_users_code else _ASK_WHY
 
 
 def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:

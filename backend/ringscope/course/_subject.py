@@ -99,14 +99,35 @@ def is_changed_test(scenario: "Scenario") -> bool:
 
     Added actions do not count, because the result has its own answer for them.
     """
-    from ringscope.scenario.settings import SETTINGS
     from ringscope.testcases import COURSE_SCENARIOS
 
-    if scenario.name not in COURSE_SCENARIOS or scenario.text == _read_course_text(scenario.name):
+    if scenario.name not in COURSE_SCENARIOS:
         return False
-    original = _parse_course_scenario(scenario.name)
-    fields = (setting.field for key, setting in SETTINGS.items() if key not in _NOT_OF_THE_TEST)
-    return any(getattr(scenario, field) != getattr(original, field) for field in fields)
+    return bool(list_changed_settings(scenario, scenario.name))
+
+
+def list_changed_settings(scenario: "Scenario", test: str) -> tuple[str, ...]:
+    """Return the settings that make `scenario` differ from the course's scenario `test`."""
+    from ringscope.scenario.settings import SETTINGS
+
+    if scenario.text == _read_course_text(test):
+        return ()
+    original = _parse_course_scenario(test)
+    ignored = set(_NOT_OF_THE_TEST)
+    if not scenario.drop_messages:
+        ignored.add("MSG_DROP_PROB")
+    # The course's files for MP1 have the line CRUD_TEST in the template of MP2, and not in MP1's.
+    if original.single_failure is not None and scenario.crud_test is None:
+        ignored.add("CRUD_TEST")
+    # A store's operations have ended long before the last tick, so more ticks change nothing.
+    if original.single_failure is None and scenario.ticks > original.ticks:
+        ignored.add("TICKS")
+    return tuple(
+        key
+        for key, setting in SETTINGS.items()
+        if key not in ignored
+        and getattr(scenario, setting.field) != getattr(original, setting.field)
+    )
 
 
 @cache

@@ -62,6 +62,8 @@ class LiveChecks:
             timed = replace(check, starts_at=plan.starts_at, closes_at=plan.closes_at)
             if result.decided_at == 0 and check.passed is False:  # The code is not valid.
                 checks.append(replace(timed, result_at=0))
+            elif check.passed is None and tick >= self._scenario.ticks:  # The run was too short.
+                checks.append(check)
             else:
                 with_result = self._with_result(plan, timed, tick)
                 checks.append(self._with_premise(plan, with_result, changes, tick))

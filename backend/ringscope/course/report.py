@@ -205,6 +205,7 @@ class RunFacts(msgspec.Struct, frozen=True):
         warning: A sentence on a setting that keeps the test from testing its fault, or "".
         listed: The guarantees that the node lists in `properties`.
         is_one_of_several: Whether other scenarios were graded together with this one.
+        changed_settings: The settings in which a test of the course differs from the original.
     """
 
     run: str
@@ -216,6 +217,7 @@ class RunFacts(msgspec.Struct, frozen=True):
     warning: str = ""
     listed: tuple[str, ...] = ()
     is_one_of_several: bool = False
+    changed_settings: tuple[str, ...] = ()
 
     @property
     def ending(self) -> Ending:

@@ -18,7 +18,7 @@ from ringscope.course._result import (
     list_failing_harm,
 )
 from ringscope.course._result_text import ResultLine, list_answers, summary_of
-from ringscope.course._subject import Subject, is_changed_test, subject_of
+from ringscope.course._subject import Subject, is_changed_test, list_changed_settings, subject_of
 from ringscope.course.counted_mp1 import CountedLog
 from ringscope.course.official import (
     EMPTY,
@@ -248,7 +248,8 @@ def run_report(
     if stop := _find_cpp_stop(run, errors):
         return _as_incomplete(report, run, explain_stop(stop, is_cpp=True))
     is_plain = not (requires_all or counts_properties(run))
-    if is_plain and not (tolerance or errors.events or _loses_no_message(scenario)):
+    has_odd_settings = _loses_no_message(scenario) or _list_changed_settings(scenario)
+    if is_plain and not (tolerance or errors.events or has_odd_settings):
         return report
     facts = _collect_facts(run, tolerance, requires_all=requires_all)
     report = replace(report, facts=[facts])
@@ -288,6 +289,11 @@ def _loses_no_message(scenario: Scenario) -> bool:
     return scenario.drop_messages and not scenario.drop_probability
 
 
+def _list_changed_settings(scenario: Scenario) -> tuple[str, ...]:
+    test = course_test(scenario)
+    return list_changed_settings(scenario, test) if test else ()
+
+
 def _collect_facts(
     run: RunInputs, tolerance: ToleranceReport | None, *, requires_all: bool
 ) -> RunFacts:
@@ -300,6 +306,7 @@ def _collect_facts(
         tolerance=tolerance,
         warning=_NO_LOSS if _loses_no_message(run.scenario) else "",
         listed=tuple(run.scenario.capabilities.listed_properties),
+        changed_settings=_list_changed_settings(run.scenario),
     )
 
 

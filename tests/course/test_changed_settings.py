@@ -1,0 +1,80 @@
+"""A test of the course with other settings blames no correct code, and passes no untested code."""
+
+import pytest
+
+import ringscope as rs
+from ringscope.course._subject import is_changed_test
+from ringscope.course.campaign import grade_seed
+from ringscope.course.verdict import verdict_of
+from ringscope.runs.engine import RunEngine
+from ringscope.scenario import parse_scenario
+from ringscope.simulation.inputs import RunInputs
+
+MP1_FILE = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nDROP_MSG: 0\nMSG_DROP_PROB: 0.1 \n"
+READ_FILE = "MAX_NNB: 10\nCRUD_TEST: READ\n"
+
+
+def results_of(grade):
+    return {check.id: check.passed for check in (*grade.mp1.checks, *grade.mp2.checks)}
+
+
+@pytest.mark.parametrize(
+    ("test", "ticks", "decided"),
+    [
+        ("create", 50, []),  # The course's rule gives full points for a log without any create.
+        ("create", 101, []),
+        ("delete", 150, []),
+        ("read", 200, ["read.1"]),
+        ("singlefailure", 50, []),
+    ],
+)
+def test_a_run_that_ends_before_its_test_is_not_decided(test, ticks, decided):
+    scenario = rs.load(test, ticks=ticks, keys=5)
+    (engine := RunEngine(RunInputs.of(scenario), "run")).finish()
+    shown = engine.grade(ticks, False)
+    report = grade_seed([scenario], scenario.seed)
+    assert (shown.verdict.outcome, shown.verdict.cause) == ("undecided", "too-early")
+    assert verdict_of([report]) == "undecided"
+    assert results_of(shown) == results_of(report)
+    assert [name for name, passed in results_of(report).items() if passed is not None] == decided
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("test", ["singlefailure", "multifailure", "create", "delete", "update"])
+def test_the_correct_store_fails_at_no_length_and_passes_only_after_the_test_has_begun(test):
+    last_step = {"delete": 150, "update": 285}.get(test, 100)
+    for ticks in range(1, 320, 7):
+        scenario = rs.load(test, ticks=ticks, keys=4)
+        outcome = verdict_of([grade_seed([scenario], scenario.seed)])
+        assert outcome != "failed", ticks
+        assert outcome != "passed" or ticks > last_step, ticks
+    assert outcome == "passed"
+
+
+def test_a_run_without_a_check_that_applies_names_its_doubt():
+    verdict = rs.run(rs.load("read", "AT 90 DROP 1", ticks=400, keys=2)).verdict
+    assert (verdict.outcome, verdict.cause) == ("undecided", "too-early")
+    assert verdict.check.kind == "survival"
+
+
+def test_lost_points_name_the_settings_that_are_not_the_courses():
+    scenario = rs.load("create", keys=5, replicas=2, read_quorum=2, write_quorum=2)
+    report = grade_seed([scenario], scenario.seed)
+    assert verdict_of([report]) == "failed"
+    assert [facts.changed_settings for facts in report.facts] == [("REPLICAS", "KEYS")]
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "is_changed"),
+    [
+        ("singlefailure", MP1_FILE, False),
+        ("singlefailure", MP1_FILE.replace("0.1", "0.5"), False),
+        ("singlefailure", MP1_FILE.replace("10", "20"), True),
+        ("singlefailure", f"{MP1_FILE}TICKS: 900", True),  # A slow detector gains time.
+        ("multifailure", MP1_FILE, True),
+        ("read", f"{READ_FILE}TICKS: 1200", False),
+        ("read", f"{READ_FILE}TICKS: 300", True),
+    ],
+)
+def test_only_a_setting_that_matters_changes_a_test_of_the_course(name, text, is_changed):
+    assert is_changed_test(parse_scenario(text, name)) is is_changed
