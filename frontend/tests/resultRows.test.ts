@@ -23,7 +23,7 @@ const DAMAGE = { keys: new Map([["a", {}]]), total: 9, restored: [] } as unknown
 it("a check that does not apply neither earns nor costs points", () => {
   const checks = [
     check("a", { passed: true, points: 3, max: 3 }),
-    check("b", { passed: false, points: 4, max: 9, changed_premise: "expects no crash" }),
+    check("b", { passed: false, points: 4, max: 9, changed_premise: "expects no crash", applies: false }),
     check("c", { passed: false, points: 0, max: 6 }),
   ];
   expect(scoreOf(gradeOf({}, checks))).toEqual({ won: 3, lost: 6, open: 0, max: 9, inapplicable: 1 });

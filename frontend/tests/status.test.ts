@@ -14,7 +14,7 @@ import { mark, NO_SUBJECTS, operation, peer, snapshot } from "./fixtures";
 const check = (over: Partial<Check> = {}) =>
   ({ id: "read.1", title: "Read", points: 0, max: 9, passed: null, tick: 75, starts_at: 45, ...over }) as Check;
 const RED = check({ provisional: false, result_at: 49 });
-const GREY = { ...RED, changed_premise: "expects no crash" };
+const GREY = { ...RED, changed_premise: "expects no crash", applies: false };
 const report = (result: ToleranceReport["result"], over: Partial<ToleranceReport> = {}): ToleranceReport => ({
   ...{ result, headline: "Answer", evidence: "evidence.", limit: "", guarantee: "", exempt: [] },
   ...{ tick: null, key: null, transaction: null, is_recovering: false },
@@ -148,6 +148,10 @@ describe("after a user's fault", () => {
   it("the ring follows the harmed key until the next operation", () => {
     const harm = report("beyond_limits", { key: "b", tick: 40 });
     expect([30, 41].map((started) => findHarmedKey(harm, [operation(1, { started })]))).toEqual(["b", null]);
+  });
+
+  it("a check with a changed premise is red if an earlier release has counted it", () => {
+    expect(failureSince(45, gradeOf([{ ...GREY, applies: true }]))).toBe(49);
   });
 
   it("the run pauses at a red check, at harm that costs points, and at a broken guarantee", () => {

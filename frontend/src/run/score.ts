@@ -18,13 +18,14 @@ export interface Score {
 export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
 
 /** Return the state of a check. A provisional result counts like a final one. */
-export function stateOf({ passed, provisional, changed_premise, starts_at, result_at }: Check): CheckState {
+export function stateOf({ passed, provisional, changed_premise, applies, starts_at, result_at }: Check): CheckState {
   // Before a test has ended, the course's rule can mistake an action of the user for that test.
   if (typeof starts_at === "number" && result_at === null) return "pending";
   const result = passed ?? provisional ?? null;
   if (result === null) return "pending";
   if (result) return "passed";
-  return changed_premise ? "inapplicable" : "failed";
+  // In a grade that release 0.14 has given, such a check still applies, and has failed the run.
+  return changed_premise && !applies ? "inapplicable" : "failed";
 }
 
 /** Return the points that a check's row shows. The server awards no points while a result is provisional. */

@@ -482,6 +482,22 @@ def test_a_verdict_stored_without_an_audit_gets_it_and_keeps_its_outcome(
     assert verdict.subject.kind == "built-in"
 
 
+@pytest.mark.parametrize(("outcome", "applies"), [("passed", False), ("failed", True)])
+def test_a_check_in_a_grade_of_release_0_14_applies_if_it_has_failed_the_run(
+    open_runs: Open, outcome: str, applies: bool
+) -> None:
+    runs, replace = open_runs(), msgspec.structs.replace
+    text = "MAX_NNB: 6\nCRUD_TEST: CREATE\nKEYS: 20\nTICKS: 200\nAT 99 FAIL 3\n"
+    today = runs.start(new_run(RunInputs("crash", text, 1), tick=200)).grade()
+    [check] = today.mp2.checks
+    assert (today.verdict.outcome, check.applies) == ("passed", False)
+    counted = replace(today.mp2, checks=[replace(check, applies=True)])
+    given = replace(today.verdict, outcome=outcome, answers=(), cause=None)
+    runs._storage.save_grade(replace(today, mp2=counted, verdict=given))
+    grade = open_runs().grade(today.run)
+    assert (grade.verdict.outcome, grade.mp2.checks[0].applies) == (outcome, applies)
+
+
 def test_a_grade_of_release_0_14_stays_as_it_was_given_when_its_run_is_opened(
     open_runs: Open,
 ) -> None:

@@ -3,6 +3,7 @@
 from msgspec.structs import replace
 
 from ringscope.course._result_text import WORDS
+from ringscope.course.report import Section
 from ringscope.runs.engine import RunGrade
 
 
@@ -19,7 +20,9 @@ def complete_given_grade(stored: RunGrade, computed: RunGrade) -> RunGrade:
         return stored
     is_repeated = (stored.mp1.total, stored.mp2.total) == (computed.mp1.total, computed.mp2.total)
     if given is None or (is_repeated and given.outcome == verdict.outcome):
-        return replace(stored, verdict=verdict, tolerance=computed.tolerance)
+        mp1 = _with_todays_rule(stored.mp1)
+        mp2 = _with_todays_rule(stored.mp2)
+        return replace(stored, mp1=mp1, mp2=mp2, verdict=verdict, tolerance=computed.tolerance)
     given = replace(
         given,
         fault_tolerance=verdict.fault_tolerance,
@@ -31,3 +34,9 @@ def complete_given_grade(stored: RunGrade, computed: RunGrade) -> RunGrade:
         f"“{WORDS[verdict.outcome]}”."
     )
     return replace(stored, verdict=given, tolerance=computed.tolerance, note=note)
+
+
+def _with_todays_rule(section: Section) -> Section:
+    """Mark the checks whose premise has changed. The earlier release counted them as failed."""
+    checks = [replace(check, applies=not check.changed_premise) for check in section.checks]
+    return replace(section, checks=tuple(checks))
