@@ -172,8 +172,8 @@ describe("a damaged key", () => {
       "bad",
       "missing",
       "on no running peer",
-      "it was on crashed",
-      "peers 1, 2 and 3",
+      "it was on",
+      "peers 1, 2 and 3 (crashed)",
     ]);
     const read = done(2, "read", { outcome: null, ended: null });
     const judged = { expected: new Set<number>(), wrong: new Set<number>() };

@@ -123,15 +123,8 @@ function describeDamagedKey({ copies, value, written }: FollowedKey, damage: Dam
       : ["wrong value", "a read gets a wrong answer"];
   }
   const crashed = copies.filter(({ state }) => state === "gone").map(({ peer }) => peer);
-  const holders = crashed.length
-    ? [
-        "it was on crashed",
-        namePeers(
-          crashed.sort((a, b) => a - b),
-          3,
-        ),
-      ]
-    : [];
+  crashed.sort((a, b) => a - b);
+  const holders = crashed.length ? ["it was on", `${namePeers(crashed, 3)} (crashed)`] : [];
   return ["missing", DAMAGE_LABELS.unheld, ...holders];
 }
 
