@@ -147,7 +147,7 @@ def _describe_lost_checks(
     if any(map(_is_missing_run, report.properties)):  # The advice and the result give the reason.
         lost = [check for check in lost if check.passed is False]
     if any(check.passed is False for check in lost):
-        lost = [check for check in lost if check.passed is False or check.kind != "guarantee"]
+        lost = [check for check in lost if check.passed is False or not check.guarantee]
     if any(check.kind in ("code", "build") for check in lost):
         lost = [check for check in lost if not check.max]  # The others follow from the error.
     lost += (check for check in _graded_section(report).checks if check.changed_premise)
