@@ -3,6 +3,7 @@
 import pytest
 
 import ringscope as rs
+from ringscope.course._result_text import describe_result
 from ringscope.course._subject import is_changed_test
 from ringscope.course.campaign import grade_seed
 from ringscope.course.verdict import verdict_of
@@ -78,3 +79,16 @@ def test_lost_points_name_the_settings_that_are_not_the_courses():
 )
 def test_only_a_setting_that_matters_changes_a_test_of_the_course(name, text, is_changed):
     assert is_changed_test(parse_scenario(text, name)) is is_changed
+
+
+def test_a_grading_and_a_single_run_explain_a_failure_without_faults_alike():
+    scenario = rs.load("MAX_NNB: 5\nTICKS: 40\nFANOUT: 1\nT_FAIL: 2\nT_CLEANUP: 4")
+    verdict = rs.run(scenario).verdict
+    assert verdict.outcome == "failed"
+    assert describe_result([grade_seed([scenario], scenario.seed)]) == verdict.answers[0]
+
+
+def test_harm_is_not_compared_with_a_fault_that_had_no_effect():
+    verdict = rs.run(rs.load("update", "AT 1 FAIL HALF", peers=2, keys=2, ticks=300)).verdict
+    assert (verdict.cause, verdict.tolerance.ending.faults) == ("unreadable", "")
+    assert not [part for part in verdict.answers[0].parts if "without" in part]

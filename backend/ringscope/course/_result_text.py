@@ -386,7 +386,7 @@ def _list_details(result: Result) -> Iterator[str]:
                 break
         if len(facts.tolerance.faults) > 1:
             yield from describe_faults(facts.tolerance).parts
-        elif result.outcome == "failed" and result.harm:
+        elif result.outcome == "failed" and result.harm and facts.ending.faults:
             yield from _attribute_harm(result.harm, facts.tolerance, facts.ending.faults)
     checks = _describe_checks(result.report)
     if checks.label == "Course points":

@@ -27,7 +27,7 @@ from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.run_verdict import RunJudge, _as_incomplete, counts_properties, run_report
 from ringscope.course.stopped_run import _explain_refusal
-from ringscope.course.verdict import unexercised_invariants
+from ringscope.course.verdict import unexercised_invariants, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
 from ringscope.history.node_errors import NodeErrors
@@ -120,7 +120,10 @@ def _play_and_report(
         if is_plain_test:
             return _grade_log(run, yield_now)
         if _has_only_properties(scenario):
-            return _check_properties(run)
+            report = _check_properties(run)
+            # Only the full check finds the cause of another result, as the dashboard gives it.
+            if verdict_of([report]) == "passed":
+                return report
         return _check_everything(run)
 
 
