@@ -50,7 +50,7 @@ NODES = (
     ("benchmark/backup.py", "", ""),
     ("benchmark/abd.py", "// 2", "// 4"),
 )
-_READ, _CRASH = "CRUD_TEST: READ\nKEYS: 3\nTICKS: 300", "SINGLE_FAILURE: 1\nTICKS: 130"
+_READ, _CRASH = "CRUD_TEST: READ\nKEYS: 3\nTICKS: 300", "SINGLE_FAILURE: 1\nTICKS: 155"
 _NEEDS_ALL = "Coordinators do not log success although a quorum succeeded"
 #: Edits that cost points in a test of the course, with the titles of the defects that fit them.
 PLANTED = (

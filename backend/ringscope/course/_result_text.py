@@ -296,7 +296,7 @@ def _advise(result: Result) -> str:
         case "points":
             return _advise_on_points(result.report, is_users_code=is_users_code)
         case "too-early" if result.doubt is None:
-            return f"{_NO_CHANGE} Remove the setting TICKS, or raise it."
+            return "It is not known whether the code has to change. Raise TICKS, or remove that line."
     if facts and result.harm:
         return _advise_on_harm(result.harm, facts)
     if result.doubt:
