@@ -76,7 +76,9 @@ def test_answers_for_faults_are_among_the_details_and_undo_stays_in_the_bar(page
 
     bar.get_by_role("button", name="Details").click()
     result = fetch_grade(page)["verdict"]["answers"][0]
-    expect(bar.locator("[data-result-part]")).to_have_text([result["advice"], *result["parts"]])
+    # The first two parts are the answers for the faults, which have their own lines.
+    others = result["parts"][2:]
+    expect(bar.locator("[data-result-part]")).to_have_text([result["advice"], *others])
     expect(bar.locator("[data-answer]")).to_have_count(2)
     bar.get_by_role("button", name="Details").click()
 

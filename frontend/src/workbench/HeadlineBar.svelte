@@ -72,7 +72,11 @@
     return report && !isTold && !run.result ? [describeSurvival(report, run.verdicts, [])] : [];
   });
   const further = $derived([...answers, ...wholeRun, ...lines].filter((line) => !banner.told.includes(line)));
-  const parts = $derived(result?.parts ?? []);
+  /** The result's further lines, without the answers for single faults. `further` has those, with their links. */
+  const parts = $derived.by(() => {
+    const ofFaults = run.grade?.verdict?.answers.find(({ label }) => label === "Faults")?.parts ?? [];
+    return (result?.parts ?? []).filter((part) => !ofFaults.includes(part));
+  });
   let isShortened = $state(false);
   const hasDetails = $derived(isShortened || further.length + parts.length > 0);
 
