@@ -128,6 +128,19 @@ LOGS_ERASED_ENTRY = (
     "      Address address(*id);\n"
     "      log->logNodeRemove(&member->addr, &address);\n",
 )
+#: A harmless use of an unset value in the store, which begins before the first operation.
+COUNTS_UNSET_VALUE = (
+    MP2,
+    "void MP2Node::updateRing() {",
+    "void MP2Node::updateRing() {\n"
+    "  static int *unused = new int, odd = 0;\n"
+    "  if (*unused & 1) odd++;",
+)
+JOINS_IF_UNSET_FLAG = (
+    MP1,
+    "else member->inGroup = true;",
+    "else { static bool *may_join = new bool[1 << 20]; if (*may_join) member->inGroup = true; }",
+)
 NEEDS_FOUR_REPLIES = MP2, "open.no) < 2", "open.no) < 4"
 
 
@@ -187,6 +200,25 @@ def test_memory_error_that_costs_points_leads_without_valgrind(
 def test_valgrind_names_the_unset_value_that_decides_a_check(tmp_path: Path) -> None:
     folder = store_with(tmp_path / "mine", TESTS_UNSET_FLAG, HARMLESS_ERRORS[1])
     assert_blames(confirmed(folder), folder, "*is_open == false")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
+def test_one_of_several_unset_values_is_only_a_warning(tmp_path: Path) -> None:
+    folder = store_with(tmp_path / "mine", TESTS_UNSET_FLAG, COUNTS_UNSET_VALUE)
+    standing = confirmed(folder)
+    places = {f"{MP2}:{line_of(folder, text)}" for text in ("*is_open == false", "*unused & 1")}
+    assert standing.next.id == "quorum-ignored"
+    assert {warning.place for warning in standing.warnings} == places
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
+def test_unset_value_in_the_store_does_not_displace_advice_on_mp1(tmp_path: Path) -> None:
+    folder = store_with(tmp_path / "mine", JOINS_IF_UNSET_FLAG, COUNTS_UNSET_VALUE)
+    standing = confirmed(folder)
+    assert standing.next.id == "not-in-group"
+    assert standing.warnings[0].place == f"{MP1}:{line_of(folder, 'may_join', MP1)}"
 
 
 @pytest.mark.slow

@@ -7,10 +7,14 @@ lost check must also pass when the error can do no damage. There are three such 
    oversized `memcpy`, for the unset `success` of a READREPLY, and for a `delete` whose memory
    AddressSanitizer sees used later.
 2. Live runs are repeated with different bytes in uninitialised memory. If the byte decides the
-   check, valgrind, the sanitizer or a compiler warning names the line.
+   check, valgrind or the sanitizer lists the lines that use such memory. The experiment does not
+   tell which of them matters, so a line leads only if no other line can be the cause.
 3. For the sanitizer's other errors, the official runs are repeated with the sanitizer, which pads
    buffers and keeps freed memory. If the check is still lost, an error leads only if it begins
    in the step at which the problem shows, and at which scrambled memory first changes the run.
+
+An error that may be harmless is only a warning, and the earlier advice stays. If an experiment has
+made several errors harmless together, they lead, but the heading names none of their lines.
 
 These take seconds, so they need a sign of memory trouble: the code has one of the first two
 mistakes, the peers act differently with scrambled memory, or no live run reproduces the failure.
@@ -20,7 +24,6 @@ import math
 from collections.abc import Iterable, Sequence
 from contextlib import closing, suppress
 from itertools import chain
-from posixpath import basename
 from typing import NamedTuple, cast
 
 from msgspec.structs import replace
@@ -32,6 +35,7 @@ from ringscope.events import NodeFailed
 from ringscope.exports.debug_log import DebugLog
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import HOW_TO_ERASE
+from ringscope.grader.causes._layers import is_about_mp1, is_in_mp1, is_in_store
 from ringscope.grader.causes.summary import in_fixing_order
 from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, pad_seeds
 from ringscope.grader.programs._harm import Harm
@@ -79,7 +83,7 @@ _LAST_STEP_TICK = 300
 _REPEATED_RUNS = 4
 #: The first operation of a store starts in this tick. Its log is silent for a long time before.
 _FIRST_OPERATION_TICK = 100
-_MP1_FILE = "MP1Node."
+MAY_BE_UNRELATED = "This may be unrelated to the lost points."
 _SETTLED = defects.MEMORY_ERROR.id, defects.ERASED_IN_LOOP.id, defects.FULL_NETWORK.id
 _USES_UNSET_SUCCESS = (
     "uses `success`, which the course's `Message` sets in a REPLY, but leaves unset in a READREPLY"
@@ -110,12 +114,14 @@ class _Diagnosis(NamedTuple):
 
     Attributes:
         suspects: The errors that the experiment has made harmless, the most likely cause first.
-            There are none if no tool has found a line.
+            There are none if the experiment does not show which line matters.
         evidence: A sentence that describes the experiment.
+        unproven: The errors that tools have seen, but that may be harmless.
     """
 
     suspects: Sequence[_Suspect]
     evidence: str
+    unproven: Sequence[_Suspect] = ()
 
 
 def with_memory_error(
@@ -141,7 +147,10 @@ def with_memory_error(
     if diagnosis is None:
         return standing
     if not diagnosis.suspects:
-        return replace(standing, next=_with_unlocated_error(known, diagnosis))
+        warned = {warning.place for warning in standing.warnings}
+        unproven = [suspect for suspect in diagnosis.unproven if suspect.place not in warned]
+        warnings = (*standing.warnings, *map(_as_warning, unproven[:MAX_ERRORS]))
+        return replace(standing, next=_with_unlocated_error(known, diagnosis), warnings=warnings)
     places = {suspect.place for suspect in diagnosis.suspects}
     places |= {suspect.shows_at for suspect in diagnosis.suspects}
     repeating = defects.WARNED.id, defects.MEMORY_ERROR.id
@@ -160,18 +169,25 @@ def _may_follow_from_memory_error(known: Cause) -> bool:
     return not known.kind or (known.kind == "crash" and not known.place)
 
 
+def _as_warning(suspect: _Suspect) -> Cause:
+    text = suspect.text.removeprefix(f"{suspect.place}: ")
+    return defects.MEMORY_ERROR.cause(f"{text} {MAY_BE_UNRELATED}", place=suspect.place)
+
+
 def _blame(diagnosis: _Diagnosis, known: Cause) -> Cause:
     culprit, *others = diagnosis.suspects[:MAX_ERRORS]
     finding = f"{culprit.text} {diagnosis.evidence}"
+    place = culprit.place
     if others:
         texts = " ".join(suspect.text for suspect in others)
         finding += f" So the cause is probably this error, or one of the following errors. {texts}"
+        place = ""  # Any one of the errors may be harmless.
     else:
         finding += " So this error is probably the cause."
     finding += f" Its likely consequence is this: {known.finding}"
     return culprit.defect.cause(
         finding,
-        place=culprit.place,
+        place=place,
         shows_at=culprit.shows_at,
         kind=known.kind,
         tick=known.tick,
@@ -220,9 +236,7 @@ class _Experiments:
         self._last_tick = _LAST_STEP_TICK if known.tick is None else known.tick
         # The first tick in which scrambled memory changes the run, once that is known.
         self._differs_at: int | None = None
-        self._is_about_store = failure.scenario in STORE_TESTS and not _is_in_mp1(
-            known.place or known.shows_at
-        )
+        self._is_about_store = failure.scenario in STORE_TESTS and not is_about_mp1(known)
 
     def diagnose(self) -> _Diagnosis | None:
         """Return the result of the first experiment that earns the check, or None if none does."""
@@ -281,7 +295,10 @@ class _Experiments:
         return sorted(by_place.values(), key=unlikeliness)
 
     def _is_in_other_layer(self, suspect: _Suspect) -> bool:
-        return self._is_about_store and _is_in_mp1(suspect.place)
+        """Return whether `suspect` is in MP1 although the store goes wrong, or the reverse."""
+        if self._is_about_store:
+            return is_in_mp1(suspect.place)
+        return is_in_store(suspect.place)
 
     def _describe(self, place: Place, does: str, tick: int = -1) -> _Suspect:
         text = f"{place}: {self._code.lines.quote(place)} {does}."
@@ -373,16 +390,18 @@ class _Experiments:
             f"{_JUNK_SEEDS} seeds, it passes with one content and fails with another."
         )
         found = self._run_valgrind(losing_junk, self._last_tick + _DAMAGE_TICKS)
-        suspects = [suspect for suspect in found if not self._is_in_other_layer(suspect)]
-        if not suspects and losing_junk != 0:  # A zero would end a text.
-            suspects = self._find_unterminated_texts()
-        if not suspects:
-            suspects = [
-                self._describe(Place(warning.file, warning.line, ""), cpp_memory._USES_UNSET_VALUE)
-                for warning in self._code.review.warnings
-                if warning.kind == "uninitialized"
-            ]
-        return _Diagnosis(self._rank(suspects), evidence)
+        if self._is_about_store:  # The live run has shown that the membership works.
+            found = [suspect for suspect in found if not is_in_mp1(suspect.place)]
+        if not found and losing_junk != 0:  # A zero would end a text.
+            found = self._find_unterminated_texts()
+        return self._blame_if_alone(found, evidence)
+
+    def _blame_if_alone(self, found: Iterable[_Suspect], evidence: str) -> _Diagnosis:
+        """Blame the only error in `found`. The `evidence` cannot choose between several errors."""
+        suspects = self._rank(found)
+        if len(suspects) == 1 and not self._is_in_other_layer(suspects[0]):
+            return _Diagnosis(suspects, evidence)
+        return _Diagnosis([], evidence, unproven=suspects)
 
     def _explain_unrepeatable_crash(self) -> _Diagnosis | None:
         """Blame an unset value if the same seed sometimes crashes, and sometimes does not.
@@ -403,10 +422,10 @@ class _Experiments:
             if suspect.tick >= run.last_tick
         ]
         evidence = (
-            f"Runs with seed {seed} crash only sometimes, and this error begins at about the time "
-            "of the crash."
+            f"Runs with seed {seed} crash only sometimes, and the use of an unset value begins at "
+            "about the time of the crash."
         )
-        return _Diagnosis(self._rank(suspects), evidence) if suspects else None
+        return self._blame_if_alone(suspects, evidence) if suspects else None
 
     def _run_valgrind(self, junk: int, until: int) -> list[_Suspect]:
         """Return the uses of unset values before tick `until`. Without valgrind, there are none."""
@@ -467,6 +486,8 @@ class _Experiments:
         errors = cpp_memory._run_valgrind(self._scenario, Launch(is_scrambled=True), until)
         places = {str(error.place) for error in errors if error.tick in step}
         found = [error for error in suspects if error.tick in step or error.shows_at in places]
+        if not self._is_about_store:  # The membership does not depend on the store.
+            found = [error for error in found if not is_in_store(error.place)]
         evidence = (
             f"The error begins at about tick {tick}. From that tick on, what the peers do depends "
             "on the contents of freed or uninitialised memory."
@@ -482,7 +503,3 @@ class _Experiments:
         if file and (freeing := self._code.lines.own(file, int(line))):
             return suspect._replace(repair=find_removal_of_free(self._texts, freeing))
         return suspect
-
-
-def _is_in_mp1(place: str) -> bool:
-    return basename(place).startswith(_MP1_FILE)

@@ -27,8 +27,9 @@ from ringscope.course.stopped_run import _FLOOD, _is_our_limit
 from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import HOW_TO_ERASE, with_crash_note
+from ringscope.grader.causes._layers import is_about_mp1, is_in_store
 from ringscope.grader.causes.summary import what_to_mend
-from ringscope.grader.confirming._memory_advice import with_memory_error
+from ringscope.grader.confirming._memory_advice import MAY_BE_UNRELATED, with_memory_error
 from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, has_passed
 from ringscope.grader.confirming.undelivered import find_full_network
 from ringscope.grader.programs._harm import Harm
@@ -224,14 +225,17 @@ def _leads_to(error: FaultyLine, known: Cause, report: CrashReport, scenario: Sc
     if error.place in known_places or error.freed_at in known_places:
         return True
     # An error's tick comes from the log's last line, so it may be too early unless a crash follows.
-    if error.harm == Harm.LIKELY and known.tick is not None and error.tick <= known.tick:
+    is_earlier = known.tick is not None and error.tick <= known.tick
+    # The membership does not depend on the store, so there the order of events proves nothing.
+    is_in_other_layer = is_about_mp1(known) and is_in_store(error.freed_at or error.place)
+    if error.harm == Harm.LIKELY and is_earlier and not is_in_other_layer:
         return True
     # The sanitizer keeps an error from doing damage. If that repairs the step, the error broke it.
     return has_passed(ProgramTest(scenario).grade(BytesIO(report.log)))
 
 
 def _memory_warning(line: FaultyLine) -> Cause:
-    finding = f"`{line.source}` {line.error}. This may be unrelated to the lost points."
+    finding = f"`{line.source}` {line.error}. {MAY_BE_UNRELATED}"
     return defects.MEMORY_ERROR.cause(finding, place=line.place)
 
 
