@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import sys
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -174,6 +175,41 @@ def test_mp1_that_fails_only_with_its_29th_seed_fails(invoke: Invoke, mp1: Path)
     edited(mp1, "MP1Node.cpp", OVERDUE, f"if (!({is_unlucky})) {OVERDUE}")
     code, [line] = grade(invoke, "singlefailure", "--seed", "1", "--json")
     assert (code, json.loads(line)["verdict"]) == (1, "failed")
+
+
+@pytest.mark.usefixtures("few_seeds")
+def test_check_that_only_an_official_run_loses_points_to_its_log(invoke: Invoke, mp1: Path) -> None:
+    is_unlucky = 'getenv("RINGSCOPE_SEED") && atoi(getenv("RINGSCOPE_SEED")) == 20'
+    edited(mp1, "MP1Node.cpp", OVERDUE, f"if (!({is_unlucky})) {OVERDUE}")
+    code, lines = grade(invoke, "singlefailure", "--seed", "18")
+    [path] = re.findall("with seed 20 is (.*)", "\n".join(lines))
+    log = Path(path).read_text()
+    assert (code, "ringscope why" in lines[-1]) == (1, False)
+    assert ("joined" in log, "removed" in log) == (True, False)
+
+
+def test_solution_beside_one_that_does_not_build_is_named(invoke: Invoke, tmp_path: Path) -> None:
+    mp1_with_framework(tmp_path / "both/mp1")
+    edited(store_with_framework(tmp_path / "both/mp2"), "MP2Node.cpp", "void ", "no C++ ")
+    result = invoke("grade", "both")
+    assert (result.exit_code, re.findall("run: (.*)", result.stderr)) == (
+        2,
+        ["ringscope grade both/mp1/"],
+    )
+
+
+def test_warnings_and_lost_checks_of_two_solutions_can_be_told_apart(invoke: Invoke) -> None:
+    for name in "ada", "bob":
+        folder = edited(Path(name), "MP1Node.cpp", OVERDUE, f"if (false) {OVERDUE}")
+        edited(folder, "MP1Node.cpp", "const int TREMOVE", "int unfinished() {}\nconst int TREMOVE")
+        for file in folder.glob("MP2Node.*"):
+            file.unlink()
+    result = invoke("grade", "ada", "bob")
+    warned = {line.split()[0] for line in result.stderr.splitlines() if "without `return`" in line}
+    assert warned == {"ada/:", "bob/:"}
+    lines = result.stdout.splitlines()
+    after_rows = [after for row, after in pairwise(lines) if "/30  failed" in row]
+    assert [line.startswith("  ") for line in after_rows] == [True] * 6
 
 
 @pytest.mark.usefixtures("few_seeds")

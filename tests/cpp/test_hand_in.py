@@ -25,6 +25,7 @@ from ringscope.nodes.cpp import editions, hand_in
 from ringscope.nodes.cpp.pieces import Piece
 from ringscope.nodes.cpp.restoring import Restored, restore_framework
 from ringscope.nodes.loading.sources import NodeSources
+from ringscope.scenario.with_node import node_code
 from ringscope.server.web.factory import Config
 
 ORIGINAL = """#define LIMIT 30
@@ -337,6 +338,55 @@ def test_all_surfaces_agree_on_an_obstacle(invoke, mine, insertions, word, verdi
         wait_until(lambda: client.get(job).json["verdict"], "it was graded")
         assert (read_state(), client.get(job).json["verdict"]) == (state, verdict)
         assert "<failure" in client.get(f"{job}/junit.xml").text
+
+
+def crash_on_course_scenarios(folder: Path) -> None:
+    """Make the driver divide by a setting that the course's scenarios do not have."""
+    peers = 'atoi(read_setting(arguments[1], "NODES:").c_str())'
+    edited(folder, "Application.cpp", "srand(time(0));", f"srand(time(0) / {peers});")
+    edited(folder, "Application.cpp", "params.MAX_NNB = params.EN_GPSZ", "params.EN_GPSZ")
+
+
+@pytest.mark.slow
+def test_crash_of_a_rewritten_driver_is_blamed_on_the_obstacle(invoke: Invoke, mine: Path) -> None:
+    crash_on_course_scenarios(mine)
+    report = json.loads(grade(invoke, "singlefailure", "--json")[1][0])
+    checks = [(check["id"], check["passed"]) for check in report["properties"]]
+    assert (report["verdict"], report["cause"]) == ("undecided", "unconfirmed")
+    assert checks == [("mine.hand-in", None)]
+
+
+@pytest.mark.slow
+def test_own_framework_with_its_own_scenario_format_is_an_obstacle(invoke, tmp_path: Path) -> None:
+    folder = mp1_with_framework(tmp_path / "mine")
+    crash_on_course_scenarios(folder)
+    (folder / "testcases").mkdir()
+    (folder / "testcases/singlefailure.conf").write_text("NODES: 10\nSINGLE_FAILURE: 1\n")
+    report = json.loads(grade(invoke, "singlefailure", "--json")[1][0])
+    assert (report["verdict"], report["cause"]) == ("undecided", "unconfirmed")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_in_driver", [False, True])
+def test_failed_live_run_names_a_change_only_if_it_used_it(invoke, mine, is_in_driver) -> None:
+    if is_in_driver:
+        insert(mine, REWRITES_DRIVER)
+        edited(mine, "MP1Node.cpp", "TREMOVE = 20", "TREMOVE = 1")
+    else:
+        edited(mine, "stdincludes.h", "return globaltime;", "return globaltime / 1000;")
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, lines[-1].split()[0]) == (1, "Failed")
+    assert ("Fix your code" in lines[-1]) == is_in_driver
+    assert ("Your folder differs" in lines[-1]) != is_in_driver
+
+
+@pytest.mark.slow
+def test_obstacle_keeps_its_text_when_more_changed_files_are_found(invoke, mine: Path) -> None:
+    edited(mine, "stdincludes.h", "return globaltime;", "return globaltime / 1;")
+    insert(mine, REWRITES_DRIVER)
+    output = invoke("grade", "singlefailure", "--node", "mine").output
+    [obstacle] = node_code(mine).review.changes
+    assert output.count("Your folder differs") == output.count(obstacle.text) > 0
 
 
 @pytest.mark.slow

@@ -89,7 +89,7 @@ def grade(
     seed = names[0].seed
     if seed is not None and seeds:
         raise click.UsageError("give either --seed or --seeds, not both")
-    with advice_if_unbuilt(is_shown=not as_json):
+    with advice_if_unbuilt(is_shown=not as_json), _point_to_other_solutions(names):
         load(names, examined=False, reviewed=True)
     runs = [run for name in names for run in runs_to_grade(name)]
     scenarios = [run.scenario for run in runs]
@@ -132,6 +132,23 @@ def grade(
             print_verdict(decided, standings)
     _point_to_ungraded_solution(decided[0], err=as_json)
     _exit_with_result(context, verdict_of(decided))
+
+
+@contextmanager
+def _point_to_other_solutions(names: "Sequence[RunName]") -> Iterator[None]:
+    """If the `with` block fails to build one of several solutions, say how to grade the others."""
+    try:
+        yield
+    except Exception as error:
+        from ringscope.nodes.cpp.compiler_errors import BuildError
+
+        if isinstance(error, BuildError):
+            for name in names:
+                if name.is_node and name._code.name != error.name:
+                    word = name.words()[0]
+                    hint = f"{word} was not graded. To grade it alone, run: {name.command('grade')}"
+                    click.secho(escape_unprintable(hint), fg="yellow", err=True)
+        raise
 
 
 def _point_to_ungraded_solution(report: Report, *, err: bool) -> None:

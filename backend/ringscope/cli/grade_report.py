@@ -141,7 +141,8 @@ def _describe_lost_checks(
 ) -> Iterator[str]:
     """Yield the reasons for the checks that have not passed.
 
-    `printed` has the (owner, reason) of the checks that were shown before. These are left out.
+    `printed` has the (owner, reason) of the checks that were shown before. Their reasons are
+    not repeated.
     """
     lost = [check for check in list_applying_checks(report) if not check.passed]
     if any(map(_is_missing_run, report.properties)):  # The advice and the result give the reason.
@@ -156,17 +157,20 @@ def _describe_lost_checks(
     for check in lost:
         is_error = check.kind in ("code", "build", "hand-in")
         identity = "" if check.kind == "code" else check.owner, check.reason
-        if identity in printed or (is_error and has_advice):
-            continue
-        if shown == _MAX_REASONS and check.max:
+        is_repeated = identity in printed
+        if check.max and (is_repeated or shown == _MAX_REASONS):
             others.append(check.id)
+            continue
+        if is_repeated or (is_error and has_advice):
             continue
         printed.add(identity)
         if check.max:  # A check without points, such as a property, is always shown.
             shown += 1
         yield _describe_check(check)
-    if others:
+    if others and shown:
         yield f"Points were also lost in {join_words(others)}."
+    elif others:
+        yield f"Points were lost in {join_words(others)}, for a reason that is given above."
 
 
 def _describe_check(check: Check) -> str:

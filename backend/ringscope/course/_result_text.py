@@ -36,6 +36,9 @@ WORDS: dict[GradingVerdict, str] = {
 ONLY_CODE_CHECKED = "No exception was raised, and no assert failed. Nothing else was checked."
 
 _ASK_WHY = "To see what happened, use `ringscope why`, or “Why?” in the dashboard."
+_FROM_OFFICIAL_RUN = (
+    "This result is from a run with the course's driver, which Ringscope cannot show tick by tick."
+)
 _USE_MILDER_FAULTS = "use fewer or milder faults"
 _NO_CHANGE = "This run gives no reason to change the code."
 #: How to get the missing evidence, for each kind of doubt.
@@ -280,6 +283,8 @@ def _advise(result: Result) -> str:
     facts = result.facts
     subjects = [facts.subject] if facts else result.report.subjects
     is_users_code = any(subject.kind == "user" for subject in subjects)
+    if result.cause in ("code", "points") and (change := _find_framework_change(result.report)):
+        return f"But the run has used your changed framework, which may be the cause. {change}"
     match result.cause:
         case "course":
             return ""
@@ -294,9 +299,9 @@ def _advise(result: Result) -> str:
         case "code":
             return "This is a bug under any faults. Fix the code, and run again."
         case "points":
-            return _advise_on_points(result.report, is_users_code=is_users_code)
+            return _advise_on_points(result, is_users_code=is_users_code)
         case "too-early" if result.doubt is None:
-            return "It is not known whether the code has to change. Raise TICKS, or remove that line."
+            return "It is not known whether the code has to change. Raise TICKS, or remove it."
     if facts and result.harm:
         return _advise_on_harm(result.harm, facts)
     if result.doubt:
@@ -306,15 +311,29 @@ def _advise(result: Result) -> str:
     return _advise_on_guarantee(result.check, facts)
 
 
-def _advise_on_points(report: Report, *, is_users_code: bool) -> str:
-    changed = dict.fromkeys(name for facts in report.facts for name in facts.changed_settings)
+def _advise_on_points(result: Result, *, is_users_code: bool) -> str:
+    how_to_see = _FROM_OFFICIAL_RUN if result.check and result.check.owner else _ASK_WHY
+    runs = result.report.facts
+    changed = dict.fromkeys(name for facts in runs for name in facts.changed_settings)
     if changed:
         return (
             f"The course's test has {verb(len(changed), 'another value', 'other values')} for "
             f"{join_words(changed)}. That can cost correct code points, too, so also try the "
-            f"course's settings. {_ASK_WHY}"
+            f"course's settings. {how_to_see}"
         )
-    return f"Fix your code. {_ASK_WHY}" if is_users_code else _ASK_WHY
+    return f"Fix your code. {how_to_see}" if is_users_code else how_to_see
+
+
+def _find_framework_change(report: Report) -> str | None:
+    """Describe the changes to the course's framework that the live runs have used, if any."""
+    changes = [
+        check for check in report.properties if check.kind == "hand-in" and check.explanation
+    ]
+    changed = {check.owner for check in changes}
+    # Otherwise the failure may belong to a solution with the course's framework.
+    if changes and all(subject.reference in changed for subject in report.subjects):
+        return changes[0].reason
+    return None
 
 
 def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:

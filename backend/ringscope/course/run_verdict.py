@@ -209,7 +209,12 @@ def check_submission(name: str, review: "Review", owner: str = "") -> list[Check
     if (obstacle := review.main_obstacle) is None:
         return []
     passed = False if obstacle.is_proven else None
-    return [_check_hand_in(name, passed, str(obstacle.diagnostic), owner)]
+    check = _check_hand_in(name, passed, str(obstacle.diagnostic), owner)
+    if review._is_used_by_live_runs(obstacle):
+        rule = "The course builds the submitted files with its own framework."
+        explanation = LostPoints(rule, "the course's framework", "a changed framework")
+        check = replace(check, explanation=explanation)
+    return [check]
 
 
 def _check_hand_in(name: str, passed: bool | None, reason: str, owner: str) -> Check:

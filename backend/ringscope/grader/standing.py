@@ -137,12 +137,12 @@ class Standing(msgspec.Struct, frozen=True):
             return f"{self.source} earns {total} ({details}).{ending}"
         if cause.kind == "start":
             return f"{self.source} is still at an early stage ({details})."
+        if cause.id == _REFUSED or any(warning.id == _REFUSED for warning in self.warnings):
+            return f"{self.source} has no points from live runs."
         if cause.id == defects.CHANGED_FRAMEWORK.id:
             return f"{self.source} earns {total} in Ringscope ({details})."
         if cause.kind == "build":
             return f"{self.source} would earn {total} without this problem ({details})."
-        if cause.id == _REFUSED:
-            return f"{self.source} has no points from live runs."
         if cause.kind == "stop":
             return f"{self.source} earns {total} before it is stopped ({details})."
         return f"{self.source} earns {total} ({details})."

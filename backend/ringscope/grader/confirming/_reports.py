@@ -25,6 +25,7 @@ def with_official_points(
     """
     later_seeds = [seed for seed in official._list_seeds() if seed > reports[-1].seed]
     tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
+    owner = code.reference if isinstance(code, NodeCode) else ""
     decided = []
     for report in reports:
         seeds = [report.seed]
@@ -32,7 +33,7 @@ def with_official_points(
             seeds += later_seeds
         decisive = official.worst_sections(seeds)
         pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
-        sections = [_choose_section(live, decisive.get(test or "")) for test, live in pairs]
+        sections = [_choose_section(live, decisive.get(test or ""), owner) for test, live in pairs]
         report = with_sections(scenarios, report, sections)
         runs = _list_run_ids(scenarios, code, report.seed)
         report = _exempt_missing_runs(report, runs)
@@ -91,14 +92,22 @@ def _list_errors(report: Report, runs: Collection[str]) -> list[Check]:
     return [check for check in report.properties if check.kind == "code" and check.owner in runs]
 
 
-def _choose_section(live: Section, official: Section | None) -> Section:
+def _choose_section(live: Section, official: Section | None, owner: str) -> Section:
     """Choose between a scenario's results in the simulator and with the course's main program.
 
     The latter (`official`) count if they differ. Otherwise the simulator's (`live`) are kept,
-    because the user can watch that run in the dashboard.
+    because the user can watch that run in the dashboard. A check that only the official run loses
+    gets the solution as its `owner`, because no live run can explain it.
     """
     if official is None:
         return live
     live_results = [(check.points, check.passed) for check in live.checks]
     official_results = [(check.points, check.passed) for check in official.checks]
-    return live if live_results == official_results else official
+    if live_results == official_results:
+        return live
+    lost_live = {check.id for check in live.checks if check.passed is False}
+    checks = [
+        check if check.passed or check.id in lost_live else replace(check, owner=owner)
+        for check in official.checks
+    ]
+    return Section.of(checks)

@@ -8,6 +8,9 @@ Each scenario first runs with 8 seeds. If all runs pass, a scenario of MP1 goes 
 unless the solution is slow. A scenario that lost points in the live run needs at least 24
 successful official runs, and keeps the advice for that live run. If code that measures time fails,
 we look for a seed that repeats the failure.
+
+If the course's framework cannot be restored, the runs use the student's. Their failures then say
+nothing about the submitted files, so they are discarded, and the obstacle decides.
 """
 
 import os
@@ -28,6 +31,7 @@ from ringscope.events import NodeFailed
 from ringscope.grader.causes import defects
 from ringscope.grader.confirming._limits import remove_limited_runs
 from ringscope.grader.confirming.explanation import (
+    _point_to_log,
     describe_driver_differences,
     explain_official_runs,
 )
@@ -52,7 +56,7 @@ from ringscope.intake import IntakeError
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.folder import REPLACED, files_of, read_solution
-from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES, has_framework
 from ringscope.nodes.cpp.restoring import Edit, Restored, restore_framework
 from ringscope.nodes.cpp.review import describe_needed_edits, describe_untested_edits, name_edits
 from ringscope.nodes.cpp.text import without_comments
@@ -67,6 +71,7 @@ _DRIVER_FILES = tuple(f"{stem}.cpp" for stem in REPLACED)
 _READS_CLOCK = re.compile(r"\b(?:time|clock|gettimeofday|clock_gettime|now)\s*\(")
 _SEEDS_GENERATOR = re.compile(r"srand|[sS]eed|mt19937|_engine")
 _LINKER_ERROR = re.compile("undefined reference|multiple definition|linker command failed")
+_SETTING = re.compile(r"^\s*(\w+)\s*:", re.MULTILINE)
 _MACHINE_ERRORS = GraderError, IntakeError, OSError, ScenarioError
 #: A solution is slow if its average run takes more processor time than this, in seconds. Most
 #: solutions of MP1 need a tenth of it, so the machine rarely decides the number of seeds.
@@ -217,6 +222,9 @@ class Confirmer:
             if restored is None:
                 return
             yield from self._run_scenarios(program, self._evidence.official)
+            if self._evidence.official.failures and (edits := self._list_changes(files, restored)):
+                self._discard_runs(edits)
+                return
             self._evidence._limited, endless = remove_limited_runs(
                 self._evidence.official, self._scenarios, program, self._standing.seed
             )
@@ -229,9 +237,22 @@ class Confirmer:
                 self._note(*self._describe_differences(files, restored))
                 if self._explains:
                     self._note(*self._check_seed(program))
+                    self._note(*_point_to_log(self._standing, self._evidence.official, program))
                     self._standing = explain_official_runs(
                         self._standing, self._scenarios, self._evidence.official, program
                     )
+
+    def _list_changes(self, files: Files, restored: Restored) -> list[Edit]:
+        """Return the differences from the course's framework that may have failed the runs."""
+        if has_framework(restored.sources.modules):
+            return [edit for edit in restored.remaining if edit.can_change_runs]
+        # A framework of the student's own is run as it is, but it must read the course's scenarios.
+        return list(_find_other_formats(files, self._scenarios))
+
+    def _discard_runs(self, edits: Sequence[Edit]) -> None:
+        self._suspect(edits)
+        self._evidence._uncounted = self._evidence.official.describe_failures()
+        self._evidence.official = OfficialRuns()
 
     def _advise_on_endless_loop(self, scenario: Scenario, error: NodeFailed) -> None:
         """Make the endless loop `error` the advice, in place of a limit of the live runs."""
@@ -287,11 +308,9 @@ class Confirmer:
             self._evidence.official.runs[name] = dict.fromkeys(self._seeds, not_run)
 
     def _suspect(self, edits: Sequence[Edit]) -> None:
-        if edits:
-            # An edit that the live review has reported stays first, so that it is reported once.
-            review = self._evidence.review
-            reported = {change.file for change in review.changes}
-            edits = sorted(edits, key=lambda edit: edit.file not in reported)
+        review = self._evidence.review
+        # The user may have read the obstacle already, and one fix resolves all edits.
+        if not review.changes:
             self._evidence.review = review._replace(changes=describe_untested_edits(edits))
 
     def _note(self, *notes: str) -> None:
@@ -467,6 +486,17 @@ def _describe_changed_scenarios(
                 "course's scenario."
             )
             yield name, note
+
+
+def _find_other_formats(files: Files, scenarios: Mapping[str, Scenario]) -> Iterator[Edit]:
+    """Yield the student's `.conf` files that have a setting which the course's scenario lacks."""
+    for name, scenario in scenarios.items():
+        path = f"testcases/{name}.conf"
+        if path not in files:
+            continue
+        settings = set(_SETTING.findall(source_text(files[path])))
+        if not settings.issubset(_SETTING.findall(scenario.text)):
+            yield Edit(path, 1)
 
 
 def _find_changed_line(text: str, original: str) -> int | None:

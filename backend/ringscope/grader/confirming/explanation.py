@@ -148,6 +148,18 @@ def describe_driver_differences(
             )
 
 
+def _point_to_log(live: Standing, official: OfficialRuns, program: SeededProgram) -> Iterator[str]:
+    """Yield a note with the log of the official run to explain, if the live run has done better."""
+    failure = _choose_failure(live, official)
+    if failure is None or failure.run.stopped or not failure.run.digest:
+        return
+    name, seed, run = failure
+    points = {scenario.name: scenario.points for scenario in live.scenarios}
+    is_shown_live = points.get(name, 0) <= run.section.total and not _is_our_limit(live.next)
+    if not is_shown_live and (path := program._save_log(name, seed, run.digest)):
+        yield f"The log of the official run of {name} with seed {seed} is {path}"
+
+
 def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
     """Choose which failed run in `official` to explain, or return None if none failed.
 

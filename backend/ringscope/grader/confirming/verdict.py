@@ -1,7 +1,7 @@
 """Decide the verdict on a C++ solution from all the evidence.
 
 1. A proven obstacle to submission fails.
-2. An official run that loses points fails.
+2. An official run that loses points fails. A run with a changed framework does not count as one.
 3. A suspected obstacle, a save during the grading, or an official run that has reached a limit of
    the sandbox gives "Not confirmed", which is no pass.
 4. If official runs are impossible, the live runs decide, and the verdict says so.
@@ -32,6 +32,8 @@ class Evidence:
         _was_saved: Whether the student has changed the folder between the live and official runs.
         _live_limit: Why Ringscope has stopped or refused a live run, or None if it has not.
         _limited: The official run that has reached a limit of the sandbox, if any.
+        _uncounted: The description of failed runs that do not count, because their framework is
+            not the course's. It is "" if there are none.
     """
 
     review: Review
@@ -41,6 +43,7 @@ class Evidence:
     _was_saved: bool = False
     _live_limit: Cause | None = None
     _limited: LimitedRun | None = None
+    _uncounted: str = ""
 
 
 def decide_verdict(evidence: Evidence) -> Confirmation:
@@ -81,6 +84,11 @@ def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
         return "failed", f"With the course's driver, {official.describe_failures()}."
     if evidence._was_saved:
         return "unconfirmed", _SAVED_MESSAGE
+    if evidence._uncounted:
+        return "unconfirmed", (
+            f"With your changed framework and the course's .conf files, {evidence._uncounted}. "
+            "These runs do not count, because your changes may be the cause."
+        )
     if evidence._limited:
         return "unconfirmed", _describe_limit(evidence._limited)
     if obstacle:

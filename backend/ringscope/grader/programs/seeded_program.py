@@ -5,6 +5,7 @@ two runs, and cannot repeat a run. This module links the program with `driver/cl
 clock that depends only on the seed.
 """
 
+import hashlib
 import queue
 import shutil
 import tempfile
@@ -37,7 +38,14 @@ from ringscope.grader.programs.machine_failures import (
     find_machine_problem,
 )
 from ringscope.grader.programs.object_cache import ObjectCache
-from ringscope.grader.programs.program import Build, ProgramRun, build, describe_exit, run_scenario
+from ringscope.grader.programs.program import (
+    Build,
+    ProgramRun,
+    build,
+    describe_exit,
+    log_of,
+    run_scenario,
+)
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import (
     CommandResult,
@@ -178,6 +186,19 @@ class SeededProgram:
         run = self._run(name, seed, [f"LD_PRELOAD={library}"])
         return run.ended == describe_exit(_NO_MEMORY_CODE)
 
+    def _save_log(self, name: str, seed: int, digest: str) -> Path | None:
+        """Repeat a run, and return the path of a copy of its log in the cache.
+
+        Returns None if the log now differs from the first one, whose hash is `digest`.
+        """
+        logs: list[bytes] = []
+        self._run(name, seed, [], on_log=logs.append)
+        if hashlib.sha256(logs[0]).hexdigest() != digest:
+            return None
+        path = cache.entry("official log", digest) / "dbg.log"
+        path.write_bytes(logs[0])
+        return path
+
     def _run_edited(
         self, edits: Mapping[str, str], name: str, seeds: Iterable[int]
     ) -> Iterator[ProgramRun]:
@@ -206,7 +227,12 @@ class SeededProgram:
                 yield read_run(run, program.code, test)
 
     def _run(
-        self, name: str, seed: int, variables: Sequence[str], build_name: str = "build"
+        self,
+        name: str,
+        seed: int,
+        variables: Sequence[str],
+        build_name: str = "build",
+        on_log: Callable[[bytes], object] | None = None,
     ) -> ProgramRun:
         built = self._base / build_name / "work"
         sandbox = self._base / f"{name}-{seed}"
@@ -216,7 +242,11 @@ class SeededProgram:
             variables = [*variables, _HUGE_PAGES]
         try:
             run = partial(self._run_command, seed=seed, variables=variables)
-            return run_scenario(test, built, sandbox, run, _OPTIONS.limits)
+            result = run_scenario(test, built, sandbox, run, _OPTIONS.limits)
+            if on_log:
+                with log_of(sandbox) as log:
+                    on_log(log.read())
+            return result
         finally:
             remove(sandbox)
 

@@ -17,7 +17,7 @@ from ringscope.nodes.cpp.build import Built, include_flags
 from ringscope.nodes.cpp.compiler import find_compiler
 from ringscope.nodes.cpp.compiler_errors import Diagnostic, errors_in
 from ringscope.nodes.cpp.compiler_warnings import suspects
-from ringscope.nodes.cpp.folder import BUILD_FILES, included, is_for_mp1, units_of
+from ringscope.nodes.cpp.folder import BUILD_FILES, REPLACED, included, is_for_mp1, units_of
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES, is_framework_file
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.nodes.cpp.makefile import COURSE_STANDARD, forces_headers, make_flags
@@ -65,6 +65,12 @@ class Review(NamedTuple):
         """The obstacle in `hand_in` or `changes` that decides the verdict, or None."""
         found = (Obstacle(issue, issue.kind == "error") for issue in (*self.hand_in, *self.changes))
         return max(found, key=lambda obstacle: obstacle.is_proven, default=None)
+
+    def _is_used_by_live_runs(self, obstacle: Obstacle) -> bool:
+        """Return whether `obstacle` is a change in a file that Ringscope's driver keeps."""
+        name = basename(obstacle.diagnostic.file)
+        is_replaced = name.endswith(".conf") or name.removesuffix(".cpp") in REPLACED
+        return obstacle.diagnostic in self.changes and not is_replaced
 
     @property
     def obstacles(self) -> list[str]:
@@ -152,11 +158,14 @@ def describe_untested_edits(edits: Sequence[Edit]) -> list[Diagnostic]:
     """Return one suspected obstacle for all `edits`, or none if there are no edits."""
     if not edits:
         return []
-    files = join_words(dict.fromkeys(edit.file for edit in edits), _MAX_NAMED_EDITS)
+    files = list(dict.fromkeys(edit.file for edit in edits))
+    # There is no count, because `edits` may lack the files that were not compared, or are restored.
+    if len(files) > _MAX_NAMED_EDITS:
+        files[_MAX_NAMED_EDITS - 1 :] = ["other files"]
     text = (
-        f"Your folder differs in {files} from every edition of the course that Ringscope knows. "
-        f"{_SUBMITS}, and Ringscope could not test them without this difference. Copy them into "
-        "a fresh template, and grade that folder."
+        f"Your folder differs in {join_words(files)} from every edition of the course that "
+        f"Ringscope knows. {_SUBMITS}, and Ringscope could not test them without this difference. "
+        "Copy them into a fresh template, and grade that folder."
     )
     return [Diagnostic(edits[0].file, edits[0].line, "hand-in", text)]
 
