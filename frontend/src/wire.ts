@@ -4073,7 +4073,8 @@ export interface WorkloadInfo {
  *     kind: What a check without points is about. It is empty in older grades.
  *     guarantee: The name of the property that the check is about, or "".
  *     owner: For a check without points, the id of its run. For a check of the code as a whole,
- *         such as its build, it is the code's `name@digest`.
+ *         such as its build, it is the code's `name@digest`. A check with points has the latter if
+ *         it is lost with the course's driver, but not in the live run.
  */
 export interface Check {
   id: string;
