@@ -285,7 +285,8 @@ def grade_program(
             graded = _grade(plan, options, jobs or usable_cores(), folder, form, file)
         if command.keep is not None:
             _warn_of_old_logs(command.keep, graded)
-    exit_after_grading(context, graded.sets, has_problems=bool(graded.problems))
+    sets = graded.sheet._select_enrolled(graded.sets, has_programs=True)
+    exit_after_grading(context, sets, has_problems=bool(graded.problems))
 
 
 def _check_format(plan: "GradingPlan", form: str | None) -> None:

@@ -110,7 +110,8 @@ class GradingPlan:
 
         self.choices = self._collect_choices()
         choices = replace(self._preview.choices, corrections=self.choices.corrections)
-        self._check_books(replace(self._preview, choices=choices))
+        names = self._nearby._recall_names(self.book, self._preview, self.command.corrections)
+        self._check_books(replace(self._preview, choices=choices, memory=names))
 
     @property
     def is_class(self) -> bool:

@@ -146,6 +146,7 @@ def make_book_old(release, book=Path("submissions-grades")):
     if release == "0.14":
         text = (state / "grading.json").read_text("utf-8")
         text = re.sub(r',"stamps":\[.*?]', "", re.sub(r'("\w{8}):[\d.]+"', r'\1"', text))
+        text = re.sub(r',"(roster|former)_names":\{.*?}', "", text)
         (state / "grading.json").write_text(text, "utf-8")
         return
     shutil.rmtree(state / "work")

@@ -1,5 +1,6 @@
 """A correction belongs to the work that staff saw. Other work is in doubt until they decide."""
 
+import csv
 import shutil
 from pathlib import Path
 
@@ -245,3 +246,66 @@ def test_own_table_keeps_its_work_if_each_download_has_its_own_folder(command, m
     assert grade_week("week1", "read")["bob"] == "5"
     cells = grade_week("week2", "read", "update")
     assert (cells.get("bob"), cells["cyd"]) == (None, "6")
+
+
+def remove_from_roster(*logins):
+    rows = Path("roster.csv").read_text("utf-8").splitlines(keepends=True)
+    Path("roster.csv").write_text("".join(row for row in rows if not row.startswith(logins)))
+
+
+def give_bob_a_login():
+    roster = Path("roster.csv")
+    roster.write_text(roster.read_text("utf-8").replace("102,bob", "102,bb7"))
+
+
+def read_total(student_id):
+    with open("submissions-grades/grades.csv", encoding="utf-8") as table:
+        return {row["id"]: row["total"] for row in csv.DictReader(table)}[student_id]
+
+
+@pytest.mark.parametrize("release", ["0.14", None])
+def test_correction_stays_with_a_student_who_leaves_the_roster(release):
+    give_bob_a_login()
+    grade_class(bob=WEAK, cyd=PERFECT)
+    correct("bb7,,70,Appeal", "dan,,excused,Ill")
+    grade_class(bob=WEAK, cyd=PERFECT)
+    if release:
+        make_book_old(release)
+    remove_from_roster("bob", "dan")
+    for _ in range(3):
+        result = grade_class(bob=WEAK, cyd=PERFECT)
+        assert (result.exit_code, result.warnings, read_total("102")) == (0, [], "70")
+        assert result.cells == {"ann": "90", "cyd": "90"}
+
+
+def test_student_who_has_left_can_be_dropped_by_login():
+    give_bob_a_login()
+    grade_class(bob=WEAK)
+    remove_from_roster("bob")
+    assert grade_class(bob=WEAK).exit_code == 0
+    correct("bb7,,dropped,Left")
+    assert (grade_class(bob=WEAK).exit_code, read_total("102")) == (0, "")
+
+
+def test_correction_does_not_pass_to_a_new_student_of_the_same_name():
+    roster = Path("roster.csv")
+    roster.write_text(roster.read_text("utf-8").replace("104,dan", "104,dd7"))
+    grade_class(bob=WEAK)
+    correct("dd7,,45,Oral exam")
+    grade_class(bob=WEAK)
+    roster.write_text(roster.read_text("utf-8").replace("104,dd7", "105,dd8"))
+    assert grade_class(bob=WEAK)[:2] == (2, {"ann": "90", "bob": "10"})
+
+
+def test_grade_log_keeps_the_correction_of_a_student_who_leaves_the_roster():
+    give_bob_a_login()
+    logs = {f"{test}.log": golden(test) for test in ("create", "delete", "read", "update")}
+    name = download(ann=logs, bob={"read.log": golden("read")})
+    correct("bb7,mp2,70,Appeal", table="fixes.csv")
+    line = ["grade-log", name, "--roster=roster.csv", "--corrections=fixes.csv"]
+    line += ["--rubric=official", "--format=csv"]
+    before = CliRunner().invoke(main, line)
+    remove_from_roster("bob")
+    for _ in range(2):
+        after = CliRunner().invoke(main, line)
+        assert (before.exit_code, after.exit_code, after.stdout) == (1, 0, before.stdout)

@@ -323,3 +323,14 @@ def test_student_who_has_left_keeps_the_link(staff):
     staff.upload({"new.zip": download(baybob=staff.weak)}, roster=roster)
     [grade] = staff.client.get(f"/api/grade-log/{ann['page']}").json["sets"]
     assert grade["official"]["total"] == 43
+
+
+def test_corrections_of_students_who_have_left_are_no_problem(staff):
+    rows = [LATE | {"student": "Ash, Ann (101)"}, LATE | {"student": "103", "points": "excused"}]
+    ann, *_ = change(staff.client, staff.upload_class(), "choices", corrections=rows)["sets"]
+    roster = b'Student,ID,Section\n"Bay, Bob",102,A\n'
+    for _ in range(2):
+        grading = staff.upload({"new.zip": download(baybob=staff.weak)}, roster=roster)
+        assert (grading["problems"], staff.points()) == ([], ["43"])
+    [grade] = staff.client.get(f"/api/grade-log/{ann['page']}").json["sets"]
+    assert grade["official"]["total"] == 20

@@ -20,6 +20,13 @@ class Person(NamedTuple):
     mark: PersonMark
     enrolled: Enrolled
 
+    def list_roster_names(self) -> list[str]:
+        """Return the names, ids and logins that only the roster may give this person."""
+        entry = self.enrolled
+        logins = [alias.partition("@")[0] for alias in entry.aliases]
+        names = dict.fromkeys((entry.name, entry.id, label_of(entry), *entry.aliases, *logins))
+        return [name for name in names if name]
+
 
 class ClassList:
     """The people of a class.
@@ -32,6 +39,7 @@ class ClassList:
         self, marks: Sequence[PersonMark], roster: Roster | None, inventory: Inventory
     ) -> None:
         self.people = _list_people(marks, roster or Roster(()), inventory)
+        self._platform = roster.platform if roster else ""
 
     def find(self, name: str) -> list[PersonMark]:
         """Return the people with this name, id or login, or else this folder or email address."""
@@ -54,6 +62,36 @@ class ClassList:
         indexes += self._by_folder.list_mentioned_in(folder)
         mentioned = [self.people[index] for index in indexes]
         return [person.mark for person in mentioned if person.enrolled.name]
+
+    def find_again(self, names: Sequence[str]) -> PersonMark | None:
+        """Return the person who had the `names` and ids in an earlier grading, if that is clear."""
+        ids = [name for name in names if name.isdecimal()]
+        found = {}
+        for name in names:
+            marks = self._by_own_name.get(name, [])
+            # A name that several students share, such as their group's, identifies nobody.
+            if len(marks) == 1:
+                [mark] = marks
+                is_namesake = ids and mark.id.isdecimal() and mark.id not in ids
+                if not is_namesake:
+                    found[mark.who] = mark
+        return found.popitem()[1] if len(found) == 1 else None
+
+    def has_left(self, names: Sequence[str]) -> bool:
+        """Return whether the platform's id among the earlier `names` shows that a person is gone.
+
+        Without such an id, the person may only have been renamed.
+        """
+        has_id = bool(self._platform) and any(name.isdecimal() for name in names)
+        return has_id and self._by_own_name.keys().isdisjoint(names)
+
+    @cached_property
+    def _by_own_name(self) -> dict[str, list[PersonMark]]:
+        marks: dict[str, list[PersonMark]] = {}
+        for mark, _ in self.people:
+            for name in mark.names:
+                marks.setdefault(name, []).append(mark)
+        return marks
 
     @cached_property
     def _by_name(self) -> RosterIndex:

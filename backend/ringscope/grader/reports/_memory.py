@@ -111,11 +111,14 @@ class GradingMemory(msgspec.Struct, frozen=True, omit_defaults=True):
         seen: By the result of `name_work`, the work under each of a student's names and ids.
         sent: By a key for the platform's column, the grade under each student's id.
         columns: The heading of the Canvas column that each assignment went into.
+        former_names: For a name, login or group in lower case, all names and ids of each student
+            whom it has meant. A correction may still use it after the roster has changed.
     """
 
     seen: Mapping[str, Mapping[str, SeenWork]] = {}
     sent: Mapping[str, Mapping[str, SentGrade]] = {}
     columns: Mapping[Assignment, str] = {}
+    former_names: Mapping[str, Sequence[Sequence[str]]] = {}
 
     def get_seen(self, work_name: str, names: Sequence[str]) -> SeenWork:
         """Return what staff have seen of the student with `names`, the most reliable name first."""
@@ -156,7 +159,8 @@ class GradingMemory(msgspec.Struct, frozen=True, omit_defaults=True):
         sent = dict(self.sent)
         for column, grades in newer.sent.items():
             sent[column] = {**sent.get(column, {}), **grades}
-        return GradingMemory(seen, sent, {**self.columns, **newer.columns})
+        columns = {**self.columns, **newer.columns}
+        return GradingMemory(seen, sent, columns, {**self.former_names, **newer.former_names})
 
 
 def name_work(form: str, kind: Assignment) -> str:

@@ -74,6 +74,8 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         digests: The work of each of `students`. Releases up to 0.13 did not record it.
         owners: For the `student` of each correction, the indexes in `students` that it has meant.
             A name, a login or a group may mean nobody later. Releases up to 0.13 did not record it.
+        roster_names: The index in `students` for each name, id and login that the roster has only
+            once. Releases up to 0.14 did not record it.
     """
 
     maxima: Mapping[Assignment, int] = {}
@@ -83,6 +85,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
     earned: Sequence[Mapping[Assignment, int | float]] = ()
     digests: Sequence[Mapping[Assignment, str]] = ()
     owners: Mapping[str, Sequence[int]] = {}
+    roster_names: Mapping[str, int] = {}
 
     @classmethod
     def of(cls, sheet: MarkSheet) -> "EarlierGrading":
@@ -98,7 +101,9 @@ class EarlierGrading(msgspec.Struct, frozen=True):
             for student in dict.fromkeys(row.student for row in rows):
                 owners[student].append(index)
         students = _list_students(sheet)
-        return cls(maxima, students, sheet.bound_corrections, absent, earned, digests, dict(owners))
+        corrections = sheet.bound_corrections
+        names = _index_roster_names(sheet)
+        return cls(maxima, students, corrections, absent, earned, digests, dict(owners), names)
 
     def has_same_results(self, other: "EarlierGrading") -> bool:
         """Return whether `other` has the same submitters, work and points before corrections.
@@ -139,6 +144,25 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                     result = name_result(digests.get(kind, ""), earned[kind])
                     students[name] = students[name].with_points(result)
         return replace(memory, seen=seen)
+
+    def _recall_names(self, sheet: MarkSheet) -> GradingMemory:
+        """Return a memory of whom the corrections meant, and the roster's names that `sheet` lacks.
+
+        So a correction stays with its student if the student is renamed, or leaves the roster.
+        """
+        current = _index_roster_names(sheet)
+        owners: dict[str, Sequence[int]] = {
+            name: [index] for name, index in self.roster_names.items() if name not in current
+        }
+        for row in self.corrections:
+            indexes = self._find_owners(row)
+            # A name that fitted several students has meant nobody, unless it was their group's.
+            if len(indexes) == 1 or row.student in self.owners:
+                owners[row.student.casefold()] = indexes
+        former_names = {
+            name: [self.students[index] for index in indexes] for name, indexes in owners.items()
+        }
+        return GradingMemory(former_names=former_names)
 
     def _recall_replaced_work(self, sheet: MarkSheet) -> GradingMemory:
         """Return a memory of the corrections for unrecorded work that has other points in `sheet`.
@@ -305,3 +329,11 @@ def _collect_earned(sheet: MarkSheet, mark: PersonMark) -> dict[Assignment, int 
 
 def _list_students(sheet: MarkSheet) -> list[list[str]]:
     return [sorted(mark.names) for mark in sheet.everybody]
+
+
+def _index_roster_names(sheet: MarkSheet) -> dict[str, int]:
+    indexes = defaultdict(set)
+    for index, person in enumerate(sheet._class_list.people):
+        for name in person.list_roster_names():
+            indexes[name.casefold()].add(index)
+    return {name: found.pop() for name, found in indexes.items() if len(found) == 1}

@@ -125,12 +125,17 @@ def _collect_marks(
     return [PersonMark.of(person, submissions[key], attempt) for key, person in people.items()]
 
 
+def _name_share(path: str, who: Member) -> str:
+    """Return the path under which one member of a group has a grade of their own."""
+    return f"{path} ({who.name})"
+
+
 def _show_to_owners(grade: GradedLogSet, owners: Sequence[_Owner]) -> Iterator[GradedLogSet]:
     """Yield `grade` with its final points, once for each owner if their grades differ."""
     outcomes = {(final.points, final.doubt, *final.notes) for _, final in owners}
     if len(outcomes) > 1:
         for who, final in owners:
-            yield final.apply(replace(grade, path=f"{grade.path} ({who.name})"))
+            yield final.apply(replace(grade, path=_name_share(grade.path, who)))
         return
     # An unreadable submission can put two assignments in doubt. One report covers both.
     distinct = {final.doubt or final.kind: final for _, final in owners}
@@ -258,8 +263,13 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         problems = []
         unclear: set[Member] = set()
         for correction in self.choices.corrections:
+            if self._is_for_former_student(correction):
+                continue
             group = self._class_list.list_group(correction.student)
             marks = group or self._class_list.find(correction.student)
+            if not marks:
+                group = self._list_former_owners(correction)
+                marks = group
             people = {mark.who for mark in marks}
             kinds = self._list_corrected_kinds(correction, marks)
             if len(people) != 1 and not group:
@@ -274,6 +284,19 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 for mark, kind in product(marks, kinds):
                     rows.setdefault((mark.who, kind), []).append(correction)
         return _MatchedCorrections(rows, problems, unclear)
+
+    def _list_former_owners(self, row: Correction) -> list[PersonMark]:
+        """Return the people whom the name in `row` has meant in an earlier grading."""
+        owners = self.memory.former_names.get(row.student.casefold(), ())
+        return [mark for names in owners if (mark := self._class_list.find_again(names))]
+
+    def _is_for_former_student(self, row: Correction) -> bool:
+        """Return whether `row` is for students who have left the course, and have no work here."""
+        people = self._class_list
+        owners = self.memory.former_names.get(row.student.casefold())
+        if not owners or not all(map(people.has_left, owners)):
+            return False
+        return not (people.find(row.student) or people.list_group(row.student))
 
     def _list_corrected_kinds(
         self, correction: Correction, marks: Sequence[PersonMark]
@@ -448,6 +471,35 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 owners.setdefault(final.source, []).append((who, final))
         return owners
 
+    def _list_owners_by_path(self, *, has_programs: bool) -> dict[str, list[Member]]:
+        """Return the people whose grade a report shows under each path.
+
+        A report of programs has a row for each person, and one of logs for each submission.
+        """
+        owners = defaultdict(list)
+        for who, grades in self.final_grades.items():
+            paths = set()
+            for final in grades.values():
+                path, _ = final.source
+                if path and not has_programs:
+                    paths.update((path, _name_share(path, who)))
+                else:
+                    paths.add(label_of(who))
+            for path in paths:
+                owners[path].append(who)
+        return dict(owners)
+
+    def _has_left(self, who: Member) -> bool:
+        return label_of(who) in self.inventory.left
+
+    def _select_enrolled(
+        self, sets: Iterable[GradedLogSet], *, has_programs: bool
+    ) -> list[GradedLogSet]:
+        """Return the final `sets` without those of students who have left the course."""
+        owners = self._list_owners_by_path(has_programs=has_programs)
+        left = {path for path, people in owners.items() if all(map(self._has_left, people))}
+        return [graded for graded in sets if graded.path not in left]
+
     def list_final_sets(self, graded: Iterable[GradedLogSet]) -> list[GradedLogSet]:
         """Return the submissions in `graded` that count, with their final points and notes."""
         return [shown for _, shown in self.pair_final_sets(graded)]
@@ -472,7 +524,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             self._describe_doubt(who, final)
             for who, grades in self.final_grades.items()
             for final in grades.values()
-            if final.doubt not in ("", rules.UNCLEAR_CORRECTION)
+            if final.doubt not in ("", rules.UNCLEAR_CORRECTION) and not self._has_left(who)
         )
         return [*self.inventory.without(settled).problems, *self.decisions.problems, *doubts]
 
@@ -508,11 +560,20 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """
         remarks = list_remarks(self.marks, self.final_grades, self.assignments, self.shared_logs)
         lines = [*notes, *remarks, *self._describe_overridden()]
+        lines += self._describe_former_students()
         lines += describe_missed_deadline(self.inventory, self.marks, self.final_grades)
         lines.sort(key=lambda line: not line.startswith("Warning:"))
         if sentences := [*describe_routine(self.inventory, self.final_grades), *routine]:
             lines.append(" ".join(sentences))
         return lines
+
+    def _describe_former_students(self) -> Iterator[str]:
+        rows = filter(self._is_for_former_student, self.choices.corrections)
+        if names := dict.fromkeys(row.student for row in rows):
+            yield (
+                "The corrections for these students have no effect, because they are no longer on "
+                f"the roster: {'; '.join(names)}."
+            )
 
     def _describe_overridden(self) -> Iterator[str]:
         descriptions = []

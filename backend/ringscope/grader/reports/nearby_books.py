@@ -211,16 +211,9 @@ class NearbyBooks:
         For corrections and columns, `book` prevails. For the exports, the newest grading does,
         because the platform has only one gradebook, whichever book wrote the table.
         """
-        books = self._list_others_and_receipts(book, sheet)
-        if book:
-            books.append(book)
         table_receipt = _find_table_receipt(table) if table else None
-        if table_receipt and table_receipt.grading.is_same_class(sheet):
-            books.append(table_receipt)
-
-        # Each merge overrides the earlier ones, so we go from the oldest grading to the newest.
         memory = GradingMemory()
-        for stored in sorted(books, key=_find_time_of_record):
+        for stored in self._list_oldest_first(book, sheet, table_receipt):
             if stored is table_receipt:
                 # The table may also have served another hand-in, which has its own column.
                 memory = memory.merge(GradingMemory(stored.memory.seen))
@@ -233,7 +226,29 @@ class NearbyBooks:
             without_exports = replace(book.memory, sent={})
             memory = memory.merge(without_exports)
             memory = memory.merge(book.grading._recall_replaced_work(sheet))
+        return memory.merge(self._recall_names(book, sheet, table))
+
+    def _recall_names(
+        self, book: StoredBook | None, sheet: MarkSheet, table: Path | None
+    ) -> GradingMemory:
+        """Return only that part of `recall` which shows whom the corrections are for."""
+        table_receipt = _find_table_receipt(table) if table else None
+        memory = GradingMemory()
+        for stored in self._list_oldest_first(book, sheet, table_receipt):
+            memory = memory.merge(GradingMemory(former_names=stored.memory.former_names))
+            memory = memory.merge(stored.grading._recall_names(sheet))
         return memory
+
+    def _list_oldest_first(
+        self, book: StoredBook | None, sheet: MarkSheet, table_receipt: StoredBook | None
+    ) -> list[StoredBook]:
+        """Return all records of the class in the order to merge them, as the last one prevails."""
+        books = self._list_others_and_receipts(book, sheet)
+        if book:
+            books.append(book)
+        if table_receipt and table_receipt.grading.is_same_class(sheet):
+            books.append(table_receipt)
+        return sorted(books, key=_find_time_of_record)
 
     def save_location(self, book: StoredBook) -> None:
         """Record beside the download where `book` is, for commands that start in another folder."""

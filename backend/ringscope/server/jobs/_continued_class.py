@@ -106,11 +106,12 @@ def continue_class(
     known = EarlierGrading.of(earlier.sheet)
     sheet = grading.sheet
     memory = recall(earlier.sheet).merge(known._recall_replaced_work(sheet))
+    memory = memory.merge(known._recall_names(sheet))
     try:
         columns = sheet.choices.columns or keep_columns(earlier.sheet, sheet.roster)
     except IntakeError as error:
         raise invalid(str(error)) from None
-    corrections = _join_corrections(earlier, known, sheet, graded.entered)
+    corrections = _join_corrections(earlier, known, graded.entered)
     choices = replace(sheet.choices, columns=columns, corrections=corrections)
     sheet = replace(sheet, memory=memory, choices=choices)
     grading = replace(
@@ -126,7 +127,7 @@ def continue_class(
 
 
 def _join_corrections(
-    earlier: LogGrading, known: EarlierGrading, sheet: MarkSheet, entered: Sequence[Correction]
+    earlier: LogGrading, known: EarlierGrading, entered: Sequence[Correction]
 ) -> list[Correction]:
     """Return the class's corrections and the `entered` rows of a table. A later row prevails."""
 
@@ -144,13 +145,5 @@ def _join_corrections(
         for new in repeats:
             fresh.remove(new)
             row = replace(new, assignment=row.assignment, max=new.max or row.max)
-        rows += _rename(row, known, sheet)
+        rows.append(row)
     return rows + fresh
-
-
-def _rename(row: Correction, known: EarlierGrading, sheet: MarkSheet) -> list[Correction]:
-    """Return `row`, under its students' new names if the old name means nobody in `sheet`."""
-    people = sheet._class_list
-    if people.find(row.student) or people.list_group(row.student):
-        return [row]
-    return replace(known, corrections=[row])._list_renamed(sheet) or [row]

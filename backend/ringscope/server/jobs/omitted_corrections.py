@@ -76,7 +76,8 @@ def mark_omitted(
     choices = replace(
         sheet.choices, corrections=list(_recall_origins(graded.entered, recorded, sheet))
     )
-    omitted = _list_omitted(replace(sheet, choices=choices), history)
+    names = _recall_names(sheet, history)
+    omitted = _list_omitted(replace(sheet, choices=choices, memory=names), history)
     uploads = [stored for stored, known in history if known.maxima.keys() & sheet.assignments]
     memory = _recall_uploads(uploads) if uploads else sheet.memory
     if uploads and uploads[0].sheet:
@@ -87,12 +88,23 @@ def mark_omitted(
     grading, book = load_class(graded.content, graded.book)
     grading = replace(
         grading,
-        sheet=replace(sheet, settings=settings, memory=memory),
+        sheet=replace(sheet, settings=settings, memory=memory.merge(names)),
         omitted=omitted,
         has_hidden_corrections=has_hidden,
         changed_grades=_list_changed_grades(sheet, uploads),
     )
     yield with_choices(grading, book and replace(book, settings=settings), choices)
+
+
+def _recall_names(
+    sheet: MarkSheet, history: Sequence[tuple[StaffDecisions, EarlierGrading]]
+) -> GradingMemory:
+    memory = GradingMemory()
+    for stored, known in reversed(history):
+        assert stored.sheet is not None
+        memory = memory.merge(GradingMemory(former_names=stored.sheet.memory.former_names))
+        memory = memory.merge(known._recall_names(sheet))
+    return memory
 
 
 def _recall_uploads(uploads: Sequence[StaffDecisions]) -> GradingMemory:
