@@ -1,6 +1,8 @@
 """An upload that continues a class keeps its work, files, options, corrections and links."""
 
+import gzip
 import io
+import json
 from operator import itemgetter
 
 import pytest
@@ -334,3 +336,61 @@ def test_corrections_of_students_who_have_left_are_no_problem(staff):
         assert (grading["problems"], staff.points()) == ([], ["43"])
     [grade] = staff.client.get(f"/api/grade-log/{ann['page']}").json["sets"]
     assert grade["official"]["total"] == 20
+
+
+def read_totals(staff, page):
+    answer = staff.client.get(f"/api/grade-log/{page}")
+    assert (answer.status_code, answer.json["links"]) == (200, {})
+    return [grade["official"] and grade["official"]["total"] for grade in answer.json["sets"]]
+
+
+def forget_links(staff):
+    """Store the class like release 0.14, which recorded no owners of links."""
+    grading = staff.read()
+    del grading["links"]
+    content = gzip.compress(json.dumps(grading).encode())
+    staff.server.storage.database.write("UPDATE log_gradings SET grading = ?", content)
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+@pytest.mark.parametrize("roster", [ROSTER, b"name,id\nashann,a1\nbaybob,b2\nCox Cy,c3\n"])
+def test_link_of_a_student_without_work_shows_the_first_submission(staff, roster, is_old):
+    row = {"student": "Cox Cy", "points": 0, "reason": "Nothing"}
+    grading = change(staff.client, staff.upload_class(roster=roster), "choices", corrections=[row])
+    page = grading["sets"][-1]["page"]
+    if is_old:
+        forget_links(staff)
+    grading = staff.upload({"late.zip": download(coxcy=staff.good)})
+    assert read_totals(staff, page) == [None]
+    grading = change(staff.client, grading, "choices", corrections=[])
+    assert read_totals(staff, page) == [50]
+    assert page in [grade["page"] for grade in grading["sets"]]
+
+
+def test_link_of_a_student_without_work_outlives_the_name_and_the_correction(staff):
+    row = {"student": "103", "points": 5, "reason": "Oral exam"}
+    grading = change(staff.client, staff.upload_class(), "choices", corrections=[row])
+    page = grading["sets"][-1]["page"]
+    grading = staff.upload_class(roster=ROSTER.replace(b"Cox", b"Elm"))
+    assert read_totals(staff, page) == [5]
+    change(staff.client, grading, "choices", corrections=[])
+    staff.upload_class(roster=ROSTER.replace(b'"Cox, Cy",103', b'"Cox, Cy",104'))
+    assert read_totals(staff, page) == [None]
+    staff.upload({"late.zip": download(coxcy=staff.good)}, roster=ROSTER)
+    assert read_totals(staff, page) == [50]
+
+
+def test_links_of_a_group_outlive_its_work_and_its_members(staff):
+    roster = b"name,id,group\nAnn,1,red\nBob,2,red\nCy,3,blue\n"
+    files = in_folder("red", staff.weak) | in_folder("blue", staff.good)
+    grading = staff.upload({"class.zip": files}, roster=roster)
+    pages = {grade["page"] for grade in grading["sets"]}
+    grading = change(staff.client, grading, "choices", corrections=[LATE | {"student": "Ann"}])
+    [ann] = [grade["page"] for grade in grading["sets"] if "Ann" in grade["path"]]
+    pages |= {grade["page"] for grade in grading["sets"]}
+    change(staff.client, grading, "choices", corrections=[])
+    assert read_totals(staff, ann) == [43]
+    staff.upload({"late.zip": in_folder("1", staff.good)})
+    assert read_totals(staff, ann) == [50]
+    staff.upload({"class.zip": files}, roster=roster.replace(b"2,red", b"2,blue"))
+    assert all(len(read_totals(staff, page)) == 1 for page in pages)

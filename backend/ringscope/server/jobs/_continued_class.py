@@ -14,6 +14,7 @@ from ringscope.course.official import Assignment
 from ringscope.grader import Correction, EarlierGrading, GradedLogSet, GradingMemory, MarkSheet
 from ringscope.intake import IntakeError, Member, label_of
 from ringscope.server.jobs._class_book import keep_columns
+from ringscope.server.jobs._student_links import Links, list_links
 from ringscope.server.jobs.omitted_corrections import StaffDecisions, _list_changed_grades
 from ringscope.server.jobs.staff_choices import _list_uncorrected, load_class, recall, with_choices
 from ringscope.server.jobs.task import TaskContext, task
@@ -69,18 +70,63 @@ def match_rows(earlier: LogGrading, sheet: MarkSheet) -> dict[_Row, EarlierRow]:
     return matches
 
 
+def match_pages(
+    earlier: LogGrading, sheet: MarkSheet, rows: Mapping[_Row, EarlierRow]
+) -> dict[str, str]:
+    """Return the earlier result page for each path in `sheet` whose owners have had one.
+
+    `rows` is the result of `match_rows`.
+    """
+    paths = {row.grade.page: path for (path, _), row in rows.items()}
+    pages = {path: page for page, path in paths.items() if page}
+    # A student without work has no such row, but gets a page with a correction.
+    unused = {
+        frozenset(people): page
+        for page, people in _carry_links(earlier, sheet).items()
+        if page not in paths
+    }
+    for (path, _), owners in _list_owners(sheet, has_programs=bool(earlier.rules)).items():
+        if path not in pages and frozenset(owners) in unused:
+            pages[path] = unused.pop(frozenset(owners))
+    return pages
+
+
+def _carry_links(earlier: LogGrading, sheet: MarkSheet) -> Links:
+    """Return the links of the `earlier` class, with their owners as `sheet` calls them."""
+    assert earlier.sheet is not None
+    successors = {old: new for new, old in _match_people(earlier.sheet, sheet).items()}
+    # A student who was not in the earlier class may have returned to the roster.
+    by_key = {mark.who.key: mark.who for mark in sheet.everybody}
+    return {
+        page: [successors.get(who) or by_key.get(who.key, who) for who in people]
+        for page, people in list_links(earlier).items()
+    }
+
+
 def _match_people(earlier: MarkSheet, sheet: MarkSheet) -> Mapping[Member, Member]:
-    """A link opens a student's grades, so a name counts only where the class knew no id."""
-    by_key = {mark.who.key: mark.who for mark in earlier.marks}
-    people = {}
-    for mark, index in EarlierGrading.of(earlier)._match_students(sheet):
-        # The key changes if a roster is added, or if the student leaves it.
-        if earlier.everybody[index].id in ("", mark.id):
-            people[mark.who] = earlier.everybody[index].who
-    for mark in sheet.marks:
-        if mark.who.key in by_key:
-            people[mark.who] = by_key[mark.who.key]
+    """Return the `earlier` person for each person of `sheet` who has one."""
+    by_key = {mark.who.key: mark.who for mark in earlier.everybody}
+    people = {mark.who: by_key[mark.who.key] for mark in sheet.everybody if mark.who.key in by_key}
+    taken = set(people.values())
+    for new, old in _list_renamed_people(earlier, sheet):
+        if new not in people and old not in taken:
+            people[new] = old
+            taken.add(old)
     return people
+
+
+def _list_renamed_people(earlier: MarkSheet, sheet: MarkSheet) -> Iterator[tuple[Member, Member]]:
+    """Yield pairs of a new and an earlier person. A roster or a first submission changes a key."""
+    for mark, index in EarlierGrading.of(earlier)._match_students(sheet):
+        old = earlier.everybody[index]
+        # A link opens a student's grades, so a name alone counts only if the class knew no id.
+        has_same_work = not mark.id and not set(old.paths).isdisjoint(mark.paths)
+        if old.id in ("", mark.id) or has_same_work or sheet._class_list.find(old.id) == [mark]:
+            yield mark.who, old.who
+    enrolled = {(entry.name, entry.id): mark.who for mark, entry in earlier._class_list.people}
+    for mark, entry in sheet._class_list.people:
+        if entry.name and (entry.name, entry.id) in enrolled:
+            yield mark.who, enrolled[entry.name, entry.id]
 
 
 def _list_owners(sheet: MarkSheet, *, has_programs: bool) -> dict[_Row, list[Member]]:
@@ -122,6 +168,7 @@ def continue_class(
         declined=earlier.declined,
         changed_grades=_list_changed_grades(sheet, [StaffDecisions.read(content)]),
         uploads=[*earlier.uploads, upload],
+        links=_carry_links(earlier, sheet),
     )
     yield with_choices(grading, book, choices)
 

@@ -41,7 +41,7 @@ from ringscope.runs.engine import RunGrade
 from ringscope.scenario import parse_scenario
 from ringscope.server.ids import new_id
 from ringscope.server.jobs._class_book import ClassBook, Files
-from ringscope.server.jobs._continued_class import EarlierRow, match_rows
+from ringscope.server.jobs._continued_class import EarlierRow, match_pages, match_rows
 from ringscope.server.jobs.staff_choices import to_store
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
@@ -216,6 +216,7 @@ class UploadArchiver:
         self._archived_bytes = 0
         self._class_book: ClassBook | None = None
         self._earlier: Mapping[tuple[str, Assignment | None], EarlierRow] = {}
+        self._earlier_pages: Mapping[str, str] = {}
         self._notes: Sequence[str] = ()
 
     def _keep(self, class_book: ClassBook, sheet: MarkSheet, files: Files) -> None:
@@ -224,6 +225,7 @@ class UploadArchiver:
         self._notes = list(class_book.list_notes(files))
         if class_book.earlier:
             self._earlier = match_rows(class_book.earlier, sheet)
+            self._earlier_pages = match_pages(class_book.earlier, sheet, self._earlier)
 
     def results(
         self,
@@ -244,8 +246,7 @@ class UploadArchiver:
         # may contain hidden tests or a roster.
         if len(ids) == 1 and not (book or sheet):
             ids = dict.fromkeys(ids, self._id)
-        earlier_pages = {row.grade.page: path for (path, _), row in self._earlier.items()}
-        ids |= {path: page for page, path in earlier_pages.items() if page}
+        ids |= self._earlier_pages
         grades = []
         kept_logs = []
         for log_set, graded in sets:
@@ -281,7 +282,7 @@ class UploadArchiver:
         chunks = self._chunks(log_set.logs[test])
         self._archived_logs += 1
         # A page outlives its logs, and a client may still have an earlier log of the page.
-        log = log_id(new_id() + new_id() if self._earlier else page, self._archived_logs)
+        log = log_id(new_id() + new_id() if self._earlier_pages else page, self._archived_logs)
         replay = self._replay(log, log_set, test, run, graded, page).compress()
         self._archived_bytes += len(replay) + sum(len(chunk.data) for chunk in chunks)
         why = "" if chunks or not run.lines else "this log has too many lines to store"

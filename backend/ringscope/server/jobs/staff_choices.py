@@ -27,6 +27,7 @@ from ringscope.grader import (
 )
 from ringscope.intake import Roster, read_roster
 from ringscope.phrasing import blank_unprintable
+from ringscope.server.jobs._student_links import list_links, list_pages
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import conflict, invalid
 from ringscope.server.storage.class_summary import summarize_class
@@ -36,10 +37,6 @@ from ringscope.server.wire.submissions import CorrectedWork, LogGrading, LogSetG
 _CHANGED_MEANWHILE_MESSAGE = (
     "this class was changed in another window, or by somebody else; reload it, and then repeat "
     "your change"
-)
-_GRADES_DIFFER_MESSAGE = (
-    "the members of this group have different grades; ask the course staff for the link to your "
-    "own grade"
 )
 _HIDDEN_CORRECTIONS_WARNING = (
     "Warning: an earlier upload may have corrections for this assignment that cannot be shown. "
@@ -147,7 +144,9 @@ def with_choices(
     kept = {*sheet.bound_corrections, *omitted}
     known = dict.fromkeys((*grading.declined, *grading.omitted, *bound.values()))
     declined = [row for row in known if row not in kept]
-    return to_store(replace(grading, sheet=sheet, omitted=omitted, declined=declined), book)
+    links = list_links(grading)
+    grading = replace(grading, sheet=sheet, omitted=omitted, declined=declined, links=links)
+    return to_store(grading, book)
 
 
 def recall(sheet: MarkSheet) -> GradingMemory:
@@ -199,9 +198,10 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
         if book:
             book = replace(book, choices=choices, memory=memory)
         grading = _with_final_grades(replace(grading, sheet=sheet), sheet, book)
+        grading = replace(grading, links=list_links(grading))
     pages = {
         page: _compress(LogGrading(page, grading.created, grades, grading.rules))
-        for page, grades in _group_by_page(grading).items()
+        for page, grades in list_pages(grading).items()
     }
     content = _compress(grading)
     stored_book = _compress(book) if book else b""
@@ -226,22 +226,6 @@ def _with_final_grades(grading: LogGrading, sheet: MarkSheet, book: GradeBook | 
         heading=sheet.assignment.describe() if sheet.assignment else "",
         warnings=[*sheet.warnings, *_describe_other_uploads(grading)],
     )
-
-
-def _group_by_page(grading: LogGrading) -> dict[str, list[LogSetGrade]]:
-    """Return the grades to show on the result page of each student or group."""
-    pages: dict[str, list[LogSetGrade]] = {}
-    for shown in grading.sets:
-        if shown.page and shown.page != grading.id:
-            pages.setdefault(shown.page, []).append(shown)
-    # If a group's members have different grades, its page shows none of them, so that members
-    # cannot see each other's corrections.
-    for shown in grading.sets:
-        group = shown.uncorrected
-        if group and group.page and group.page != shown.page:
-            hidden = replace(group, official=None, strict=None, error=_GRADES_DIFFER_MESSAGE)
-            pages.setdefault(group.page, [hidden])
-    return pages
 
 
 def _describe_other_uploads(grading: LogGrading) -> Iterator[str]:

@@ -1,6 +1,6 @@
 """Responses about students' logs and programs, and about classes."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 import msgspec
 
@@ -16,6 +16,7 @@ from ringscope.grader import (
     PlatformTable,
     ToMend,
 )
+from ringscope.intake import Member
 from ringscope.server.wire.common import GradingState
 
 
@@ -109,6 +110,7 @@ class LogGrading(msgspec.Struct, frozen=True):
         corrected_work: An entry for each of the corrections in `sheet`, in the same order.
         uploads: The ids of the uploads that have continued this class, oldest first.
         notes: Those of the `remarks` that are about the last of these uploads.
+        links: For each result page that the class has ever had, the people whose grades it shows.
     """
 
     id: str
@@ -130,6 +132,7 @@ class LogGrading(msgspec.Struct, frozen=True):
     corrected_work: Sequence[CorrectedWork] = ()
     uploads: Sequence[str] = ()
     notes: Sequence[str] = ()
+    links: Mapping[str, Sequence[Member]] = {}
 
 
 class StoredClass(msgspec.Struct, frozen=True):
