@@ -41,7 +41,7 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
     """
     console = _console(file)
     if len(book.grades) > 1:
-        _show_class(console, book.lines)
+        _show_class(console, book)
     for pair in book.similar[:_MAX_SIMILAR_PAIRS]:
         console.print(escape(f"Similar ({pair.share:.0%}): {pair.first} and {pair.second}"))
     if more := book.similar[_MAX_SIMILAR_PAIRS:]:
@@ -129,9 +129,13 @@ def _check_table(checks: "Sequence[CheckRate]") -> Table:
     return table
 
 
-def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
+def _show_class(console: Console, book: "GradeBook") -> None:
+    grades = book.lines
     table = Table("Submission", "Verdict", "Points", "Checks that did not always pass", title="All")
     for grade in grades:
+        if grade.is_excused:
+            table.add_row(escape(grade.name), _name_decision(book, grade), "-", "")
+            continue
         colour = COLOURS[grade.verdict]
         table.add_row(
             escape(grade.name),
@@ -151,6 +155,14 @@ def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
         f"{len(grades)} submissions, {built} of them built successfully. Points of each "
         f"submission's {grades[0].counted} run: {spread}"
     )
+
+
+def _name_decision(book: "GradeBook", grade: "ProgramGrade") -> str:
+    """Return "excused" or "dropped" for a `grade` whose points do not count."""
+    [row] = [row for row in book.rows if row.grades.get(grade.kind) is grade]
+    correction = row.finals[grade.kind].correction
+    assert correction is not None
+    return str(correction.points)
 
 
 def _name_status(grade: "ProgramGrade") -> str:

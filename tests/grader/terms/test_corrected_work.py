@@ -309,3 +309,11 @@ def test_grade_log_keeps_the_correction_of_a_student_who_leaves_the_roster():
     for _ in range(2):
         after = CliRunner().invoke(main, line)
         assert (before.exit_code, after.exit_code, after.stdout) == (1, 0, before.stdout)
+
+
+def test_table_in_the_shell_has_no_points_for_excused_and_dropped_students():
+    grade_class(bob=WEAK)
+    correct("ann,,dropped,Left", "bob,,excused,Ill", "cyd,,excused,Ill")
+    lines = grade_class(bob=WEAK).stdout.splitlines()
+    rows = [line.replace("│", " ").split() for line in lines if line.startswith("│")]
+    assert rows == [["ann", "dropped", "-"], ["bob", "excused", "-"], ["cyd", "excused", "-"]]
