@@ -69,11 +69,11 @@ class BookComparison:
                     f"{other.folder} was graded. The points may differ. To continue that book, "
                     f'pass --book "{other.folder}".'
                 )
-        if removed := baseline.list_deleted(sheet):
+        if self._book and (removed := baseline.list_deleted(sheet)):
             yield (
                 "Warning: the last grading had corrections that are no longer in the table. They "
                 f"were for {join_words(f'{row.student} ({row.points})' for row in removed)}. "
-                "To keep them, enter them again, or pass their table with --corrections."
+                f"To keep them, enter them again in {self._book.corrections}."
             )
         if absent := baseline.count_left_out(sheet):
             yield (

@@ -40,7 +40,7 @@ from ringscope.grader.reports._kept_work import KeptWork
 from ringscope.grader.reports._newest_work import NewestWork, find_newest_work
 from ringscope.grader.reports._stamped_table import is_sent_table, list_new_rows, stamp_table
 from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
-from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.corrections import Correction, read_corrections
 from ringscope.grader.reports.grade_book import GradeBook
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.nearby_books import (
@@ -125,12 +125,25 @@ class GradingPlan:
     def _read_first(self, command: CommandOptions) -> None:
         try:
             self._read(command)
-        except _NoProgramError:
+        except _NoProgramError as error:
             # Students who submit only their node files are not found without a skeleton.
             skeleton = None if command.skeleton else self._find_stored_skeleton()
             if skeleton is None:
-                raise
+                raise _NoProgramError(f"{error}{self._suggest_books(command)}") from None
             self._read(dataclasses.replace(command, skeleton=skeleton, staff_mp1=None))
+
+    def _suggest_books(self, command: CommandOptions) -> str:
+        """Return the end of an error, with the nearby books whose skeleton may be missing here."""
+        if command.skeleton or command.book:
+            return ""
+        choices = []
+        for book in self._nearby._books:
+            with suppress(IntakeError):  # The invalid options of another book do not matter here.
+                if book.options.get("skeleton"):
+                    choices.append(f'--book "{book.folder}"')
+        if not choices:
+            return ""
+        return f"; to continue a grade book with its skeleton, pass {' or '.join(choices)}"
 
     def _find_stored_skeleton(self) -> Path | None:
         """Return the skeleton of a book that may be meant. Raises `IntakeError` if it has moved."""
@@ -435,6 +448,7 @@ class GradingPlan:
         """Yield sentences about what the command takes from stored books, or does not take."""
         if self.book and self._reused:
             yield f"Using {join_options(self._reused)} from {self.book.assignment}."
+        yield from self._describe_skipped_rows()
         is_chosen_automatically = self.book and not self.command.book
         for other in self._nearby.named:
             if is_chosen_automatically and other.kinds and other is not self.book:
@@ -442,6 +456,18 @@ class GradingPlan:
                     f"{other.folder} is the grade book of another assignment or class, and stays "
                     "unchanged."
                 )
+
+    def _describe_skipped_rows(self) -> Iterator[str]:
+        if not (self.book and self._sent_table):
+            return
+        present = {(row.student, row.points) for row in self.choices.corrections}
+        sent = [(row.student, row.points) for row in read_corrections(self._sent_table)]
+        if skipped := [row for row in sent if row not in present]:
+            rows = join_words(f"{student} ({points})" for student, points in skipped)
+            yield (
+                f"The rows for {rows} in {self._sent_table} are not added, because they were "
+                f"changed or deleted in {self.book.corrections}. To restore them, copy them there."
+            )
 
     def save(self, sheet: MarkSheet, grades: Sequence[ProgramGrade] = ()) -> None:
         """Store the assignment, the graded class `sheet` and its work in the book.

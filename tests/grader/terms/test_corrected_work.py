@@ -317,3 +317,24 @@ def test_table_in_the_shell_has_no_points_for_excused_and_dropped_students():
     lines = grade_class(bob=WEAK).stdout.splitlines()
     rows = [line.replace("│", " ").split() for line in lines if line.startswith("│")]
     assert rows == [["ann", "dropped", "-"], ["bob", "excused", "-"], ["cyd", "excused", "-"]]
+
+
+def test_advice_restores_a_deleted_row_that_a_backup_does_not():
+    table = Path("submissions-grades/corrections.csv")
+    grade_class(bob=WEAK)
+    add_row("bob,,70,Appeal")
+    grade_class(bob=WEAK)
+    shutil.copy(table, "backup.csv")
+    heading, row = table.read_text("utf-8").splitlines()
+    table.write_text(f"{heading}\n")
+    result = grade_class("--corrections=backup.csv", bob=WEAK)
+    assert "bob (70) in backup.csv are not added" in result.stderr
+    assert [str(table) in warning for warning in result.warnings] == [True]
+    add_row(row)
+    assert grade_class(bob=WEAK).cells["bob"] == "70"
+
+
+def test_newer_download_without_options_is_offered_the_book():
+    grade_class(bob=WEAK)
+    result = grade(download("submissions (1).zip", ann=PERFECT, bob=WEAK), roster=())
+    assert (result.exit_code, '--book "submissions-grades"' in result.stderr) == (2, True)
