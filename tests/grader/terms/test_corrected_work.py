@@ -338,3 +338,16 @@ def test_newer_download_without_options_is_offered_the_book():
     grade_class(bob=WEAK)
     result = grade(download("submissions (1).zip", ann=PERFECT, bob=WEAK), roster=())
     assert (result.exit_code, '--book "submissions-grades"' in result.stderr) == (2, True)
+
+
+def test_one_edit_confirms_a_correction_for_other_work_and_another_maximum():
+    grade_class(bob=WEAK)
+    correct("bob,,45,Appeal")
+    grade_class(bob=WEAK)
+    work = {"uploads": LATER, "bob": PERFECT}
+    cell = grade_class("--tests=mp2.toml", **work).confirmations["bob"]
+    page = Path("submissions-grades/students/bob 102.html").read_text("utf-8")
+    assert ("other work" in page, cell in page) == (True, False)
+    correct(f"bob,,{cell},Appeal")
+    assert (grade_class(**work).cells["bob"], read_total("102")) == ("45", "60")
+    assert "Hidden tests" in Path("submissions-grades/students/bob 102.html").read_text("utf-8")

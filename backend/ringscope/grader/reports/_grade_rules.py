@@ -167,16 +167,24 @@ def doubt_other_result(
     if points_by_work.get(digest) is not None:
         cause = f"was entered when this work earned {points_by_work[digest]:g} points"
     elif UNKNOWN_WORK in points_by_work:
-        cause = "may have been entered for other work or points, as its table does not show that"
+        cause = "may have been entered for other work or points than those of this grading"
     else:
         cause = "was entered for other work"
     worth = "" if grade.earned is None else f". The work earns {grade.earned:g} points now"
-    doubt = (
-        f"the correction `{correction.points}` {cause}{worth}. Confirm or delete the correction. "
-        f"To confirm it in a table, write `{correction.points} for {result}` as its points. You "
-        "may change the number before `for`"
+    return _put_in_doubt(grade, f"the correction `{correction.points}` {cause}{worth}")
+
+
+def advise_on_other_result(
+    grade: FinalGrade, correction: Correction, result: str, class_max: int | None
+) -> str:
+    """Return how staff confirm a correction for `result`. Students see only the doubt."""
+    points = str(correction.points)
+    if is_for_other_maximum(correction, grade.max, class_max):
+        points = _rescale(correction, grade.max)
+    return (
+        f"Confirm or delete the correction. To confirm it in a table, write `{points} for "
+        f"{result}` as its points. You may change the number before `for`"
     )
-    return _put_in_doubt(grade, doubt)
 
 
 def is_for_other_maximum(correction: Correction, own_max: int, class_max: int | None) -> bool:
@@ -189,15 +197,22 @@ def is_for_other_maximum(correction: Correction, own_max: int, class_max: int | 
 
 def doubt_other_maximum(grade: FinalGrade, correction: Correction) -> FinalGrade:
     """If the maximum has changed since a correction, staff must enter its points again."""
-    assert correction.given is not None
-    assert correction.max is not None
-    scaled = round_points(correction.given * grade.max / correction.max)
     doubt = (
         f"the correction to {correction.points} points was entered for a maximum of "
-        f"{correction.max}, but the maximum is now {grade.max}; enter its points again on the "
-        f"new scale, such as `{scaled} of {grade.max}`"
+        f"{correction.max}, but the maximum is now {grade.max}"
     )
     return _put_in_doubt(grade, doubt)
+
+
+def advise_on_other_maximum(grade: FinalGrade, correction: Correction) -> str:
+    """Return how staff enter a correction on the new scale. Students see only the doubt."""
+    return f"enter its points again on the new scale, such as `{_rescale(correction, grade.max)}`"
+
+
+def _rescale(correction: Correction, full_marks: int) -> str:
+    assert correction.given is not None
+    assert correction.max is not None
+    return f"{round_points(correction.given * full_marks / correction.max)} of {full_marks}"
 
 
 def _put_in_doubt(grade: FinalGrade, doubt: str) -> FinalGrade:

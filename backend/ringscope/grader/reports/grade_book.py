@@ -11,9 +11,9 @@ from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
 from ringscope.course.official import Assignment
-from ringscope.course.report import Check, Section
+from ringscope.course.report import Check, LostPoints, Section
 from ringscope.grader.assignment import AssignmentSettings
-from ringscope.grader.causes.summary import with_unknown_cause
+from ringscope.grader.causes.defects import _HIDDEN_TEST
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
@@ -438,7 +438,12 @@ def _conceal(check: Check) -> Check:
     if not check.id.startswith(HIDDEN):
         return check
     hidden = replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
-    return with_unknown_cause(hidden, "Only the course staff can see the rule of this test.")
+    if hidden.passed is not False:
+        return hidden
+    rule = "Only the course staff can see the rule of this test."
+    cause = _HIDDEN_TEST.cause(hidden.reason)
+    explanation = LostPoints(rule, "a check that passes", hidden.reason, defects=[cause])
+    return replace(hidden, explanation=explanation)
 
 
 def _find_similar_pairs(

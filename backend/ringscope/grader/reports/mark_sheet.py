@@ -530,8 +530,14 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     def _describe_doubt(self, who: Member, final: FinalGrade) -> str:
         doubt = final.doubt.rstrip(".")
-        if (who, final.kind) in self.unconfirmed:
-            return f"{label_of(who)}: {doubt}. Until then, this grade is in doubt."
+        kind = final.kind
+        # A grade with a correction can only be in doubt because of that correction.
+        if kind and (row := self.decisions.of.get(who, {}).get(kind)):
+            if (who, kind) in self.unconfirmed:
+                [result] = [mark._identify_result(kind) for mark in self.marks if mark.who == who]
+                advice = rules.advise_on_other_result(final, row, result, self.maxima.get(kind))
+                return f"{label_of(who)}: {doubt}. {advice}. Until then, this grade is in doubt."
+            doubt += f"; {rules.advise_on_other_maximum(final, row)}"
         path, _ = final.source
         return (
             f"{_name_work(who, path)}: {doubt}. This grade is in doubt. Fix the problem and grade "
