@@ -73,6 +73,8 @@
               <b>{pointsOf(correction)}</b>. {correction.reason}
               {#if work[index]?.is_unconfirmed}<span class="doubtful">
                   Not applied: it is for other work or points.
+                </span>{:else if work[index]?.is_replaced}<span class="quiet">
+                  Not applied: a later correction replaces it.
                 </span>{/if}
             </span>
             <button

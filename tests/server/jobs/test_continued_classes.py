@@ -394,3 +394,18 @@ def test_links_of_a_group_outlive_its_work_and_its_members(staff):
     assert read_totals(staff, ann) == [50]
     staff.upload({"class.zip": files}, roster=roster.replace(b"2,red", b"2,blue"))
     assert all(len(read_totals(staff, page)) == 1 for page in pages)
+
+
+def test_doubt_is_in_the_header_of_a_report_until_a_later_correction_replaces_its_row(staff):
+    def list_notes():
+        answer = staff.client.get(f"/api/{staff.route}/{staff.id}/canvas.csv")
+        return answer.headers.getlist("Ringscope-Note")
+
+    change(staff.client, staff.upload_class(), "choices", corrections=[LATE | {"student": "102"}])
+    grading = staff.upload({"new.zip": download(2, baybob=staff.good)})
+    assert ["Bay, Bob" in note for note in list_notes()] == [True]
+    newer = LATE | {"student": "Bay, Bob (102)", "points": 45, "work": ["current"]}
+    rows = [*grading["sheet"]["choices"]["corrections"], newer]
+    grading = change(staff.client, grading, "choices", corrections=rows)
+    assert [work["is_replaced"] for work in grading["corrected_work"]] == [True, False]
+    assert list_notes() == []

@@ -11,6 +11,7 @@ from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.junit import grading_as_junit
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader import Correction, CountedAttempt, Proposal, Rubric, StaffChoices
+from ringscope.phrasing import pluralize
 from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
 from ringscope.server.commands.forms import add_note
 from ringscope.server.commands.runs import Seed
@@ -373,12 +374,17 @@ def settle_omitted_corrections(
 def check_before_report(stored: bytes) -> None:
     """Raise `ProblemError` if the `stored` grading omits corrections.
 
-    Its warnings become headers, because a table has no place for them.
+    Its warnings and its first problem become headers, because a table has no place for them.
     """
     decisions = StaffDecisions.read(stored)
     decisions.check_complete()
     for warning in decisions.warnings:
         add_note(shorten(warning, _MAX_NOTE_LENGTH))
+    # Proxies limit the size of all headers, so the other problems are only counted.
+    if decisions.sheet and (problems := decisions.problems):
+        count = pluralize(len(problems), "problem")
+        note = f"The class has {count}, so grades may be missing. The first is: {problems[0]}"
+        add_note(shorten(note, _MAX_NOTE_LENGTH))
 
 
 @reports("GET /api/grade-log/<grading>", BOOK_REPORTS)

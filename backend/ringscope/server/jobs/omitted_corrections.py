@@ -35,6 +35,7 @@ class StaffDecisions(msgspec.Struct, frozen=True):
     warnings: Sequence[str] = ()
     changed_grades: Sequence[ChangedGrade] = ()
     uploads: Sequence[str] = ()
+    problems: Sequence[str] = ()
 
     @classmethod
     def read(cls, content: bytes) -> "StaffDecisions":

@@ -246,8 +246,10 @@ def _list_remarks(grading: LogGrading, sheet: MarkSheet, book: GradeBook | None)
 
 def _list_corrected_work(sheet: MarkSheet) -> list[CorrectedWork]:
     unconfirmed = set(sheet.unconfirmed.values())
+    counting = {row for rows in sheet.decisions.of.values() for row in rows.values()}
+    replaced = sheet._corrected_results.keys() - counting
     return [
-        CorrectedWork(sheet._corrected_results.get(row, []), row in unconfirmed)
+        CorrectedWork(sheet._corrected_results.get(row, []), row in unconfirmed, row in replaced)
         for row in sheet.choices.corrections
     ]
 

@@ -82,10 +82,12 @@ class CorrectedWork(msgspec.Struct, frozen=True):
             is empty if nothing is known.
         is_unconfirmed: Whether the work or its points differ now, so that the grade is in doubt.
             To confirm the correction, send it again with `work` set to `["current"]`.
+        is_replaced: Whether later corrections count for all of its grades.
     """
 
     digests: Sequence[str]
     is_unconfirmed: bool
+    is_replaced: bool = False
 
 
 class LogGrading(msgspec.Struct, frozen=True):
