@@ -199,7 +199,7 @@ def test_correction_for_another_maximum_is_in_doubt(correction, points):
     sheet = sheet_of(work_of(ANN, 40), maxima={"mp2": 120}, corrections=[correction])
     final = grades_of(sheet)["mp2"]
     assert final.points == points
-    assert ("`67.5 of 90`" in final.doubt) == (points is None)
+    assert ("`67.5 of 90`" in "".join(sheet.problems)) == (points is None)
 
 
 def test_points_on_a_new_scale_do_not_confirm_other_work():

@@ -478,7 +478,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """
         owners = defaultdict(list)
         for who, grades in self.final_grades.items():
-            paths = set()
+            paths: set[str] = set()
             for final in grades.values():
                 path, _ = final.source
                 if path and not has_programs:

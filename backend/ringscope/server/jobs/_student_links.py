@@ -32,7 +32,7 @@ def list_links(grading: LogGrading) -> Links:
         for row in shown, shown.uncorrected:
             if row and row.page and row.page != grading.id and row.path in owners:
                 current[row.page].update(dict.fromkeys(owners[row.path]))
-    return {**grading.links, **{page: list(people) for page, people in current.items()}}
+    return {**_read_links(grading), **{page: list(people) for page, people in current.items()}}
 
 
 def list_pages(grading: LogGrading) -> dict[str, list[LogSetGrade]]:
@@ -54,7 +54,7 @@ def list_pages(grading: LogGrading) -> dict[str, list[LogSetGrade]]:
     for shown in grading.sets:
         for who in owners.get(shown.path, ()):
             rows[who].append(shown)
-    for page, people in grading.links.items():
+    for page, people in _read_links(grading).items():
         if page not in pages:
             pages[page] = [replace(row, page=page) for row in _select_shared(people, rows)]
     return pages
@@ -69,6 +69,10 @@ def _select_shared(
         return shared
     reason = _GRADES_DIFFER_MESSAGE if any((first, *others)) else _NO_GRADE_MESSAGE
     return [LogSetGrade(join_words(map(label_of, people)), None, None, None, (), reason, ())]
+
+
+def _read_links(grading: LogGrading) -> Links:
+    return {page: [Member(*who) for who in people] for page, people in grading.links.items()}
 
 
 def _list_owners_by_path(grading: LogGrading) -> Mapping[str, Sequence[Member]]:

@@ -16,7 +16,6 @@ from ringscope.grader import (
     PlatformTable,
     ToMend,
 )
-from ringscope.intake import Member
 from ringscope.server.wire.common import GradingState
 
 
@@ -113,6 +112,7 @@ class LogGrading(msgspec.Struct, frozen=True):
         uploads: The ids of the uploads that have continued this class, oldest first.
         notes: Those of the `remarks` that are about the last of these uploads.
         links: For each result page that the class has ever had, the people whose grades it shows.
+            Each has a name, an id and a platform.
     """
 
     id: str
@@ -134,7 +134,7 @@ class LogGrading(msgspec.Struct, frozen=True):
     corrected_work: Sequence[CorrectedWork] = ()
     uploads: Sequence[str] = ()
     notes: Sequence[str] = ()
-    links: Mapping[str, Sequence[Member]] = {}
+    links: Mapping[str, Sequence[tuple[str, str, str]]] = {}
 
 
 class StoredClass(msgspec.Struct, frozen=True):
