@@ -4078,7 +4078,8 @@ export interface WorkloadInfo {
  *     kind: What a check without points is about. It is empty in older grades.
  *     guarantee: The name of the property that the check is about, or "".
  *     owner: For a check without points, the id of its run. For a check of the code as a whole,
- *         such as its build, it is the code's `name@digest`.
+ *         such as its build, it is the code's `name@digest`. A check with points has the latter if
+ *         it is lost with the course's driver, but not in the live run.
  */
 export interface Check {
   id: string;
@@ -4287,6 +4288,7 @@ export interface ListEntry {
  *     warning: A sentence on a setting that keeps the test from testing its fault, or "".
  *     listed: The guarantees that the node lists in `properties`.
  *     is_one_of_several: Whether other scenarios were graded together with this one.
+ *     changed_settings: The settings in which a test of the course differs from the original.
  */
 export interface RunFacts {
   run: string;
@@ -4298,6 +4300,7 @@ export interface RunFacts {
   warning: string;
   listed: readonly string[];
   is_one_of_several: boolean;
+  changed_settings: readonly string[];
 }
 
 /**
