@@ -1,12 +1,14 @@
 """A test of the course with other settings blames no correct code, and passes no untested code."""
 
 import pytest
+from tests.tolerance.stores import store_variant
 
 import ringscope as rs
 from ringscope.course._result_text import describe_result
 from ringscope.course._subject import is_changed_test
 from ringscope.course.campaign import grade_seed
 from ringscope.course.verdict import verdict_of
+from ringscope.grader import causes_of_check, standing_in
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
@@ -62,7 +64,7 @@ def test_lost_points_name_the_settings_that_are_not_the_courses():
     scenario = rs.load("create", keys=5, replicas=2, read_quorum=2, write_quorum=2)
     report = grade_seed([scenario], scenario.seed)
     assert verdict_of([report]) == "failed"
-    assert [facts.changed_settings for facts in report.facts] == [("REPLICAS", "KEYS")]
+    assert [facts.changed_settings for facts in report.facts] == [("REPLICAS",)]
 
 
 @pytest.mark.parametrize(
@@ -92,3 +94,25 @@ def test_harm_is_not_compared_with_a_fault_that_had_no_effect():
     verdict = rs.run(rs.load("update", "AT 1 FAIL HALF", peers=2, keys=2, ticks=300)).verdict
     assert (verdict.cause, verdict.tolerance.ending.faults) == ("unreadable", "")
     assert not [part for part in verdict.answers[0].parts if "without" in part]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "settings",
+    [{"peers": 4}, {"replicas": 1}, {"ticks": 200}, {"drop_messages": 1, "drop_probability": 0.3}],
+)
+def test_correct_code_gets_no_advice_for_points_that_the_settings_cost(settings):
+    scenario = rs.load("read", node="store", keys=5, **settings)
+    report = grade_seed([scenario], scenario.seed)
+    assert report.mp2.total < report.mp2.max
+    assert standing_in([scenario], report).next is None
+
+
+@pytest.mark.slow
+def test_a_short_run_is_not_taken_for_a_program_that_has_stopped(tmp_path):
+    node = store_variant(tmp_path, "ignores-updates")
+    scenario = rs.load("update", node=node, keys=5, ticks=200)
+    report = grade_seed([scenario], scenario.seed)
+    assert verdict_of([report]) == "failed"
+    assert standing_in([scenario], report).next is None
+    assert causes_of_check(RunInputs.of(scenario), "update.1") == []

@@ -349,6 +349,8 @@ def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:
         return f"This run cannot tell whether {code} has a bug. {_ASK_WHY}"
     limits = f"The faults are beyond the limits, because {harm.limit}."
     action = _USE_MILDER_FAULTS
+    if facts.changed_settings:
+        action = "use the course's settings, and fewer or milder faults"
     if not facts.ending.faults:
         limits = f"The settings are beyond the limits, because {harm.limit}."
         action = "use the default settings"

@@ -122,12 +122,15 @@ def list_changed_settings(scenario: "Scenario", test: str) -> tuple[str, ...]:
     # A store's operations have ended long before the last tick, so more ticks change nothing.
     if original.single_failure is None and scenario.ticks > original.ticks:
         ignored.add("TICKS")
-    return tuple(
+    changed = [
         key
         for key, setting in SETTINGS.items()
         if key not in ignored
         and getattr(scenario, setting.field) != getattr(original, setting.field)
-    )
+    ]
+    # Some defaults follow other settings, as the quorums follow REPLICAS.
+    written = {line.partition(":")[0].strip() for line in scenario.text.splitlines()}
+    return tuple([key for key in changed if key in written] or changed)
 
 
 @cache

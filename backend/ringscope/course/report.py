@@ -206,7 +206,8 @@ class RunFacts(msgspec.Struct, frozen=True):
         warning: A sentence on a setting that keeps the test from testing its fault, or "".
         listed: The guarantees that the node lists in `properties`.
         is_one_of_several: Whether other scenarios were graded together with this one.
-        changed_settings: The settings in which a test of the course differs from the original.
+        changed_settings: The settings of a course test that differ from the original, and that can
+            cost correct code its points.
     """
 
     run: str

@@ -57,6 +57,10 @@ PROVISIONAL = (
 _HOW_TO_DECIDE = "To get the course's grade, run `ringscope grade` on the folder."
 _NO_LOSS = "The test has lost no message, because MSG_DROP_PROB is 0. Set it, for example to 0.1."
 
+_REPLICAS = 3
+#: These tests crash four peers, and then still need all replicas of a key.
+_ENOUGH_PEERS = {"read": _REPLICAS + 4, "update": _REPLICAS + 4}
+
 
 class RunVerdict(msgspec.Struct, frozen=True):
     """The result of a finished run. As a condition, it is true only if the run has passed.
@@ -253,7 +257,7 @@ def run_report(
     if stop := _find_cpp_stop(run, errors):
         return _as_incomplete(report, run, explain_stop(stop, is_cpp=True))
     is_plain = not (requires_all or counts_properties(run))
-    has_odd_settings = _loses_no_message(scenario) or _list_changed_settings(scenario)
+    has_odd_settings = _loses_no_message(scenario) or _list_costly_settings(scenario)
     if is_plain and not (tolerance or errors.events or has_odd_settings):
         return report
     facts = _collect_facts(run, tolerance, requires_all=requires_all)
@@ -294,9 +298,16 @@ def _loses_no_message(scenario: Scenario) -> bool:
     return scenario.drop_messages and not scenario.drop_probability
 
 
-def _list_changed_settings(scenario: Scenario) -> tuple[str, ...]:
+def _list_costly_settings(scenario: Scenario) -> tuple[str, ...]:
+    """Return the changed settings of a course test that can cost correct code its points."""
     test = course_test(scenario)
-    return list_changed_settings(scenario, test) if test else ()
+    if test is None:
+        return ()
+    # A run that is too short is not decided, and the rules adapt to the numbers of keys and peers.
+    harmless = {"KEYS", "TICKS"}
+    if scenario.peers >= _ENOUGH_PEERS.get(test, _REPLICAS):
+        harmless.add("MAX_NNB")
+    return tuple(key for key in list_changed_settings(scenario, test) if key not in harmless)
 
 
 def _collect_facts(
@@ -311,7 +322,7 @@ def _collect_facts(
         tolerance=tolerance,
         warning=_NO_LOSS if _loses_no_message(run.scenario) else "",
         listed=tuple(run.scenario.capabilities.listed_properties),
-        changed_settings=_list_changed_settings(run.scenario),
+        changed_settings=_list_costly_settings(run.scenario),
     )
 
 

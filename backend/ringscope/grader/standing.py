@@ -24,9 +24,10 @@ from ringscope.actions.operations import OPERATIONS
 from ringscope.course._subject import Subject, subject_of
 from ringscope.course.campaign import _find_refusal, grade_seed, needs_confirmation
 from ringscope.course.editions import NEWEST_EDITION
-from ringscope.course.official import course_test, evaluate_rules
+from ringscope.course.official import course_test, evaluate_rules, grade_run
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause, Check, Report, Section
+from ringscope.course.run_verdict import _list_costly_settings
 from ringscope.course.stopped_run import _CALL_TIMER, _REFUSED, _explain_refusal, cause_of_stop
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.causes import defects
@@ -312,13 +313,24 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
     source = scenarios[0].capabilities.words.source
     standing = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
     applying = [check for check in in_fixing_order(checks) if check.applies]
-    lost = [check for check in applying if check.points < check.max]
+    lost = [check for check in applying if check.passed is False]
     losing = [tests[scenario_of_check(check)] for check in lost]
+    losing = [scenario for scenario in losing if _can_diagnose(scenario, checks)]
     advice = _choose_advice(scenarios, losing, report)
     if advice is None:
         return standing
     shown = "" if advice.cause.id == _REFUSED else advice.scenario.name
     return replace(standing, next=advice.cause, scenario=shown)
+
+
+def _can_diagnose(scenario: Scenario, checks: Sequence[Check]) -> bool:
+    """Return whether `scenario` has the course's settings, and its `checks` are all decided.
+
+    The detectors expect a whole test. With other settings, they would blame correct code.
+    """
+    test = course_test(scenario)
+    is_whole = all(check.passed is not None for check in checks if scenario_of_check(check) == test)
+    return is_whole and not _list_costly_settings(scenario)
 
 
 class _Advice(NamedTuple):
@@ -432,6 +444,10 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
         return [explain_crash(error, run, _checks(run) if is_cpp_crash else ())]
     if missing := _find_missing_handler(run.inputs.scenario):
         return [missing]
+    scenario = run.inputs.scenario
+    mp1, mp2 = grade_run(scenario, run.log.printed)
+    if not _can_diagnose(scenario, [*mp1.checks, *mp2.checks]):
+        return []
     checks = _checks(run)
     failed = [check for check in checks if check.points < check.max and only in (None, check.id)]
     lost: list[Check] = failed[:1]

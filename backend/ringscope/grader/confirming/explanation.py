@@ -23,6 +23,7 @@ from ringscope.course._result import _is_missing_run
 from ringscope.course.campaign import _find_refusal, grade_seed
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause
+from ringscope.course.run_verdict import _list_costly_settings
 from ringscope.course.stopped_run import _FLOOD, _is_our_limit
 from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
@@ -64,6 +65,8 @@ def explain_official_runs(
     failure = _choose_failure(live, official)
     if failure is None:
         return _with_harmless_crash(live, official, program)
+    if _list_costly_settings(scenarios[failure.scenario]) and not failure.run.crashed:
+        return live  # Correct code can lose these points, too.
     explained = _explain_failure(live, failure, scenarios, official, program)
     return with_memory_error(explained, failure, scenarios[failure.scenario], official, program)
 
