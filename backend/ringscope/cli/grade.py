@@ -1,5 +1,6 @@
 """The commands `ringscope grade`, which applies the course's rules, and `ringscope lesson`."""
 
+from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
@@ -42,6 +43,7 @@ if TYPE_CHECKING:
     from ringscope.grader import Standing
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
+    from ringscope.tolerance.report import ToleranceReport
 
 MAX_SEEDS = 1_000_000
 #: With fewer runs than this, starting worker processes costs more time than it saves.
@@ -75,7 +77,8 @@ def grade(
     """Grade scenarios by the course's official rules.
 
     Without CONF, this grades the course's seven scenarios. Each assignment is worth 90 points. A
-    node is graded only on the assignments that it implements.
+    node is graded only on the assignments that it implements. If you name your code and scenarios,
+    these run with your code, too.
 
     The result is Passed, Failed or Not decided. If you add faults, it also says whether the keys
     and the guarantees have survived them.
@@ -84,14 +87,14 @@ def grade(
     These official runs decide the grade.
     """
     from ringscope.cli._advice import AdvicePrinter
-    from ringscope.course.campaign import needs_confirmation, runs_to_grade
+    from ringscope.course.campaign import _list_runs_to_grade, needs_confirmation
 
     seed = names[0].seed
     if seed is not None and seeds:
         raise click.UsageError("give either --seed or --seeds, not both")
     with advice_if_unbuilt(is_shown=not as_json), _point_to_other_solutions(names):
         load(names, examined=False, reviewed=True)
-    runs = [run for name in names for run in runs_to_grade(name)]
+    runs = _list_runs_to_grade(names)
     scenarios = [run.scenario for run in runs]
     if seed is None and not seeds:
         seed = common_seed(scenarios)
@@ -376,10 +379,19 @@ def grade_seeds(
 
 
 def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
-    """Return the run id that each scenario has with `seed`, keyed by scenario name."""
+    """Return the run id that each scenario has with `seed`, keyed by scenario name.
+
+    Further runs with the same name are called "NAME (2)", and so on.
+    """
     from ringscope.scenario.run_id import run_id
 
-    return {scenario.name: run_id(scenario, seed) for scenario in scenarios}
+    ids = {}
+    counts = Counter[str]()
+    named = dict.fromkeys((scenario.name, run_id(scenario, seed)) for scenario in scenarios)
+    for name, run in named:
+        counts[name] += 1
+        ids[name if counts[name] == 1 else f"{name} ({counts[name]})"] = run
+    return ids
 
 
 def report_json(report: Report, runs: Mapping[str, str]) -> str:
@@ -395,11 +407,23 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
         "runs": runs,
         "verdict": result.outcome,
         "cause": result.cause,
-        "tolerance": report.tolerance,
+        "tolerance": _find_tolerance_by_run(report, runs),
         "subjects": report.subjects,
         "changed_scenarios": report.changed_scenarios,
     }
     return msgspec.json.encode(value).decode()
+
+
+def _find_tolerance_by_run(report: Report, runs: Mapping[str, str]) -> "dict[str, ToleranceReport]":
+    """Return the answers on faults by the keys of `runs`. The report has only one for each name."""
+    tolerance = dict(report.tolerance)
+    for name, run in runs.items():
+        facts = next((facts for facts in report.facts if facts.run == run), None)
+        if facts is None or facts.tolerance is None:
+            tolerance.pop(name, None)
+        elif facts.scenario in report.tolerance:
+            tolerance[name] = facts.tolerance
+    return tolerance
 
 
 def _section_fields(section: Section) -> dict[str, object]:

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
+from ringscope.course._subject import is_correct_store, subject_of
 from ringscope.course.official import (
     EMPTY,
     GRADED_PEERS,
@@ -326,6 +327,37 @@ def runs_to_grade(name: RunName) -> list[RunName]:
     if _expand_to_course_tests(scenario) == [scenario] or not can_be_graded(name.scenario):
         return [name]
     return name.course_tests()
+
+
+def _list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
+    """Return the runs to grade for the arguments `names` of one command.
+
+    A scenario beside a user's code is run with that code, as in `ringscope serve my-mp2/ read`.
+    With the built-in store, it would pass whatever the code does.
+    """
+    codes = [name for name in names if name.is_node and subject_of(name.scenario).kind == "user"]
+    runs = []
+    for name in names:
+        if codes and is_correct_store(subject_of(name.scenario)):
+            runs += _run_with_codes(name, codes)
+        else:
+            runs += runs_to_grade(name)
+    return runs
+
+
+def _run_with_codes(name: RunName, codes: Sequence[RunName]) -> list[RunName]:
+    """Return the runs of the scenario `name` with `codes`, unless it is one of their tests."""
+    test = course_test(name.scenario)
+    tests = {code: [run.scenario for run in runs_to_grade(code)] for code in codes}
+    # A test of MP2 is not meant for a solution of MP1 beside it.
+    solutions = [code for code in codes if test and test in map(course_test, tests[code])]
+    runs = []
+    for code in solutions or codes:
+        run = code.with_source(name.source)
+        known = {run_id(scenario, scenario.seed) for scenario in tests[code]}
+        if run_id(run.scenario, run.scenario.seed) not in known:
+            runs.append(run)
+    return runs
 
 
 def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
