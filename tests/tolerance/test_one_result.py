@@ -18,6 +18,7 @@ from tests.tolerance.stores import store_variant
 
 import ringscope as rs
 from ringscope.cli import main
+from ringscope.course.campaign import grade_seed
 from ringscope.server.limits import ServerLimits
 
 SECOND_CRASH = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nTICKS: 330\nAT 262 FAIL 9\n"
@@ -114,3 +115,48 @@ def test_a_viewer_gets_the_progress_of_an_audit_and_a_request_waits_for_its_resu
     done = session.grade_so_far()
     assert (done.audit_progress, done.tolerance.faults[0].keys.intact) == (None, 1)
     assert session.grade() == done
+
+
+def grade_as_json(*arguments):
+    return json.loads(CliRunner().invoke(main, ["grade", *map(str, arguments), "--json"]).stdout)
+
+
+@pytest.mark.slow
+def test_a_scenario_beside_a_users_code_is_graded_with_that_code(tmp_path):
+    node = store_variant(tmp_path, "repairs-in-capitals")
+    (conf := tmp_path / "tea.conf").write_text(f"{TEA}AT 40 FAIL REPLICAS 1 tea\n")
+    printed = grade_as_json(node, conf, "create")
+    assert [subject["kind"] for subject in printed["subjects"]] == ["user"]
+    assert list(printed["runs"]) == ["create", "delete", "read", "update", "tea"]
+    assert printed["runs"]["tea"] == grade_as_json(conf, "--node", node)["runs"]["tea"]
+    assert printed["mp2"]["max"] == 90
+
+
+def test_two_scenarios_with_one_name_each_have_their_run_and_their_answer(tmp_path):
+    paths = []
+    for folder, fault in ("a", "FAIL REPLICAS 3 tea"), ("b", "FAIL 4"):
+        (tmp_path / folder).mkdir()
+        paths.append(tmp_path / folder / "case.conf")
+        paths[-1].write_text(f"{TEA}AT 40 {fault}\n")
+    printed = grade_as_json(*paths)
+    assert list(printed["runs"].values()) == [rs.run(path).id for path in paths]
+    results = {name: answer["result"] for name, answer in printed["tolerance"].items()}
+    assert results == {"case": "beyond_limits", "case (2)": "survived"}
+
+
+@pytest.mark.slow
+def test_the_result_counts_all_lost_keys_although_a_violation_names_one():
+    lines = [f"AT 300 FAIL {peer}\nAT 350 RESTART {peer}" for peer in (5, 8, 10)]
+    tolerance = verdict_on("create", "\n".join(lines), ticks=500).tolerance
+    assert tolerance.keys.lost > 1
+    assert tolerance.ending.harms[0].text.startswith(f"{tolerance.keys.lost} of 100 keys")
+
+
+@pytest.mark.slow
+def test_a_copy_that_a_fault_has_kept_from_a_replica_is_not_blamed_on_the_code(tmp_path):
+    # The first read finds a quorum. The second one fails, because one of the two copies is gone.
+    node = store_variant(tmp_path, "correct")
+    scenario = rs.load("read", "AT 100 PARTITION HALVES UNTIL 105", node=node, keys=20, ticks=450)
+    report = grade_seed([scenario], scenario.seed)
+    first, second, *_ = report.mp2.checks
+    assert (first.passed, second.passed, second.applies) == (True, False, False)
