@@ -5,13 +5,18 @@ from functools import partial
 from pathlib import Path
 from unittest.mock import Mock
 
+import msgspec
 import pytest
 from flask.testing import FlaskClient
+from tests.server.conftest import application
 from tests.waiting import wait_until
 
+from ringscope.runs.engine import RunGrade
 from ringscope.runs.saved import SavedRun, saved_page
 from ringscope.server.commands import inspect
 from ringscope.server.runs import explanations
+from ringscope.server.runs.manager import RunManager
+from ringscope.server.web.factory import Config
 from ringscope.system.files import holding_lock
 
 
@@ -87,3 +92,21 @@ def test_saving_a_page_waits_while_make_builds_its_script(client, tmp_path, monk
         for name in "page.js", "page.css":
             (folder / name).write_text("")
     assert answer.result().status_code == 200
+
+
+@pytest.mark.slow
+def test_saved_page_has_the_result_that_an_earlier_release_gave(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    config = Config(tmp_path, static=tmp_path / "static")
+    with application(config) as client:
+        body = {"text": "MAX_NNB: 4\nTICKS: 160\nAT 30 PAUSE 3 UNTIL 70\n", "tick": 160}
+        run = client.post("/api/runs", json=body).get_json()["id"]
+        grade = client.get(f"/api/runs/{run}/grade").get_json()
+    assert grade["verdict"]["outcome"] == "passed"
+    grade["verdict"].update(outcome="failed", cause=None)
+    given = msgspec.convert(grade, RunGrade)
+    monkeypatch.setattr(RunManager, "_find_given_grade", lambda self, run: given)
+    monkeypatch.setattr(explanations, "saved_page", lambda run: run.grades[-1].verdict.outcome)
+    with application(config) as client:
+        assert client.get(f"/api/runs/{run}/run.html").text == "failed"

@@ -426,6 +426,7 @@ def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
         end = min(end, session.tick)
     state: RunState = "finished" if end == session.inputs.ticks else "paused"
     server.runtime.wait_while(is_saved_page_building, server.caller.is_connected)
-    task = explanations.save_page(replace(session.stored, tick=end, state=state))
+    stored = replace(session.stored, tick=end, state=state)
+    task = explanations.save_page(stored, session._given_grade)
     [page] = server.workers.results(task, small=True, wanted=server.caller.is_connected)
     return page

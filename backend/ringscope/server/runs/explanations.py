@@ -7,9 +7,11 @@ from msgspec.structs import replace
 
 from ringscope.exports.traces import ExportTooLargeError
 from ringscope.grader import causes_of_check
+from ringscope.runs.engine import RunGrade
 from ringscope.runs.saved import SaveError, save_run, saved_page
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import conflict, invalid
+from ringscope.server.runs._given_grade import complete_given_grade
 from ringscope.server.runs.tasks import cached_rerun
 from ringscope.server.storage.stored_run import StoredRun
 from ringscope.simulation.inputs import RunInputs
@@ -71,10 +73,19 @@ def write_lesson(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
 
 
 @task()
-def save_page(context: TaskContext, run: StoredRun) -> Iterator[bytes]:
-    """Yield a single HTML file that shows the run without a server."""
+def save_page(
+    context: TaskContext, run: StoredRun, given: RunGrade | None = None
+) -> Iterator[bytes]:
+    """Yield a single HTML file that shows the run without a server.
+
+    `given` is the final grade, if an earlier release has stored one.
+    """
     try:
-        yield saved_page(save_run(run.inputs, run.info(), context.yield_now)).encode()
+        saved = save_run(run.inputs, run.info(), context.yield_now)
+        *earlier, last = saved.grades
+        if given and last.final:
+            saved = replace(saved, grades=[*earlier, complete_given_grade(given, last)])
+        yield saved_page(saved).encode()
     except ExportTooLargeError as error:
         raise invalid(str(error), "too-large") from None
     except SaveError as error:
