@@ -29,6 +29,10 @@ it("a check that does not apply neither earns nor costs points", () => {
   expect(scoreOf(gradeOf({}, checks))).toEqual({ won: 3, lost: 6, open: 0, max: 9, inapplicable: 1 });
 });
 
+it("an undecided check of the course gets no second row", () => {
+  expect(decidingRows(ended("undecided", {}, check("a", { passed: null })), [])).toEqual([]);
+});
+
 describe("the row for the keys", () => {
   it("has passed only after an audit has read all keys", () => {
     expect(keysRow(gradeOf({}), NO_DAMAGE, []).state).toBe("pending");
@@ -69,7 +73,7 @@ it("the row for the guarantees leaves out those that do not apply, and names tho
 });
 
 it("a result that no other row shows gets a row of its own", () => {
-  const grade = ended("undecided", {}, check("read.survival", { kind: "survival" }));
+  const grade = ended("undecided", {}, check("read.survival", { max: 0, kind: "survival" }));
   expect(decidingRows(grade, [{ state: "passed" }])).toMatchObject([{ name: "Survival", state: "doubtful" }]);
   expect(decidingRows(grade, [{ state: "doubtful" }])).toEqual([]);
 });

@@ -46,6 +46,7 @@ def test_page_shows_the_students_messages_and_variables_and_follows_each_save(
     run = json.loads(ask(f"{address}/api/runs", {"scenario": "my-mp2", "tick": 200}))["id"]
     page = open_page(f"/runs/{run}?tick=113")
     expect_text(page, "C++ in my-mp2/")
+    expect_text(page, "who lists whom")
     page.keyboard.press("t")
     expect_text(page, "my ring has 10 peers")
     page.keyboard.press("m")

@@ -88,7 +88,7 @@ export function describePeer(
     case "joining":
       return `Joining${has.gossip ? " through the introducer" : ""} ${since}.`;
     case "member":
-      return `${has.lists ? "Member" : "Running"} ${since}${stores}.${listed}${paceSentence(peer.pace)}`;
+      return `${has.gossip ? "Member" : "Running"} ${since}${stores}.${listed}${paceSentence(peer.pace)}`;
     case "leaving":
       return `Leaving${node ? "" : " and transferring its keys"} ${since}.`;
     case "left":
@@ -119,6 +119,7 @@ export function explainAge(
   if (age === NOT_LISTED) return `Peer ${observer} does not list peer ${member}.`;
   if (unknown.has("ages"))
     return `Peer ${observer} lists peer ${member}. The log does not contain the age of the heartbeat.`;
+  if (limits.node?.lists === "node" && limits.node.writes_log) return `Peer ${observer} lists peer ${member}.`;
   if (limits.node?.lists === "node")
     return `Peer ${observer} ${age > limits.t_fail ? "suspects" : "trusts"} peer ${member}.`;
   const seen = `The last heartbeat was ${plural(age, "tick")} ago`;

@@ -107,6 +107,8 @@ export abstract class ShownRun extends Cursor {
   readonly isSimulated = $derived.by(() => !this.isReplay && !this.source.offline);
   /** The kinds of data that the snapshot lacks because it was reconstructed from a log. */
   readonly unknown: ReadonlySet<Unknown> = $derived(new Set(this.shown?.unknown));
+  /** Whether the member lists come from lines of a log, which show neither heartbeats nor suspicions. */
+  readonly hasLoggedLists = $derived(this.unknown.has("ages") || (this.node?.lists === "node" && this.node.writes_log));
   readonly inPast = $derived(this.model.pastTick !== null);
   readonly cursor = $derived(this.model.pastTick ?? this.model.live?.tick ?? 0);
   readonly end = $derived(this.model.live?.tick ?? 0);

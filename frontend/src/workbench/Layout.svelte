@@ -99,7 +99,8 @@
   {:else if name === "events"}
     <Part {run} {name}><Events {run} compact /></Part>
   {:else if name === "members"}
-    <Part {run} {name} summary="who hears whom"><Members {run} compact /></Part>
+    {@const hasHeartbeats = run.has.gossip && !run.hasLoggedLists}
+    <Part {run} {name} summary="who {hasHeartbeats ? 'hears' : 'lists'} whom"><Members {run} compact /></Part>
   {:else if name === "output"}
     <Part {run} {name} summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
       <Output {run} compact />

@@ -94,7 +94,7 @@ const CHECK_NAMES: Partial<Record<Check["kind"], string>> = {
 /** Return a row for the check that has decided the result, unless one of `rows` or a course's check shows the result. */
 export function decidingRows(grade: RunGrade, rows: readonly Pick<ResultRow, "state">[]): ResultRow[] {
   const { outcome, check } = grade.verdict ?? {};
-  if (!check || outcome === "passed") return [];
+  if (!check || check.max || outcome === "passed") return [];
   const state = outcome === "failed" ? "failed" : "doubtful";
   const states = [...rows.map((row) => row.state), ...checksOf(grade).map(stateOf)];
   if (states.includes(state)) return [];

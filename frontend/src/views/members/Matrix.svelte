@@ -62,7 +62,7 @@
   // These are separate derived values, so that the image is redrawn only when they change and not in every frame.
   const ages = $derived(agesOf(shown));
   const tFail = $derived(run.info!.t_fail);
-  const listedOnly = $derived(run.unknown.has("ages"));
+  const listedOnly = $derived(run.hasLoggedLists);
 
   const colors: MatrixColors = $derived.by(() => {
     void colours.dark;

@@ -28,7 +28,8 @@
   const block = $derived(blockSizeOf(shown));
   /** The age in ticks above which a member is overdue. Without the built-in gossip protocol, no member ever is. */
   const cleanup = $derived(run.has.gossip ? limits.t_cleanup : NOT_LISTED);
-  const listedOnly = $derived(run.unknown.has("ages"));
+  const listedOnly = $derived(run.hasLoggedLists);
+  const trustedWord = $derived(run.has.gossip ? "heard" : "trusted");
   const order = $derived(
     run.focus.byRing && block === 1
       ? shown.peers.toSorted((a, b) => a.position - b.position).map(({ peer }) => peer)
@@ -89,7 +90,7 @@
     <div class="members compact">
       <Matrix {run} {order} {block} {cleanup} compact onchoose={choose} />
       <p class="row small quiet">
-        <span><i class={listedOnly ? "listed" : "ramp"}></i>{listedOnly ? "listed" : "heard"}</span>
+        <span><i class={listedOnly ? "listed" : "ramp"}></i>{listedOnly ? "listed" : trustedWord}</span>
         {#if !listedOnly}<span><i class="suspected"></i>suspected</span>{/if}
         <span><i class="unlisted"></i>gone</span>
       </p>
@@ -133,14 +134,14 @@
       </p>
     {/if}
     <div class="row small quiet">
-      {#if listedOnly}
+      {#if run.unknown.has("ages")}
         <span>Each row is one peer's member list. A log does not contain the ages of heartbeats:</span>
         <span><i class="listed"></i>listed</span>
-      {:else if run.node?.writes_log}
+      {:else if listedOnly}
         <span>
           Each row is one peer's member list, according to <code>logNodeAdd</code> and <code>logNodeRemove</code>:
         </span>
-        <span><i class="ramp"></i>listed</span>
+        <span><i class="listed"></i>listed</span>
       {:else if !run.has.gossip}
         <span>Each row is one peer's member list, taken from its <code>members</code>:</span>
         <span><i class="ramp"></i>trusted</span>

@@ -15,7 +15,7 @@
         Local view of peer {run.observer}{run.isReplay ? ", from its log lines" : ", not the actual state"}:
       </strong>
       {count("alive")}
-      {run.unknown.has("ages") ? "listed" : "trusted"}{#if count("suspected")}, {count("suspected")} suspected{/if}{#if count("unlisted")},
+      {run.hasLoggedLists ? "listed" : "trusted"}{#if count("suspected")}, {count("suspected")} suspected{/if}{#if count("unlisted")},
         {count("unlisted")} not listed{/if}.
     </span>
     <button class="link" onclick={() => (run.observer = null)}>

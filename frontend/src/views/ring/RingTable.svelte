@@ -31,7 +31,7 @@
     {
       title: "Suspected by",
       kind: "number",
-      text: ({ suspected_by }) => (run.unknown.has("ages") ? "unknown" : suspected_by),
+      text: ({ suspected_by }) => (run.hasLoggedLists ? "unknown" : suspected_by),
     },
   ];
   const FAULTS: Column<FaultView>[] = [
