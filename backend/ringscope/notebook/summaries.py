@@ -73,13 +73,15 @@ def with_advice(summary: Summary, losing: Sequence[RunInputs]) -> Summary:
 def _scenario_row(name: str, reports: Sequence[Report]) -> tuple[str, ...]:
     worst = worst_of(reports)
     outcome = verdict_of(reports)
+    # Beside a failure, an undecided check would look like another failure.
+    deciding = False if outcome == "failed" else None
     reasons = []
     if outcome != "passed" and len(reports) > 1:
         reasons.append(f"{describe_result(reports).headline}:")
     for check in all_checks(worst):
         if check.changed_premise:
             reasons.append(f"{check.title}: {_reason_of(check)}")
-        elif check.applies and not check.passed:
+        elif check.applies and check.passed is deciding:
             reasons.append(describe_check(worst, check))
     word = _RESULTS[False] if outcome == "failed" else WORDS[outcome].lower()
     return name, _points_of(all_checks(worst)) or "none", word, "\n".join(reasons)

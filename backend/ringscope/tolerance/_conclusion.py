@@ -65,7 +65,11 @@ def _list_findings(period: Period, answers: Sequence[EpisodeAnswer]) -> list[Fin
     for answer in answers:
         bugs += (harm.finding for harm in answer.harms if harm.finding.result == "broken")
     others = [finding for finding in period.findings if finding.result != "broken"]
-    return [*bugs, *(finding for finding in others if finding.is_measured)]
+    findings = [*bugs, *(finding for finding in others if finding.is_measured)]
+    # The audit counts all damaged keys, but a violation names only the first one.
+    return sorted(
+        findings, key=lambda found: (found.result != "broken", found.kind != DAMAGED_KEYS)
+    )
 
 
 def _as_harm(period: Period, finding: Finding) -> FinalHarm:

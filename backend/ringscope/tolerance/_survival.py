@@ -192,5 +192,6 @@ class Survival:
             yield f"{pluralize(incomplete, 'key')} {verb(incomplete, 'lacks', 'lack')} a copy"
         elif audit.shows_copies and ("replicas" in holding or self._copies.has_keys):
             yield "all copies restored"
-        elif "convergence" not in holding:
+        # If all keys are deleted, the audit sees no copies, although the run has checked them.
+        elif holding.isdisjoint(("convergence", "replicas")):
             yield "copies not checked"

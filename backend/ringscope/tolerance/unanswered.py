@@ -124,11 +124,14 @@ class _Causes(NamedTuple):
         if down:
             states.append("down")
         if hindered:
-            states.append("not reliably reachable")
+            states.append(f"not reliably reachable for the coordinator, peer {started.coordinator}")
+        quorum = f"a quorum is {started.quorum} of {total} replicas, but"
+        if total < self.faults.scenario.replicas:
+            quorum = f"a quorum is {started.quorum} replicas, but the key had only {total}, and"
         return Limit(
             "no-quorum",
-            f"a quorum is {started.quorum} of {total} replicas, but {peer_set(missing)} "
-            f"{verb(len(missing), 'was', 'were')} {' or '.join(states)}",
+            f"{quorum} {peer_set(missing)} {verb(len(missing), 'was', 'were')} "
+            f"{' or '.join(states)}",
         )
 
     def find_recovery_limit(self) -> Limit | None:

@@ -410,7 +410,7 @@ def _describe(scenario: Scenario, actions: int) -> str:
     parts = [pluralize(scenario.peers, "peer")]
     if scenario.single_failure is not None:
         parts.append("one of them fails" if scenario.single_failure else "half of them fail")
-    if scenario.crud_test:
+    elif scenario.crud_test:  # With both settings, the course grades only the membership.
         parts.append(f"the course's {scenario.crud_test.lower()} test")
     if scenario.drop_messages and scenario.drop_probability:
         parts.append(f"{100 * scenario.drop_probability:g} % of messages are lost")
