@@ -6,7 +6,6 @@ the check failed, and close enough to the check's test in time and on the ring.
 
 from collections.abc import Sequence
 from itertools import chain
-from math import inf
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.course.added_actions import AddedAction
@@ -143,22 +142,11 @@ class _StoreTest:
             return True  # The group may never have formed.
         if added.kind == "restart" and _INTRODUCER in added.peers and scenario.membership == "NODE":
             return True  # In the course's design, a restarted introducer begins a new group.
-        if not (_is_felt_at(scenario, added, self._since) or self._has_met_write(added)):
+        if not _is_felt_at(scenario, added, self._since):
             return False
         if added.kind == "pause" and added.action.tick <= INSERT_TICK + scenario.schedule_delay:
             return True  # A store may wait for all first members.
         return self._may_involve(added.peers) or self._may_be_removed_replica(added.peers)
-
-    def _has_met_write(self, added: AddedAction) -> bool:
-        """Return whether the fault `added` may have kept a write of the key from one replica.
-
-        A later test still finds such a key intact, until another of its replicas crashes.
-        """
-        if added.kind not in ("network", "pause") or added.began_at is None:
-            return False
-        first = added.began_at - self._scenario.operation_timeout
-        last = inf if added.ended_at is None else added.ended_at
-        return any(op.writes and first <= op.tick <= last for op in self._operations)
 
     def _may_be_removed_replica(self, peers: frozenset[int]) -> bool:
         """Return whether one of `peers` would be a replica, had the coordinator not removed it."""

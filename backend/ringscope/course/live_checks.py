@@ -127,6 +127,8 @@ class LiveChecks:
             if earlier.needs_success
             and earlier.starts_at < plan.starts_at
             and self._history.result(earlier, failed_at + 1)
+            # A test also passes with two copies, but the next crash then leaves no quorum.
+            and not self._batches.by_check[earlier.id].has_refusal
         ]
         return max(starts, default=None)
 

@@ -29,6 +29,7 @@ class Batch:
         unanswered: The number of answers that running replicas have yet to give.
         is_wrong: Whether an operation ended with another outcome than the check needs.
         may_log_later: Whether a coordinator that writes its own log has not logged its result.
+        has_refusal: Whether a replica has refused an operation, for example for lack of the key.
     """
 
     plan: CheckPlan
@@ -39,6 +40,7 @@ class Batch:
     unanswered: int = 0
     is_wrong: bool = False
     may_log_later: bool = False
+    has_refusal: bool = False
 
 
 class OperationBatches:
@@ -87,6 +89,7 @@ class OperationBatches:
     def _on_answer(self, event: ReplicaAnswered) -> None:
         if batch := self._by_transaction.get(event.transaction):
             batch.unanswered -= 1
+            batch.has_refusal |= not event.ok
 
     def _on_end(self, event: OperationEnded) -> None:
         batch = self._by_transaction.get(event.transaction)

@@ -36,6 +36,10 @@ class CopiesState(NamedTuple):
     is_lost_in_crash: bool = False
     is_hidden: bool = False
 
+    @property
+    def _is_all_deleted(self) -> bool:
+        return self.tick >= 0 and not (self.has_keys or self.is_hidden)
+
 
 class CopyWatcher:
     """An observer that adds an entry to `states` whenever the state of the copies changes."""
