@@ -351,3 +351,23 @@ def test_the_last_line_says_how_to_grade_a_solution_that_was_not_graded(files, a
 def test_titles_identify_the_checks_of_the_course():
     table = rs.grade()
     assert sum(dict(zip(table["title"], table["points"], strict=True)).values()) == 180
+
+
+@pytest.mark.slow
+def test_a_scenario_beside_a_users_node_runs_that_node_in_every_interface():
+    save("store.py", OWN)
+    text = "MAX_NNB: 5\nTICKS: 60\nAT 10 CREATE tea green\nAT 30 READ tea\n"
+    save("tea.conf", text)
+    names = ["create", "delete", "read", "update", "tea"]
+    printed = json.loads(shell("grade", "store.py", "tea.conf", "create", "--json").stdout)
+    assert list(printed["runs"]) == names
+    table = rs.grade("store.py", "tea.conf", "create")
+    assert list(dict.fromkeys(table.scenario)) == names
+    with serving("store.py") as client:
+        post(client, "/api/scenarios", name="tea", text=text)
+        graded = post(client, "/api/grade?wait=60", scenarios=["store", "tea", "create"]).get_json()
+    [report] = graded["reports"]
+    for subjects in printed["subjects"], report["subjects"]:
+        assert [subject["text"] for subject in subjects] == list(set(table.subject))
+        assert subjects[0]["kind"] == "user"
+    assert printed["mp2"]["max"] == report["mp2"]["max"] == table["max"].sum() == 90

@@ -121,17 +121,6 @@ def grade_as_json(*arguments):
     return json.loads(CliRunner().invoke(main, ["grade", *map(str, arguments), "--json"]).stdout)
 
 
-@pytest.mark.slow
-def test_a_scenario_beside_a_users_code_is_graded_with_that_code(tmp_path):
-    node = store_variant(tmp_path, "repairs-in-capitals")
-    (conf := tmp_path / "tea.conf").write_text(f"{TEA}AT 40 FAIL REPLICAS 1 tea\n")
-    printed = grade_as_json(node, conf, "create")
-    assert [subject["kind"] for subject in printed["subjects"]] == ["user"]
-    assert list(printed["runs"]) == ["create", "delete", "read", "update", "tea"]
-    assert printed["runs"]["tea"] == grade_as_json(conf, "--node", node)["runs"]["tea"]
-    assert printed["mp2"]["max"] == 90
-
-
 def test_two_scenarios_with_one_name_each_have_their_run_and_their_answer(tmp_path):
     paths = []
     for folder, fault in ("a", "FAIL REPLICAS 3 tea"), ("b", "FAIL 4"):

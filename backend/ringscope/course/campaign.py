@@ -330,33 +330,17 @@ def runs_to_grade(name: RunName) -> list[RunName]:
 
 
 def _list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
-    """Return the runs to grade for the arguments `names` of one command.
-
-    A scenario beside a user's code is run with that code, as in `ringscope serve my-mp2/ read`.
-    With the built-in store, it would pass whatever the code does.
-    """
-    codes = [name for name in names if name.is_node and subject_of(name.scenario).kind == "user"]
+    """Return the runs to grade for the arguments `names` of a command, as `scenarios_to_grade`."""
+    names_by_scenario = {name.scenario: name for name in names}
     runs = []
     for name in names:
-        if codes and is_correct_store(subject_of(name.scenario)):
-            runs += _run_with_codes(name, codes)
-        else:
+        solutions = _find_solutions(name.scenario, list(names_by_scenario))
+        if not solutions:
             runs += runs_to_grade(name)
-    return runs
-
-
-def _run_with_codes(name: RunName, codes: Sequence[RunName]) -> list[RunName]:
-    """Return the runs of the scenario `name` with `codes`, unless it is one of their tests."""
-    test = course_test(name.scenario)
-    tests = {code: [run.scenario for run in runs_to_grade(code)] for code in codes}
-    # A test of MP2 is not meant for a solution of MP1 beside it.
-    solutions = [code for code in codes if test and test in map(course_test, tests[code])]
-    runs = []
-    for code in solutions or codes:
-        run = code.with_source(name.source)
-        known = {run_id(scenario, scenario.seed) for scenario in tests[code]}
-        if run_id(run.scenario, run.scenario.seed) not in known:
-            runs.append(run)
+        for solution in solutions:
+            run = names_by_scenario[solution].with_source(name.source)
+            if not _is_test_of(run.scenario, solution):
+                runs.append(run)
     return runs
 
 
@@ -365,9 +349,49 @@ def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
 
     A user's node comes with a default scenario. If the node implements a course assignment, the
     course's tests replace that scenario, and inherit any settings that the user changed. Other
-    scenarios are kept, including a default scenario whose `AT` lines were changed.
+    scenarios are kept, including a default scenario whose `AT` lines were changed. If they name no
+    code, they are run with the user's nodes among `given`.
     """
-    return [graded for scenario in given for graded in _expand_to_course_tests(scenario)]
+    graded = []
+    for scenario in given:
+        solutions = _find_solutions(scenario, given)
+        if not solutions:
+            graded += _expand_to_course_tests(scenario)
+        for solution in solutions:
+            with_code = RunName(scenario, solution.code).scenario
+            if not _is_test_of(with_code, solution):
+                graded.append(with_code)
+    return graded
+
+
+def _is_solution(scenario: Scenario) -> bool:
+    """Return whether `scenario` is the default scenario of a user's node, and so stands for it."""
+    code = scenario.code
+    return code is not None and scenario.name == code.name and subject_of(scenario).kind == "user"
+
+
+def _find_solutions(scenario: Scenario, given: Sequence[Scenario]) -> list[Scenario]:
+    """Return the user's nodes among `given` that should run `scenario`, if it names no code.
+
+    With the built-in store, a scenario beside a user's node would pass whatever that node does.
+    """
+    if not is_correct_store(subject_of(scenario)):
+        return []
+    solutions = list(filter(_is_solution, given))
+    # A test of MP2 is not meant for a solution of MP1 that is graded beside the store.
+    test = course_test(scenario)
+    fitting = [
+        solution
+        for solution in solutions
+        if test and test in map(course_test, _expand_to_course_tests(solution))
+    ]
+    return fitting or solutions
+
+
+def _is_test_of(scenario: Scenario, solution: Scenario) -> bool:
+    """Return whether grading `solution` already includes the run of `scenario`."""
+    known = {run_id(test, test.seed) for test in _expand_to_course_tests(solution)}
+    return run_id(scenario, scenario.seed) in known
 
 
 def _expand_to_course_tests(scenario: Scenario) -> list[Scenario]:

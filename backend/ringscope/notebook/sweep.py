@@ -331,7 +331,7 @@ def grade(
     Args:
         *scenarios: Scenarios or nodes, in any form that `load` accepts. The default is the seven
             scenarios of the course. A node is graded on the scenarios of the assignments that it
-            implements.
+            implements. Your own node also runs each of the other scenarios that names no code.
         seeds: The seeds, as numbers or as a string such as `"1-20"`. None uses each scenario's own
             seed.
         executor: A `concurrent.futures` executor. None uses all cores of this machine, unless there

@@ -6,13 +6,13 @@ from typing import Annotated, Any, Literal, get_args
 
 from msgspec import UNSET, Meta, UnsetType
 
-from ringscope.course.campaign import runs_to_grade, scenarios_to_grade
+from ringscope.course.campaign import _is_solution, runs_to_grade, scenarios_to_grade
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.junit import grading_as_junit
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader import Correction, CountedAttempt, Proposal, Rubric, StaffChoices
 from ringscope.phrasing import pluralize
-from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
+from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError
 from ringscope.server.commands.forms import add_note
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
@@ -157,7 +157,7 @@ def grade_scenarios(
     server.gradings.check_count(len(given))
     if membership and not (given or node):
         given = [Conf(test, server.library.shipped_text(test)) for test in COURSE_SCENARIOS]
-    files = [file for choice in given for file in _to_grade(server, choice, node, membership)]
+    files = _list_files_to_grade(server, given, node, membership)
     if node and not files:
         files = _scenarios_of_node(server, node, membership)
     grading = server.gradings.start(files, seeds, _list_replaced_by_uploads(server, given))
@@ -194,6 +194,28 @@ def _list_replaced_by_uploads(server: Services, given: Sequence[Conf | str]) -> 
             if server.library._is_hidden_by_upload(name):
                 replaced.append(name)
     return replaced
+
+
+def _list_files_to_grade(
+    server: Services, given: Sequence[Conf | str], node: str | None, membership: str | None
+) -> list[tuple[str, str]]:
+    """Return the (name, text) pairs to grade. A served node among `given` runs the others, too."""
+    if len(given) > 1 and not node:
+        scenarios = [_load(server, choice, membership) for choice in given]
+        if any(map(_is_solution, scenarios)):
+            try:
+                return [(graded.name, graded.text) for graded in scenarios_to_grade(scenarios)]
+            except ScenarioError as error:
+                raise invalid(str(error), "invalid-scenario") from None
+    return [file for choice in given for file in _to_grade(server, choice, node, membership)]
+
+
+def _load(server: Services, given: Conf | str, membership: str | None) -> Scenario:
+    if isinstance(given, Conf):
+        conf = choose_scenario(server, None, given.text, given.name, None, membership)
+    else:
+        conf = choose_scenario(server, given, None, None, None, membership)
+    return server.library.check(conf.text, conf.name)
 
 
 def _to_grade(
