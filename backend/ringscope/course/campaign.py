@@ -330,7 +330,7 @@ def runs_to_grade(name: RunName) -> list[RunName]:
 
 
 def _list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
-    """Return the runs to grade for the arguments `names` of a command, as `scenarios_to_grade`."""
+    """Like `_list_scenarios_to_grade`, but keep the `names` that a command has got."""
     names_by_scenario = {name.scenario: name for name in names}
     runs = []
     for name in names:
@@ -349,9 +349,13 @@ def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
 
     A user's node comes with a default scenario. If the node implements a course assignment, the
     course's tests replace that scenario, and inherit any settings that the user changed. Other
-    scenarios are kept, including a default scenario whose `AT` lines were changed. If they name no
-    code, they are run with the user's nodes among `given`.
+    scenarios are kept, including a default scenario whose `AT` lines were changed.
     """
+    return [graded for scenario in given for graded in _expand_to_course_tests(scenario)]
+
+
+def _list_scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
+    """Like `scenarios_to_grade`, but run a scenario without code with the user's given nodes."""
     graded = []
     for scenario in given:
         solutions = _find_solutions(scenario, given)

@@ -12,7 +12,7 @@ from os import PathLike
 from time import process_time
 from typing import Any, BinaryIO, TypeVar, cast
 
-from ringscope.course.campaign import scenarios_to_grade
+from ringscope.course.campaign import _list_scenarios_to_grade
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
 from ringscope.intake import NotedText
@@ -358,7 +358,7 @@ def grade(
     rows = list[tuple[object, ...]]()
     reports = []
     try:
-        loaded = scenarios_to_grade(list(map(load, given)))
+        loaded = _list_scenarios_to_grade(list(map(load, given)))
         runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
         # One audited run of each test is enough to show the damage that the test misses.
         work = [(run, index % len(chosen) == 0) for index, run in enumerate(runs)]

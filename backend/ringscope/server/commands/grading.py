@@ -6,7 +6,12 @@ from typing import Annotated, Any, Literal, get_args
 
 from msgspec import UNSET, Meta, UnsetType
 
-from ringscope.course.campaign import _is_solution, runs_to_grade, scenarios_to_grade
+from ringscope.course.campaign import (
+    _is_solution,
+    _list_scenarios_to_grade,
+    runs_to_grade,
+    scenarios_to_grade,
+)
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.junit import grading_as_junit
 from ringscope.course.official import TESTS, Assignment
@@ -204,9 +209,10 @@ def _list_files_to_grade(
         scenarios = [_load(server, choice, membership) for choice in given]
         if any(map(_is_solution, scenarios)):
             try:
-                return [(graded.name, graded.text) for graded in scenarios_to_grade(scenarios)]
+                scenarios = _list_scenarios_to_grade(scenarios)
             except ScenarioError as error:
                 raise invalid(str(error), "invalid-scenario") from None
+            return [(scenario.name, scenario.text) for scenario in scenarios]
     return [file for choice in given for file in _to_grade(server, choice, node, membership)]
 
 
