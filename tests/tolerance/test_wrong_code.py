@@ -191,3 +191,18 @@ def test_a_key_whose_replicas_leave_after_a_write_is_lost_with_their_state(tmp_p
     text += "".join(f"AT 28 LEAVE {peer}\n" for peer in (1, 6, 9))
     report = report_on(text, node=store_variant(tmp_path, "correct"))
     assert (report.result, report.limit) == ("beyond_limits", "lost-newest")
+
+
+@needs_cpp
+@pytest.mark.usefixtures("compiler")
+@pytest.mark.parametrize(
+    ("timeout", "reads", "outcome"),
+    [(21, "", "passed"), (21, "AT 140 READ tea", "undecided"), (900, "AT 140 READ tea", "failed")],
+)
+def test_cpp_that_refuses_only_at_its_own_timeout_has_no_bug(tmp_path, timeout, reads, outcome):
+    folder = edited(tmp_path / "slow", old="TIMEOUT = 10", new=f"TIMEOUT = {timeout}")
+    edited(
+        folder, old="if (!pending.count(id)) return;", new="if (!ok || !pending.count(id)) return;"
+    )
+    text = "MAX_NNB: 5\nTICKS: 220\nAT 100 CREATE tea old\nAT 105 READ tea\nAT 120 DELETE tea\n"
+    assert verdict_on(text + reads, node=folder).outcome == outcome

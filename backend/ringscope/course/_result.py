@@ -85,7 +85,8 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str]) -> 
     harm = find_failing_harm(ending)
     # In an unchanged test, the course's script says how much evidence is enough.
     doubt = ending.doubts[0] if ending.doubts and not facts.is_course_test else None
-    if ending.faults:
+    is_only_slow = doubt is not None and doubt.kind == "timeout"
+    if ending.faults or is_only_slow:
         checks = [
             check if check.guarantee in required else _with_exemption(check, facts, harm, doubt)
             for check in report.properties

@@ -634,6 +634,10 @@ class Cluster:
         """Empty the schedule, so that only newly injected actions are applied."""
         self._due = {}
 
+    def _await_slow_answers(self) -> None:
+        """Let the clients of later operations wait as long as the course does for C++."""
+        self._host._await_slow_answers()
+
     def replace_actions(self, others: Mapping[Action, Action]) -> None:
         """Replace each scheduled action that is a key of `others` with the mapped action.
 

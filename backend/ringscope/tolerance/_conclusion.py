@@ -94,6 +94,9 @@ def _list_doubts_without_faults(
     audit = period.audit
     if audit and audit.doubt and audit.doubt.kind == "values":
         yield _as_final(audit.doubt)
+    for finding in period.findings:
+        if finding.is_only_slow:
+            yield from _list_doubts_about(period, finding)
     timeline = period.run.scenario.timeline
     if answers or any(isinstance(line, Fault) for line in timeline):
         reasons = [summary.text for summary in period.properties if summary.name == faults.NAME]
@@ -123,6 +126,8 @@ def _list_doubts_about(period: Period, finding: Finding) -> Iterator[FinalDoubt]
         if unexplained:
             text = period.describe_timeouts(finding.kind, unexplained).text
             yield FinalDoubt("timeout", text)
+    elif finding.is_only_slow:
+        yield FinalDoubt("timeout", capitalize(finding.text))
     elif finding.result == "unchecked":
         is_examined = period.run.record.is_complete(period.tick)
         yield FinalDoubt("suspicion" if is_examined else "too-large", capitalize(finding.text))

@@ -39,6 +39,7 @@ class Finding(NamedTuple):
         is_unreadable: Whether the only damage is that keys get no answer.
         is_bug_in_control: Whether a limit covers the harm, but a run with fewer faults has shown
             that it is a bug.
+        is_only_slow: Whether the missing answer comes after the scenario's timeout.
     """
 
     kind: str
@@ -54,6 +55,7 @@ class Finding(NamedTuple):
     is_invented: bool = False
     is_unreadable: bool = False
     is_bug_in_control: bool = False
+    is_only_slow: bool = False
 
     @classmethod
     def of(cls, violation: Violation) -> "Finding":

@@ -274,6 +274,13 @@ class Period:
         """Do not call it a bug if it follows a situation that the assignment does not have."""
         if finding.result != "broken":
             return finding
+        if self._is_only_slow(finding):
+            timeout = self.run.scenario.operation_timeout
+            text = (
+                f"an operation on key {finding.key} got its answer after more than {timeout} "
+                "ticks. The course allows that, so raise OPERATION_TIMEOUT."
+            )
+            return finding._replace(result="unchecked", text=text, is_only_slow=True)
         situation = (
             self._find_missing_introducer(finding)
             or self._find_divided_group(finding)
@@ -291,6 +298,14 @@ class Period:
             "handle this."
         )
         return finding._replace(result="unchecked", text=text)
+
+    def _is_only_slow(self, finding: Finding) -> bool:
+        """Return whether C++ has missed our timeout, but would have answered within its own."""
+        if finding.kind != "progress" or self.run.scenario.capabilities.kind != "C++":
+            return False
+        if finding.transaction is None or finding.tick is None:
+            return False
+        return self.run.is_answered_late(finding.transaction, finding.tick)
 
     def _find_missing_introducer(self, finding: Finding) -> str | None:
         needs_group = finding.guarantee in (*RECOVERING_PROPERTIES, "progress")

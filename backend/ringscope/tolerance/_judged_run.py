@@ -11,6 +11,7 @@ from contextlib import closing
 from functools import partial
 
 from ringscope.actions.action import Action
+from ringscope.events import AnyEvent, OperationEnded
 from ringscope.faults.fault import Fault
 from ringscope.history.properties import (
     PropertyChange,
@@ -102,6 +103,25 @@ class JudgedRun:
 
         start = partial(measure_limit, timeout, self._new_copy)
         return self._experiments.get(("limit", timeout.operation.transaction, self._without), start)
+
+    def is_answered_late(self, transaction: int, tick: int) -> bool:
+        """Return whether C++ answers the operation that timed out in `tick`, if clients wait."""
+        start = partial(self._await_answer, transaction, tick)
+        return self._experiments.get(("late", transaction, self._without), start)
+
+    def _await_answer(self, transaction: int, tick: int) -> Steps[bool]:
+        outcomes: list[str] = []
+
+        def collect(events: Sequence[AnyEvent]) -> None:
+            ends = (event for event in events if type(event) is OperationEnded)
+            outcomes.extend(end.outcome for end in ends if end.transaction == transaction)
+
+        with closing(self._new_copy()) as copy:
+            copy._await_slow_answers()
+            yield from advance(copy, tick, collect)
+            while not (outcomes or copy.finished):
+                yield from advance(copy, copy.tick + 1, collect)
+        return any(outcome in ("success", "failure") for outcome in outcomes)
 
     def list_removable_faults(self, tick: int) -> list[Fault]:
         """Return the faults before `tick` to remove for the next simpler run, if there is one.

@@ -48,6 +48,9 @@ from ringscope.simulation.hosts.host import Host, Inbox, Ports
 from ringscope.simulation.hosts.logged_lists import LoggedLists
 from ringscope.simulation.member_lists import MemberLists
 
+#: The course's tests accept a coordinator's "fail" up to this many ticks after the request.
+_COURSE_ANSWER_TICKS = course_driver.TEST_TICKS[3] - course_driver.TEST_TICKS[2]
+
 
 class CppCall(NamedTuple):
     """One call of the student's function `name`, or the part of a call that handled one message.
@@ -416,6 +419,9 @@ class CppHost(CourseHost[CppPeer]):
             if self.tells_variables:
                 options |= wire.TELLS_VARIABLES
         return options
+
+    def _await_slow_answers(self) -> None:
+        self.clients._timeout = max(self.clients._timeout, _COURSE_ANSWER_TICKS)
 
     def _is_held(self, key: str) -> bool:
         return any(key in node.copies and node.copies[key].value is not None for node in self.nodes)
