@@ -184,3 +184,23 @@ def test_second_round_of_a_python_node_replaces_the_first(via, fault, state):
     engine = played(f"NODE: {node}\n{HEAD}AT 60 CREATE tea cold VIA {via}\nAT 61 {fault}")
     states = states_at(engine.history().operations[1], 99)
     assert [states[4], states[5]] == [state, state]
+
+
+class OneKind(rs.Node):
+    """Requests and replies have the same kind, as in C++ with its own format of messages."""
+
+    def create(self, client, key, value):
+        self.send(self.replicas(key), "note", client=client, key=key, value=value)
+
+    def on_note(self, sender, client, key, value):
+        if value is not None:
+            self.store[key] = value
+            self.send(sender, "note", client=client, key=key, value=None)
+        elif sender != self.id:
+            self.reply(client)
+
+
+def test_a_coordinators_reply_to_itself_counts_even_if_it_looks_like_its_request():
+    run = rs.run("MAX_NNB: 3\nTICKS: 40\nAT 20 CREATE tea green VIA 2", node=OneKind)
+    [create] = run.history.operations
+    assert create.tallies[-1].states == ("arrived",) * 3

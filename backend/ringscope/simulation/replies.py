@@ -227,12 +227,16 @@ class _FollowedInCode(_Followed):
                     self.underway.append(envelope)
 
     def _is_reply_to_itself(self, kind: str) -> bool:
-        """Return whether the coordinator's message to itself differs from all its requests."""
+        """Return whether the coordinator's message to itself is not one of its requests."""
         peer = self.coordinator
-        return kind not in self._requests.get((peer, peer), [kind]) and not any(
+        is_also_for_others = any(
             source == peer != target and message.kind == kind
             for source, target, message in self.sent
         )
+        if is_also_for_others or (peer, peer) not in self._requests:
+            return False
+        # All messages of C++ with its own format have one kind. Its log shows that it has answered.
+        return kind not in self._requests[peer, peer] or peer in self.answered_locally
 
     def _begin_round(self, replica: int, kind: str, inboxes: _Inboxes) -> None:
         has_just_arrived = any(
