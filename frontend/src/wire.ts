@@ -2477,6 +2477,8 @@ export interface PrintedLine {
  *     positions: The position of each added key on the ring, from 0 to 1.
  *     count: The number of keys with this damage after the change.
  *     total: The number of keys with a confirmed write, including the deleted ones.
+ *     holders: For each added key that is "unheld", the peers that have stopped with a copy since
+ *         the key was last stored.
  */
 export interface DamageChange {
   tick: number;
@@ -2486,6 +2488,7 @@ export interface DamageChange {
   positions: readonly number[];
   count: number;
   total: number;
+  holders: readonly (readonly number[])[];
 }
 
 /**

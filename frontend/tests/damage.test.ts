@@ -4,7 +4,7 @@ import type { DamageChange, ToleranceReport } from "../src/wire";
 import { operation } from "./fixtures";
 
 const change = (tick: number, kind: DamageChange["kind"], added: string[], restored: string[] = []): DamageChange => ({
-  ...{ tick, kind, added, restored, positions: added.map(() => 0.5), count: added.length, total: 10 },
+  ...{ tick, kind, added, restored, positions: added.map(() => 0.5), count: added.length, total: 10, holders: [] },
 });
 /** Two keys go down with their peers. A restart brings back one of them, and an old value of the other. */
 const CHANGES = [change(20, "unheld", ["a", "b"]), change(40, "unheld", [], ["a", "b"]), change(40, "wrong", ["b"])];

@@ -194,7 +194,16 @@ it("the feed has one line for all guarantees that do not apply, with their plain
 
 describe("damaged keys", () => {
   const change = (tick: number, added: string, restored: string, count: number, kind = "unheld") =>
-    ({ tick, kind, added: [...added], restored: [...restored], positions: [], count, total: 100 }) as DamageChange;
+    ({
+      tick,
+      kind,
+      added: [...added],
+      restored: [...restored],
+      positions: [],
+      count,
+      total: 100,
+      holders: [],
+    }) as DamageChange;
   const eventsOf = (damage: DamageChange[], marks: Mark[] = [], properties: PropertyChange[] = []) =>
     feedEvents(marks, [], properties, NOT_JUDGED, [], damage);
 

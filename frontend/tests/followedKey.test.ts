@@ -157,7 +157,7 @@ describe("a network partition", () => {
 
 describe("a damaged key", () => {
   const damage = (kind: DamageKind): Damage => ({
-    keys: new Map([["a", { key: "a", kind, position: 0.25, since: 5 }]]),
+    keys: new Map([["a", { key: "a", kind, position: 0.25, since: 5, holders: [1, 2, 3] }]]),
     total: 1,
     restored: [],
   });

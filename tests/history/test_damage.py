@@ -4,6 +4,7 @@ import pytest
 from hypothesis import given, settings
 from tests.history.runs import scenarios
 
+import ringscope as rs
 from ringscope.events import CopyDropped, CopyStored, OperationEnded, OperationStarted, TickEnded
 from ringscope.history._damage import DamageTracker, list_damaged_keys
 from ringscope.history.run_history import HistoryBuilder
@@ -100,3 +101,10 @@ def test_key_is_unheld_only_while_the_snapshot_has_no_value_for_it(text):
     for tick, views in enumerate(held):
         damaged = list_damaged_keys(changes, tick + 1)
         assert all((kind == "unheld") == (key not in views) for key, kind in damaged.items())
+
+
+def test_an_unheld_key_names_its_last_holders_including_one_from_a_repair():
+    # The key is on peers 1, 6 and 9. After the first crash, peer 4 gets a copy.
+    text = "MAX_NNB: 10\nTICKS: 210\nAT 50 CREATE coffee black\nAT 100 FAIL 1\n"
+    [change] = rs.run(f"{text}AT 200 FAIL REPLICAS 3 coffee").history.damage
+    assert [set(peers) for peers in change.holders] == [{4, 6, 9}]

@@ -49,6 +49,8 @@ class DamageChange(msgspec.Struct, frozen=True, gc=False):
         positions: The position of each added key on the ring, from 0 to 1.
         count: The number of keys with this damage after the change.
         total: The number of keys with a confirmed write, including the deleted ones.
+        holders: For each added key that is "unheld", the peers that have stopped with a copy since
+            the key was last stored.
     """
 
     tick: int
@@ -58,6 +60,7 @@ class DamageChange(msgspec.Struct, frozen=True, gc=False):
     positions: Sequence[float]
     count: int
     total: int
+    holders: Sequence[Sequence[int]] = ()
 
 
 class _Write(NamedTuple):
@@ -74,9 +77,10 @@ class _Key:
         confirmed: The last confirmed write and those that overlap with it, with their end.
         replaced: The values of all other confirmed writes.
         stored_at: The last tick in which a peer stored a value, or None if none has.
+        stopped: The peers that have stopped with a copy since then.
     """
 
-    __slots__ = ("confirmed", "copies", "replaced", "stored_at", "unconfirmed")
+    __slots__ = ("confirmed", "copies", "replaced", "stopped", "stored_at", "unconfirmed")
 
     def __init__(self) -> None:
         self.copies: dict[int, str | None] = {}
@@ -84,6 +88,7 @@ class _Key:
         self.confirmed: list[_Write] = []
         self.replaced: set[str | None] = set()
         self.stored_at: int | None = None
+        self.stopped: tuple[int, ...] = ()
 
     def confirm(self, write: _Write, tick: int) -> None:
         """Record that `write` has succeeded in `tick`."""
@@ -159,6 +164,7 @@ class DamageTracker:
         key.copies[event.peer] = event.value
         if event.value is not None:
             key.stored_at = event.tick
+            key.stopped = ()
         self._keys_at[event.peer][event.key] = None
         self._touched[event.key] = None
 
@@ -169,7 +175,9 @@ class DamageTracker:
 
     def _on_emptied(self, event: PeerFailed | PeerLeft | PeerStarted) -> None:
         for name in self._keys_at.pop(event.peer, ()):
-            del self._keys[name].copies[event.peer]
+            key = self._keys[name]
+            del key.copies[event.peer]
+            key.stopped += (event.peer,)
             self._due[name] = event.tick
 
     def _on_request(self, event: OperationStarted) -> None:
@@ -223,8 +231,10 @@ class DamageTracker:
         has_new_total = count > 0 and self._total != self._reported_total
         if added or restored or has_new_total:
             positions = [find_position(name, self._placement) for name in added]
-            change = DamageChange(tick, kind, added, restored, positions, count, self._total)
-            self.changes.append(change)
+            holders = [self._keys[name].stopped for name in added if kind == "unheld"]
+            self.changes.append(
+                DamageChange(tick, kind, added, restored, positions, count, self._total, holders)
+            )
 
 
 def find_position(key: str, placement: Placement) -> float:

@@ -19,6 +19,8 @@ export interface DamagedKey {
   readonly position: number | null;
   /** The tick in which the damage was first seen. For a restored key, it is the tick of the restoration. */
   readonly since: number;
+  /** For a key that is on no running peer, the peers that have stopped with its last copies. */
+  readonly holders?: readonly number[] | undefined;
 }
 
 export interface Damage {
@@ -84,7 +86,7 @@ function collectDamage(
 ): Damage {
   const keys = new Map<string, DamagedKey>();
   const restored = new Map<string, DamagedKey>();
-  for (const { tick, kind, added, positions, restored: ended } of changes) {
+  for (const { tick, kind, added, positions, holders, restored: ended } of changes) {
     for (const key of ended) {
       const damaged = keys.get(key);
       // A key that changes from one damage to another has already been added with its new kind.
@@ -92,7 +94,9 @@ function collectDamage(
       keys.delete(key);
       if (tick >= recentTick) restored.set(key, { ...damaged, since: tick });
     }
-    added.forEach((key, index) => keys.set(key, { key, kind, position: positions[index]!, since: tick }));
+    added.forEach((key, index) =>
+      keys.set(key, { key, kind, position: positions[index]!, since: tick, holders: holders[index] }),
+    );
   }
   const trackedTotal = keys.size ? changes.at(-1)!.total : 0;
   for (const { key, kind, position, tick } of misread)

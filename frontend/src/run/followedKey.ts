@@ -95,14 +95,16 @@ const findLastWrite = (keyOperations: readonly OperationView[]): OperationView |
 /** Return a damaged key with its position, even if it has no copy, and with the copies of replaced values as stale. */
 function withDamage(
   stored: FollowedKey | null,
-  { key, kind, position }: DamagedKey,
+  { key, kind, position, holders = [] }: DamagedKey,
   shown: Snapshot,
   keyOperations: readonly OperationView[],
 ): FollowedKey {
   const write = findLastWrite(keyOperations);
   const written = write && meaningOf(write).stores ? (write.value ?? undefined) : undefined;
   if (stored?.fate !== "stored") {
-    const copies = kind === "unheld" ? crashedHolders(keyOperations, write, shown) : [];
+    // The operations do not show a peer that got its copy from a repair.
+    const crashed = holders.filter((peer) => shown.peers[peer - 1]?.state === "failed");
+    const copies = crashed.map((peer): Copy => ({ peer, state: "gone", value: written ?? null }));
     const absent = { value: null, replicas: [], repairs: [], writtenTo: [] };
     return { ...absent, key, fate: "missing", position, copies, damage: kind, written };
   }
