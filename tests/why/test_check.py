@@ -105,6 +105,12 @@ def test_scenario_lines_can_be_root_causes_of_a_failed_check():
     assert len(roots(found)) == 2
 
 
+@pytest.mark.slow
+def test_a_check_that_fails_without_added_actions_does_not_clear_the_tests_crashes():
+    found = explained("read.3.2", text=f"{READ}T_CLEANUP: 100\n")
+    assert "No fault" not in found.headline
+
+
 def test_an_operation_that_confuses_the_grader_is_named():
     found = explained("read.2", ["AT 130 READ banut"])
     [root] = roots(found)

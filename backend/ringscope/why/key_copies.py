@@ -73,6 +73,11 @@ class KeyCopies:
         self._record(EventDispatcher([membership, copies]))
 
         stored = [event for event in self._events if isinstance(event, CopyStored)]
+        if not stored and rerun.scenario.code:
+            raise QueryError(
+                f"no peer had the key {key[:40]!r} in `ht` (C++) or `self.store` (Python) in the "
+                f"first {last + 1} ticks; Ringscope cannot see keys that are kept elsewhere"
+            )
         if not stored:
             raise QueryError(f"no peer stored the key {key[:40]!r} in the first {last + 1} ticks")
         self._newest = max(stored, key=lambda event: event.version)

@@ -91,8 +91,11 @@ class Headline(NamedTuple):
             return f"{defect.title}: {effect}."
         if cause := self._other_cause():
             return f"{capitalize(cause)}, so {effect}."
-        if self._find(NoFaultYet) or self._find(ViolatedAnyway) or self._find(FailsAnyway):
+        if self._find(NoFaultYet) or self._find(ViolatedAnyway):
             return f"{capitalize(effect)}. No fault in the scenario caused this."
+        # The crashes of the course's test stay in every run that is compared for a check.
+        if (anyway := self._find(FailsAnyway)) and anyway.lines:
+            return f"{capitalize(effect)}. The added actions did not cause this."
         return f"{capitalize(effect)}."
 
     def _find(self, kind: type[_Fact]) -> _Fact | None:
