@@ -45,6 +45,7 @@ from ringscope.scenario.with_node import course_scenarios
 from ringscope.simulation.determinism import find_nondeterminism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
+from ringscope.testcases import CPP_STORE
 
 if TYPE_CHECKING:
     from ringscope.nodes.cpp.code import CppCode
@@ -469,6 +470,9 @@ def _find_missing_handler(scenario: Scenario) -> Cause | None:
         return None
     for kind in "create", test:
         if not scenario.capabilities.handles(kind):
+            if scenario.capabilities.kind == "C++":
+                finding = f"The test sends {kind} operations, but the folder has no {CPP_STORE}."
+                return defects.MISSING_HANDLER.cause(finding)
             arguments = "key, value" if OPERATIONS[kind].stores else "key"
             finding = f"The test sends {kind} operations, but the node has no method `{kind}`."
             reason = f"the class lacks `def {kind}(self, client, {arguments})`"

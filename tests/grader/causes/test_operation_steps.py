@@ -33,7 +33,7 @@ def record(folder, old, new, test=CREATE_TEST):
     pytest.param('self.ask(client, "create", key, value)', "self.answers[client] = {}",
                  defects.FIRST_REQUEST, id="no request at all"),
     pytest.param(ASK, ASK.replace("(key)", "(key)[:2]"), defects.WRONG_TARGETS, id="two replicas"),
-    pytest.param("self.store[key] = value", "pass", defects._NOT_IN_STORE, id="nothing stored"),
+    pytest.param("self.store[key] = value", "pass", defects.NOT_KEPT, id="nothing stored"),
     pytest.param(ANSWER, "if self.id == sender: " + ANSWER, defects.NO_REPLIES, id="no reply"),
     pytest.param(ANSWER, ANSWER.replace("sender", "self.id"),
                  defects.REPLIES_ASTRAY, id="reply to itself"),

@@ -169,9 +169,9 @@ WRONG_TARGETS = Defect("wrong-targets", "An operation is not sent to three repli
 WRONG_REQUEST = Defect(
     "wrong-request", "A request does not match the client's operation", link="sent"
 )
-NOT_KEPT = Defect("not-kept", "A replica does not keep the key", link="stored")
-#: A Python node may well keep the key in another variable, where Ringscope cannot see it.
-_NOT_IN_STORE = NOT_KEPT._replace(title="A replica does not put the key into self.store")
+NOT_KEPT = Defect(
+    "not-kept", "A replica's store does not have the key after a create", link="stored"
+)
 WRONG_COPY = Defect("wrong-copy", "A replica stores the wrong value", link="stored")
 FALSE_FAIL = Defect("false-fail", "Replicas log a failure for a key that they have", link="logged")
 WRONG_REPLY = Defect("wrong-reply", "A reply does not match the replica's result", link="answered")

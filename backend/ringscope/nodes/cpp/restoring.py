@@ -87,7 +87,10 @@ def restore_framework(sources: NodeSources) -> Restored:
         return Restored(sources)
     originals = _choose_originals(texts)
     units = units_of(sources)
-    is_store = CPP_STORE in map(basename, texts)
+    # A store whose source has gone missing still has the framework of MP2.
+    is_store = CPP_STORE in map(basename, texts) or any(
+        basename(path) in BUILD_FILES and CPP_STORE in text for path, text in texts.items()
+    )
     kept = dict[str, str]()
     undone = list[Edit]()
     remaining = list[Edit]()
