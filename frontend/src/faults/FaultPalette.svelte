@@ -65,9 +65,11 @@
 
   function moveByKey(event: KeyboardEvent) {
     const step = event.shiftKey ? 0 : { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const buttons = [...list!.querySelectorAll<HTMLElement>("[data-fault]")];
+    // Esc has already closed the list when this handler runs.
+    if (!step || !list) return;
+    const buttons = [...list.querySelectorAll<HTMLElement>("[data-fault]")];
     const index = buttons.indexOf(event.target as HTMLElement);
-    if (!step || index < 0) return;
+    if (index < 0) return;
     event.preventDefault();
     buttons[(index + step + buttons.length) % buttons.length]!.focus();
   }

@@ -135,7 +135,8 @@ function describeAllWell(input: HeadlineInput, rows: readonly PropertyRow[]): He
   const { shown, node, lacking } = input;
   const has = conceptsOf(node);
   let size = plural(countMembers(shown), has.lists ? "member" : "peer");
-  if (has.positions || shown.key_count) size += `, ${plural(shown.key_count, "key")}`;
+  // A user's code may keep its keys where Ringscope cannot count them.
+  if (shown.key_count || (has.positions && !node)) size += `, ${plural(shown.key_count, "key")}`;
   if (!rows.length) return { text: `${size}.`, tone: "good" };
 
   // Do not say "All well" while a relevant property is unchecked, because an answer may still be wrong.
