@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     from ringscope.workloads.workload import Workload as Workload
 
 #: The release number. Runs do not depend on it, but on `ringscope.scenario.rules`.
-__version__ = "0.14.0"
+__version__ = "0.15.0"
 
 sys.meta_path.insert(0, OldPaths())
 
