@@ -210,7 +210,8 @@ These limits apply both on a server and on the command line.
 | what | at most | what happens at the limit |
 |---|---|---|
 | runs in progress | {running} | Runs that nobody is watching are paused. |
-| runs of more than {local} peers in memory | {large} | Runs that nobody is watching are unloaded. |
+| large runs in memory: C++, programs, or over {local} peers | {large} | \
+Runs that nobody is watching are unloaded. |
 | stored runs | {stored_runs:,} | \
 The client with the most runs loses its oldest unwatched run. |
 | the scenarios and actions of guests' runs | \
