@@ -70,6 +70,12 @@ describe("the headline of a node", () => {
     expect(first(["idle", "ready", "idle"]).text).toBe("All is well: 3 peers. Role: 2 idle, 1 ready.");
   });
 
+  it("counts no keys of a store that keeps them where Ringscope cannot see them", () => {
+    const store = { node: { ...node, uses_ring: true } };
+    expect(first([], store).text).toBe("All is well: 3 peers.");
+    expect(first([], { ...store, shown: snapshot(51, { key_count: 2 }) }).text).toBe("All is well: 3 peers, 2 keys.");
+  });
+
   it("is the first error, from its tick on", () => {
     const errors = (...ticks: number[]) => ({
       marks: ticks.map((tick) => mark(tick, { lane: "error", text: "KeyError" })),

@@ -260,3 +260,10 @@ def test_a_folder_with_the_name_of_an_example_and_one_file_is_compiled(invoke: I
     assert result.exit_code == 2
     assert result.stdout.startswith("gossip/ does not build")
     assert "MP1Node.cpp:1" in result.stderr
+
+
+def test_advice_for_a_folder_without_its_store_names_the_missing_file(invoke: Invoke) -> None:
+    shutil.copytree(SOLUTION, "mine", ignore=shutil.ignore_patterns("MP2Node.cpp"))
+    result = invoke("grade", "create", "--node", "mine/")
+    assert result.exit_code == 1
+    assert "has no MP2Node.cpp" in result.stdout

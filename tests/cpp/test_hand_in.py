@@ -247,6 +247,17 @@ def test_file_that_resembles_another_edition_by_chance_is_restored(publish) -> N
     assert "kept" in restored.sources.modules["Log.h"]
 
 
+@pytest.mark.parametrize(("source", "is_kept"), [("MP2Node.cpp", True), ("MP1Node.cpp", False)])
+def test_makefile_shows_that_a_folder_without_its_store_has_the_framework_of_mp2(
+    publish, source, is_kept
+) -> None:
+    framework = {"stdincludes.h": "", "EmulNet.h": ORIGINAL, "HashTable.h": "int size;"}
+    publish(ours=framework)
+    files = {**framework, "Makefile": f"Application: {source}\n"}
+    restored = restore_framework(NodeSources("MP1Node.cpp", files))
+    assert ("HashTable.h" in restored.sources.modules) == is_kept
+
+
 def test_functions_of_release_0_12_still_name_changes(publish) -> None:
     publish(first=sources_with(ORIGINAL).modules)
     sources = sources_with(ORIGINAL.replace("30", "31").replace("= 4", "= 5"))

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from tests.cpp.conftest import SOLUTION, edited, events_of, line_of, scenario_of
 
+import ringscope as rs
 from ringscope.course.campaign import grade_seed, scenarios_to_grade
 from ringscope.events import (
     ActionRejected,
@@ -366,3 +367,11 @@ def test_cpp_code_can_be_pickled_for_workers() -> None:
     packed = pickle.dumps(code)
     del LOADED[code.reference]
     assert pickle.loads(packed).program() == code.program()
+
+
+def test_restarted_introducer_that_begins_a_new_group_is_no_bug_of_the_store() -> None:
+    # With this seed, the second read goes through peer 1, which is alone in its new group.
+    timeline = "AT 40 FAIL 1\nAT 90 RESTART 1"
+    scenario = rs.load("read", timeline, node=SOLUTION, seed=6, ticks=450)
+    first, second, *_ = grade_seed([scenario], scenario.seed).mp2.checks
+    assert (first.passed, second.passed, second.applies) == (True, False, False)
