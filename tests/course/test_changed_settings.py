@@ -116,3 +116,22 @@ def test_a_short_run_is_not_taken_for_a_program_that_has_stopped(tmp_path):
     assert verdict_of([report]) == "failed"
     assert standing_in([scenario], report).next is None
     assert causes_of_check(RunInputs.of(scenario), "update.1") == []
+
+
+@pytest.mark.parametrize("test", ["create", "delete"])
+@pytest.mark.parametrize("timeline", ["", "AT 95 FAIL 3"])
+def test_a_node_without_a_store_fails_a_test_of_the_store(test, timeline):
+    scenario = rs.load(test, timeline, node="gossip", keys=5, peers=5)
+    (engine := RunEngine(RunInputs.of(scenario), "run")).finish()
+    report = grade_seed([scenario], scenario.seed)
+    assert engine.grade(scenario.ticks, False).verdict.outcome == "failed"
+    assert verdict_of([report]) == "failed"
+    for tick in 50, 105, 130, 300:
+        assert not any(check.provisional for check in engine.grade(tick, False).mp2.checks)
+
+
+def test_the_create_test_is_not_decided_if_a_user_has_crashed_every_peer_before_it():
+    scenario = rs.load("create", "AT 50 FAIL 1\nAT 50 FAIL 2\nAT 50 FAIL 3", peers=3)
+    (engine := RunEngine(RunInputs.of(scenario), "run")).finish()
+    assert engine.grade(scenario.ticks, False).verdict.outcome == "undecided"
+    assert verdict_of([grade_seed([scenario], scenario.seed)]) == "undecided"

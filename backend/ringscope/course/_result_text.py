@@ -472,8 +472,11 @@ def explain_premises(checks: Sequence[Check]) -> str:
     if not changed:
         return ""
     premises = join_words(dict.fromkeys(check.changed_premise for check in changed))
-    lost = pluralize(sum(check.max - check.points for check in changed), "point")
+    explanation = f"The course's test {premises}. The added actions have changed that."
+    lost = sum(check.max - check.points for check in changed)
+    if not lost:
+        return explanation
     return (
-        f"The course's test {premises}. The added actions have changed that. To see whether the "
-        f"code earns the missing {lost}, grade it without them."
+        f"{explanation} To see whether the code earns the missing {pluralize(lost, 'point')}, "
+        "grade it without them."
     )

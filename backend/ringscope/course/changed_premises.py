@@ -88,6 +88,8 @@ def store_premise(
     `actions` took effect by the tick `failed_at`. `intact_at` is the start of the last earlier
     test that found the key intact, or None if there is no such test.
     """
+    if not all(map(scenario.capabilities.handles, ("create", plan.subject))):
+        return ""  # Code that lacks the test's operations fails without any action, too.
     test = _StoreTest(scenario, plan, failed_at, batches, intact_at)
     stopped: set[int] = set()
     for added in actions:

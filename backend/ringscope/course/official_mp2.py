@@ -7,6 +7,8 @@ operations, and the script counts result lines in the time windows between them.
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from ringscope.course.rubric import OfficialResult, official_result, ticks_of
 from ringscope.course.shell import (
     before_binary_data,
@@ -57,7 +59,17 @@ def _lines_containing(lines: Sequence[LogLine], words: str) -> list[LogLine]:
 def _grade_create(lines: Sequence[LogLine], timeout: int) -> list[OfficialResult]:
     operations = _lines_containing(lines, "create operation")
     successes = _lines_containing(lines, "create success")
-    return [_success_per_key("create.1", operations, successes, len(operations), timeout)]
+    result = _success_per_key("create.1", operations, successes, len(operations), timeout)
+    if operations or successes:
+        return [result]
+    # The course's rule awards its points even for an empty log. We keep the points, but a pass
+    # needs evidence.
+    reason = (
+        "The log has no create operations. The course's rule still gives the points, but the "
+        "check does not count as passed."
+    )
+    check = replace(result.check, passed=False, reason=reason)
+    return [OfficialResult(check, None, "create operations", "none")]
 
 
 def _grade_delete(lines: Sequence[LogLine], timeout: int) -> list[OfficialResult]:
@@ -104,11 +116,7 @@ def _success_per_key(
     total = RESULT_LINES * expected
     passed = len(successes) == total and wrong is None
     reason: str | tuple[str, str]
-    if passed and not operations:
-        reason = (
-            f"The log has no {verb} operations, so the rule expects 0 success lines and passes."
-        )
-    elif passed:
+    if passed:
         reason = (
             f"Each of the {expected:,} {verb} operations has {RESULT_LINES} success "
             f"lines{ticks_of(successes)}: three from replicas and one from the coordinator."

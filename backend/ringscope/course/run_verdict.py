@@ -480,7 +480,7 @@ class RunJudge:
         """Return the finished run's (MP1, MP2) sections, with each check's `changed_premise`."""
         ticks = self._run.ticks
         mp1, mp2 = sections_after(self._run.scenario, results, None)
-        if self._checks is None or (mp1.total, mp2.total) == (mp1.max, mp2.max):
+        if self._checks is None or all(check.passed for check in (*mp1.checks, *mp2.checks)):
             return mp1, mp2
         changes = self._tolerance._run.list_changes(ticks)
         live_mp1, live_mp2 = self._checks.annotate((mp1, mp2), results, changes, ticks)

@@ -2,11 +2,9 @@
 
 from functools import cache
 
-from msgspec.structs import replace
-
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.official import evaluate_rules
-from ringscope.course.report import LostPoints, Section
+from ringscope.course.report import Section
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.scenario import Scenario, load_scenario, shipped
 
@@ -23,22 +21,7 @@ def grade_official(
     points were lost. Call `explain_section` to add the likely mistakes in the student's code.
     """
     results = evaluate_rules(scenario or _course_scenario(log.test), log.printed, edition)
-    checks = [result.with_explanation for result in results]
-    if log.test == "create" and not any(check.evidence for check in checks):
-        # The course's rule awards its points even for an empty log. We keep the points, but do not
-        # count the check as passed.
-        reason = (
-            "The log has no create operations. The course's rule still gives the points, but the "
-            "check does not count as passed."
-        )
-        why = LostPoints(
-            "The log must show the test's create operations.", "create operations", "none"
-        )
-        checks = [
-            replace(c, passed=False, reason=reason, explanation=why) if c.passed else c
-            for c in checks
-        ]
-    return Section.of(checks)
+    return Section.of([result.with_explanation for result in results])
 
 
 @cache
