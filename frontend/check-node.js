@@ -1,3 +1,3 @@
-// Fails if this Node is too old for Vite 8, which needs 20.19, 22.12 or newer.
-const [major, minor] = process.versions.node.split(".").map(Number);
-process.exit(major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19) ? 0 : 1);
+// Fails if this Node is too old. We use 26, but accept 24: it is the newest that PyPI offers to
+// users who have no Node.
+process.exit(Number.parseInt(process.versions.node) >= 24 ? 0 : 1);
