@@ -44,7 +44,7 @@
 {:else if route?.name === "course"}
   <!-- If the URL names no node, this page grades the served code, and does so again whenever that is saved. -->
   {#await servedFiles.followIfAny() then}
-    {@const node = route.node ?? servedFiles.own?.node ?? undefined}
+    {const node = $derived(route.node ?? servedFiles.own?.node ?? undefined)}
     {#key node}<Lazy code={import("./CoursePage.svelte")} {onshown}>
         {#snippet children(Page)}<Page {node} />{/snippet}
       </Lazy>{/key}

@@ -22,7 +22,7 @@
 {#if health && isBuilding}
   <p class="banner small" role="status" data-panel="build" bind:offsetHeight={height}>
     {#if health.compiling}
-      {@const { kernel, kernels, max_peers } = health.compiling}
+      {const { kernel, kernels, max_peers } = $derived(health.compiling)}
       <span>
         <!-- Linking follows the last kernel, so the bar must not be full before that. -->
         <progress aria-label="Compiling" value={kernel} max={kernels + 1}></progress>

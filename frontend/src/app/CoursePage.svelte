@@ -102,7 +102,7 @@
       {#if node && (problem || refusal)}{file} is not graded
       {:else if !result}Grading {file ?? "the course's scenarios"}…
       {:else}
-        {@const { outcome, text } = result}
+        {const { outcome, text } = $derived(result)}
         <span class={OUTCOMES[outcome].tone}><OutcomeLink {outcome}>{OUTCOMES[outcome].word}.</OutcomeLink></span>
         {text}
       {/if}
@@ -118,7 +118,7 @@
       </p>
     {/if}
     {#if replacedFiles.length}
-      {@const files = joinWords(replacedFiles)}
+      {const files = $derived(joinWords(replacedFiles))}
       <p class="notice">
         This is not the course's grade, because an upload has replaced the course's version of {files}.
       </p>
@@ -145,7 +145,7 @@
       <section class="box" aria-label="Official points">
         <h2>With the course's driver</h2>
         {#each officialPoints as { name, points, max } (name)}
-          {@const grade = scenarios.find((scenario) => scenario.name === name)?.grade}
+          {const grade = $derived(scenarios.find((scenario) => scenario.name === name)?.grade)}
           <div class="scenario small" data-points-of={name}>
             <h3 class="small">
               {name}
@@ -177,7 +177,7 @@
     <OutcomeWord {grade} />
   </div>
   {#if grade}
-    {@const hiddenResult = findHiddenResult(grade)}
+    {const hiddenResult = $derived(findHiddenResult(grade))}
     {#if hiddenResult}
       <a
         class="notice {hiddenResult.tone} result"

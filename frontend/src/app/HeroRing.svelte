@@ -22,11 +22,7 @@
   <circle class="ring" r={RADIUS} />
   <path class="copy" d="M{at(208)}Q-20 0 {at(312)}M{at(208)}Q12 4 {at(346)}" />
   {#each PEERS as [peer, angle] (peer)}
-    <g
-      class:crashed={CRASHED.includes(peer)}
-      class:replica={REPLICAS.includes(peer)}
-      transform="translate({at(angle)})"
-    >
+    <g class={{ crashed: CRASHED.includes(peer), replica: REPLICAS.includes(peer) }} transform="translate({at(angle)})">
       <circle r="15" />
       {#if CRASHED.includes(peer)}<path d="M-5-5L5 5M5-5L-5 5" />{:else}<text dy="0.36em">{peer}</text>{/if}
     </g>

@@ -58,9 +58,9 @@
   {:else}
     <ul>
       {#each shown as run (run.id)}
-        {@const grade = grades.get(run.id) ?? null}
-        {@const outcome = grade?.verdict?.outcome}
-        {@const score = scoreOf(grade)}
+        {const grade = $derived(grades.get(run.id) ?? null)}
+        {const outcome = $derived(grade?.verdict?.outcome)}
+        {const score = $derived(scoreOf(grade))}
         <li>
           <input
             type="checkbox"

@@ -83,7 +83,7 @@
       <button onclick={() => renewed && play(renewed).catch(showError)}>Run it with the current code</button>
     {/if}
     {#if code && !IS_SITE}
-      {@const { node, source } = code}
+      {const { node, source } = $derived(code)}
       <p>
         The link contains this code, but a server never runs code from a link. Read the code before you start a server
         with it, because the code will run with all your permissions.

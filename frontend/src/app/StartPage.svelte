@@ -56,7 +56,7 @@
   {/snippet}
 </Header>
 <!-- Hidden until the served files are known, so that an early click does not run the built-in store by mistake. -->
-<main class="stack" class:waiting={!IS_SITE && !servedFiles.isKnown}>
+<main class={["stack", { waiting: !IS_SITE && !servedFiles.isKnown }]}>
   <section class="stack hero">
     {#if servedNode}
       <h1 class="headline wrap">Watch {servedNode.source} run</h1>

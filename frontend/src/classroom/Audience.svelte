@@ -87,7 +87,7 @@
     <QrCode {url} />
   </button>
   <div>
-    <p class="count" class:doubtful={presenter.isOffline}>
+    <p class={["count", { doubtful: presenter.isOffline }]}>
       {#if presenter.isOffline}No connection to the phones
       {:else if votes}{total(votes)} of {Math.max(phones, total(votes))} answered
       {:else}{plural(phones, "phone")}{/if}

@@ -33,10 +33,10 @@
     {:else}You have joined.{/if}
   </h1>
   {#if ballot && poll && !ballot.over}
-    {@const isOpen = poll.right === null && !closed}
-    {@const chosen = isOpen && pending?.poll === poll.number ? pending.choice : (closed ?? ballot).choice}
+    {const isOpen = $derived(poll.right === null && !closed)}
+    {const chosen = $derived(isOpen && pending?.poll === poll.number ? pending.choice : (closed ?? ballot).choice)}
     {#each poll.choices as text, i (i)}
-      {@const verdict = i === poll.right ? "right" : poll.right !== null && i === chosen ? "wrong" : ""}
+      {const verdict = $derived(i === poll.right ? "right" : poll.right !== null && i === chosen ? "wrong" : "")}
       <button class={verdict} aria-pressed={i === chosen} disabled={!isOpen} onclick={() => phone.vote(poll.number, i)}>
         <b>{i + 1}</b><span class="wrap"><Prose plain {text} /></span><b>{verdict}</b>
       </button>
@@ -53,7 +53,7 @@
       {:else if closed}
         <p class="quiet">The vote has ended. Watch what happens on the big screen.</p>
       {:else}
-        <div class="notice" class:good={chosen === poll.right} class:bad={chosen !== null && chosen !== poll.right}>
+        <div class={["notice", { good: chosen === poll.right, bad: chosen !== null && chosen !== poll.right }]}>
           <strong>{chosen === null ? "The vote has ended." : chosen === poll.right ? "Right." : "Wrong."}</strong>
           <Prose text={ballot.because} />
         </div>

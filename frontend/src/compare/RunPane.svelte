@@ -66,7 +66,7 @@
     {#if run.shown && run.node && attributes}
       <Attributes {run} time={pair} />
     {:else if run.shown && info}
-      {@const headline = damageHeadlines(run.damage, "doubtful")[0] ?? run.headlines[0]!}
+      {const headline = $derived(damageHeadlines(run.damage, "doubtful")[0] ?? run.headlines[0]!)}
       <div class="ring">
         <p class="standing {headline.tone}">{headline.text}</p>
         <RunRing {run} {differs} />

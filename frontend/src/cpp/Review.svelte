@@ -23,8 +23,8 @@
 </script>
 
 {#if remarks}
-  {@const [first, ...others] = remarks.blocking.filter(isNew)}
-  {@const more = [...others, ...remarks.warnings.filter(isNew)]}
+  {const [first, ...others] = $derived(remarks.blocking.filter(isNew))}
+  {const more = $derived([...others, ...remarks.warnings.filter(isNew)])}
   {#if first}<p class="banner blocking" role="alert">{first}</p>{/if}
   {#if more.length}
     <details class="banner small" data-panel="review">

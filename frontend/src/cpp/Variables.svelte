@@ -44,7 +44,7 @@
   {:else if !answer}
     <p class="quiet" role="status">Reading the peer's variables…</p>
   {:else if answer.variables}
-    {@const { in_group, heartbeat, members, member_count, table, key_count } = answer.variables}
+    {const { in_group, heartbeat, members, member_count, table, key_count } = $derived(answer.variables)}
     <p class="quiet">
       After tick {answer.after - 1}: <code>inGroup</code> is {in_group}{#if heartbeat >= 0}, <code>heartbeat</code> is
         {heartbeat}{/if}.

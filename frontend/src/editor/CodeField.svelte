@@ -80,7 +80,7 @@
   $effect(() => editor?.showProblems(problems));
 </script>
 
-<div class="box" class:waiting={!editor} bind:this={box}>
+<div class={["box", { waiting: !editor }]} bind:this={box}>
   {#if failed}
     <textarea aria-label={label} spellcheck="false" bind:value={draft.text}></textarea>
   {:else if !editor}

@@ -106,7 +106,7 @@
     });
 </script>
 
-<div class="panel" class:wide>
+<div class={["panel", { wide }]}>
   <div class="state small">
     {#if run}
       <span class="quiet">run</span>

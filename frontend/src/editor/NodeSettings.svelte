@@ -24,8 +24,8 @@
   <summary class="more">Settings of the node</summary>
   <div class="constants">
     {#each constants as constant (constant.name)}
-      {@const { name, kind, value, choices, meaning } = constant}
-      {@const field = { id: `${id}-${name}`, "aria-describedby": `${id}-${name}-meaning` }}
+      {const { name, kind, value, choices, meaning } = $derived(constant)}
+      {const field = $derived({ id: `${id}-${name}`, "aria-describedby": `${id}-${name}-meaning` })}
       <label class="mono wrap" for={field.id}>{name}</label>
       {#if kind === "flag"}
         <input

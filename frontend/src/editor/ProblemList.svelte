@@ -12,7 +12,7 @@
   const isCurrent = $derived(checker.checkedText === draft.text);
 </script>
 
-<div class="verdict small" class:old={!isCurrent} aria-live="polite">
+<div class={["verdict small", { old: !isCurrent }]} aria-live="polite">
   {#if checker.failed}
     <p class="quiet">Not checked: {checker.failed}</p>
   {:else if result?.problems.length}
@@ -21,7 +21,7 @@
       {#each result.problems as problem, i (i)}
         <li>
           {#if problem.line !== null}
-            {@const line = problem.line}
+            {const line = $derived(problem.line)}
             <button class="link" onclick={() => goTo(line)}>Line {line}</button>
           {/if}
           {problem.message}

@@ -183,8 +183,8 @@
         </select>
       </label>
       {#each fields as field, i (i)}
-        {@const word = settings.find(({ word }) => word === field.setting)}
-        {@const constant = constantOf(field.setting)}
+        {const word = $derived(settings.find(({ word }) => word === field.setting))}
+        {const constant = $derived(constantOf(field.setting))}
         <fieldset class="stack" aria-label={i ? "Second setting" : "First setting"}>
           <label>
             {i ? "A curve for each value of" : "Vary"}

@@ -114,8 +114,8 @@
     </p>{/each}
   <div class="charts">
     {#each varying as name (name)}
-      {@const curves = meanCurves(runs, design.factors, name)}
-      {@const missingCount = runs.filter(({ numbers }) => numbers[name] === null).length}
+      {const curves = $derived(meanCurves(runs, design.factors, name))}
+      {const missingCount = $derived(runs.filter(({ numbers }) => numbers[name] === null).length)}
       <div class="box chart">
         {#if asTables}
           <Table caption={measureTitle(name)} columns={COLUMNS} rows={curves.flatMap(({ points }) => points)} />

@@ -82,9 +82,9 @@
     Crash a peer
   </button>
   {#each lastingFaults as { line, fewest, start, end, active }, index (line)}
-    {@const reason = findObstacle(active ? 0 : fewest)}
+    {const reason = $derived(findObstacle(active ? 0 : fewest))}
     <button
-      class:active
+      class={{ active }}
       disabled={reason !== null}
       title={reason ?? withPremiseWarning(`Adds ${active?.ends ?? line}`, active?.ends ?? line, run)}
       onclick={() => toggle(index)}

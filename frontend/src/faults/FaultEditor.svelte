@@ -53,8 +53,8 @@
   <p class="small quiet">{paragraph}</p>
   <div class="fields" onfocusin={() => run.hold()} oninput={() => run.hold()}>
     {#each fault.fields as field (field.name)}
-      {@const error = errorOf(field)}
-      <label class:wide={field.kind === "groups" || field.kind === "key"}>
+      {const error = $derived(errorOf(field))}
+      <label class={{ wide: field.kind === "groups" || field.kind === "key" }}>
         {field.label}
         <input
           value={values[field.name]}
@@ -76,7 +76,7 @@
       {/if}
     {/each}
   </div>
-  <code class:unfinished={!isValid}>AT {run.cursor} {line}</code>
+  <code class={{ unfinished: !isValid }}>AT {run.cursor} {line}</code>
   {#if rejection}<p class="refusal small" role="alert">{rejection.detail || rejection.title}</p>{/if}
   {#if run.disabledReason}<p class="small quiet">{run.disabledReason}</p>{/if}
   <button class="primary" type="submit" disabled={!isValid || run.disabledReason !== null}>

@@ -101,12 +101,12 @@
   <div class="list" bind:this={list} onkeydown={moveByKey}>
     {#each groups as faults, i (i)}
       {#if faults.length}
-        {@const name = showsAll ? NAMES[faults[0]!.on] : "Common faults"}
+        {const name = $derived(showsAll ? NAMES[faults[0]!.on] : "Common faults")}
         {#if showsAll}<h3>{name}</h3>{/if}
         <ul aria-label={name}>
           {#each faults as fault (fault.name)}
-            {@const open = palette.chosen === fault.name}
-            <li class:open>
+            {const open = $derived(palette.chosen === fault.name)}
+            <li class={{ open }}>
               <button
                 class="bare"
                 data-fault={fault.name}

@@ -37,9 +37,7 @@
 <div class="actions" role="group" aria-label="Actions for peer {view.peer}">
   {#each actions as { name, line } (name)}
     <button
-      class="bare"
-      class:crash={name === "Crash"}
-      class:restart={name === "Restart"}
+      class={["bare", { crash: name === "Crash", restart: name === "Restart" }]}
       disabled={run.disabledReason !== null}
       title={titleOf(line)}
       onclick={() => void run.act(line)}

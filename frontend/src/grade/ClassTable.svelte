@@ -44,8 +44,8 @@
 </script>
 
 {#snippet heading(column: SortColumn, title: string, number = false)}
-  {@const down = order.column === column && !order.down}
-  <th scope="col" class:number aria-sort={sorting(column)}>
+  {const down = $derived(order.column === column && !order.down)}
+  <th scope="col" class={{ number }} aria-sort={sorting(column)}>
     <button class="bare small" onclick={() => router.replaceOptions({ order: writeOrder({ column, down }) })}>
       {title}{#if order.column === column}<span aria-hidden="true">{order.down ? "↓" : "↑"}</span>{/if}
     </button>
@@ -53,10 +53,10 @@
 {/snippet}
 
 {#snippet lost(submission: Submission)}
-  {@const checks = lostChecks(submission, route.rubric)}
+  {const checks = $derived(lostChecks(submission, route.rubric))}
   {#each checks.slice(0, MAX_LISTED) as check (check.id)}
-    {@const replay = replayOf(submission, check)}
-    {@const name = check.id.replace("strict.", "")}
+    {const replay = $derived(replayOf(submission, check))}
+    {const name = $derived(check.id.replace("strict.", ""))}
     {#if replay}
       <a
         class="check mono small"
@@ -117,7 +117,7 @@
           <tr>
             <th scope="row" class="wrap"><a {...link(submissionRoute(submission, route))}>{submission.name}</a></th>
             {#each sections as { kind, rubric } (kind + rubric)}
-              {@const section = sectionOf(submission, kind, rubric)}
+              {const section = $derived(sectionOf(submission, kind, rubric))}
               <td
                 class="number {rubric === 'strict' ? 'quiet' : ''} {section && section.total >= section.max
                   ? 'good'

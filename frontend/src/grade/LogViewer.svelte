@@ -75,8 +75,8 @@
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <div class="lines" role="region" tabindex="0" aria-label="Log around line {line}" bind:this={box}>
       {#each shown?.lines ?? [] as text, i (shown!.first + i)}
-        {@const number = shown!.first + i}
-        <div class="line" class:marked={marked.includes(number)} class:asked={number === line}>
+        {const number = $derived(shown!.first + i)}
+        <div class={["line", { marked: marked.includes(number), asked: number === line }]}>
           <span class="number">{number}</span><code>{text}</code>
         </div>
       {/each}

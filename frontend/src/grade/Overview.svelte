@@ -83,8 +83,7 @@
           <li class="small" title="{range(bin)} points: {plural(bin.count, 'submission')}">
             <span aria-hidden="true">{bin.count || ""}</span>
             <i
-              class:full={bin.from === max}
-              class:some={bin.count}
+              class={{ full: bin.from === max, some: bin.count }}
               style:height="{(bin.count / highest) * 5.5}rem"
               aria-hidden="true"
             ></i>

@@ -66,7 +66,7 @@
     {#if list.classes.length}
       <ul>
         {#each list.classes as stored (stored.id)}
-          {@const details = `${id}-${stored.id}`}
+          {const details = $derived(`${id}-${stored.id}`)}
           <li>
             <div class="wrap">
               <a {...link(gradeRoute(stored.id))} aria-describedby={details}>{titleOf(stored)}</a>
@@ -97,7 +97,7 @@
 </section>
 
 {#if chosen}
-  {@const grading = chosen.id}
+  {const grading = $derived(chosen.id)}
   <Modal title="Delete this class?" button="" onclose={() => (chosen = null)}>
     <div class="wrap">
       <strong>{titleOf(chosen)}</strong>

@@ -60,8 +60,8 @@
 </script>
 
 {#snippet rubric(name: Rubric)}
-  {@const points = pointsOf(submission, name)!}
-  {@const lost = lostChecks(submission, name).length}
+  {const points = $derived(pointsOf(submission, name)!)}
+  {const lost = $derived(lostChecks(submission, name).length)}
   <span class="rubric">
     <strong>{RUBRICS[name].title}</strong>
     <span class="points"><strong>{points.total}</strong> <span class="quiet">/ {points.max}</span></span>
@@ -111,7 +111,7 @@
 <div class="stack">
   <nav class="row small" aria-label="Submissions">
     {#if staff.opened && index >= 0}
-      {@const classRoute = { ...staff.opened.route, rubric: route.rubric }}
+      {const classRoute = $derived({ ...staff.opened.route, rubric: route.rubric })}
       <a {...link(classRoute)}>All {classmates.length} submissions</a>
       {#each neighbours as [word, other] (word)}
         {#if other}<a {...link(submissionRoute(other, classRoute))}>{word}: {other.name}</a>{/if}

@@ -84,7 +84,7 @@
   }
 </script>
 
-<button type="button" class:primary={onfound && !again} onclick={openDialog}>
+<button type="button" class={{ primary: onfound && !again }} onclick={openDialog}>
   {again ? "Find another failure" : "Find a failure"}
 </button>
 {#if open}

@@ -28,17 +28,17 @@
 <!--
   Each text gets a new element, because a browser that translates the page replaces its text nodes. See `Sentence`.
 -->
-{#key `${step.text} ${moving} ${outcome}`}<div class:long={step.text.length > LONG_TEXT_CHARS} translate="yes">
+{#key `${step.text} ${moving} ${outcome}`}<div class={{ long: step.text.length > LONG_TEXT_CHARS }} translate="yes">
     {#if moving && lesson.form !== "story"}
       <h1 class="quiet">…</h1>
     {:else}
       <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions (the keyboard has the button Edit) -->
       <h1
-        class:editable={onedit}
+        class={{ editable: onedit }}
         title={onedit && "Click to change this caption"}
         onclick={() => getSelection()?.isCollapsed && onedit?.()}
       >
-        <Prose plain text={first || lesson.title} />{#if !moving && outcome}{" "}<span class:wrong={step.wrong}>
+        <Prose plain text={first || lesson.title} />{#if !moving && outcome}{" "}<span class={{ wrong: step.wrong }}>
             <Prose plain text={outcome} />
           </span>{/if}
       </h1>

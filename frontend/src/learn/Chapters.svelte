@@ -19,7 +19,7 @@
 <nav aria-label="Chapters" bind:clientWidth={width} {@attach markTruncated}>
   <ol>
     {#each chapters as first, i (first)}
-      {@const sceneCount = (chapters[i + 1] ?? steps.length) - first}
+      {const sceneCount = $derived((chapters[i + 1] ?? steps.length) - first)}
       <li style:flex-grow={sceneCount + 1}>
         {#if !player.presenting && chapters.length > 1}
           <button
@@ -33,7 +33,7 @@
           <span class="quiet">{index + 1} of {sceneCount}</span>
         {/if}
         <span class="bars" aria-hidden="true">
-          {#each { length: sceneCount } as _, k (k)}<i class:done={first + k < index} class:at={first + k === index}
+          {#each { length: sceneCount } as _, k (k)}<i class={{ done: first + k < index, at: first + k === index }}
             ></i>{/each}
         </span>
       </li>

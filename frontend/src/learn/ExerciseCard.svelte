@@ -69,9 +69,7 @@
   </div>
   <div class="row foot">
     <p
-      class="notice small"
-      class:good={!error && result?.passed}
-      class:bad={error || result?.passed === false}
+      class={["notice small", { good: !error && result?.passed, bad: error || result?.passed === false }]}
       role="status"
     >
       {#if error}

@@ -44,10 +44,10 @@
 </script>
 
 {#snippet entry(lesson: LessonInfo, i: number)}
-  {@const state = describeProgress(lesson)}
+  {const state = $derived(describeProgress(lesson))}
   <li>
     <a class="box" {...link({ name: "learn", lesson: lesson.name })}>
-      <span class="number" class:done={state === "done"}>
+      <span class={["number", { done: state === "done" }]}>
         {#if state === "done"}<Icon name="check" size={0.875} />{:else}{i + 1}{/if}
       </span>
       <span>

@@ -48,10 +48,10 @@
   };
 </script>
 
-<div class="quiz" class:long={isLong} role="group" aria-labelledby={id} tabindex="-1" {@attach focusAndReveal}>
+<div class={["quiz", { long: isLong }]} role="group" aria-labelledby={id} tabindex="-1" {@attach focusAndReveal}>
   <h1 {id}><Prose plain text={question.ask.replace(/\s+/g, " ")} /></h1>
   {#each question.choices as { text, right }, i (i)}
-    {@const verdict = !revealed ? "" : right ? "right" : answer === i ? "wrong" : "other"}
+    {const verdict = $derived(!revealed ? "" : right ? "right" : answer === i ? "wrong" : "other")}
     <button class={verdict} aria-pressed={answer === i} onclick={() => onanswer(i)}>
       {#if votes}<i style:width="{(100 * (votes[i] ?? 0)) / voters}%"></i>{/if}
       <b class="key" aria-hidden="true">{verdict === "right" ? "✓" : verdict === "wrong" ? "✕" : i + 1}</b>

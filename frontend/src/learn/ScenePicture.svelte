@@ -98,7 +98,7 @@
   {:else if view}
     {#key view}<div class="view single" data-own-keys><view.View {run} /></div>{/key}
   {:else}
-    <div class="rings" class:parts={sides.length} class:many={sides.length > 2}>
+    <div class={["rings", { parts: sides.length, many: sides.length > 2 }]}>
       {#each sides.length ? sides : [null] as side, i (i)}
         <div class="world">
           {#if side && isLesson}<p>side {"ABCD"[i]}</p>{/if}
@@ -116,7 +116,7 @@
         </div>
       {/each}
     </div>
-    {#if run.cells}<div class="cells" class:beside={!sides.length && !hasAside}>
+    {#if run.cells}<div class={["cells", { beside: !sides.length && !hasAside }]}>
         <Cells table={run.cells} appearances={run.appearances} />
       </div>{/if}
     {#if isLesson}<div class="legend"><Legend entries={marksInSight()} /></div>{/if}

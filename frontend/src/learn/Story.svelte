@@ -159,7 +159,7 @@
 
 <svelte:window onkeydowncapture={key} onclick={click} />
 <svelte:document onfullscreenchange={() => !document.fullscreenElement && (player.presenting = false)} />
-<div class="story" translate="no" class:presenting class:moving>
+<div class={["story", { presenting, moving }]} translate="no">
   {#if !presenting}
     <Header home={!run.source.offline} keys={KEYS}>
       <span class="name one-line">{(draft ?? lesson)?.title ?? run.info?.name}</span>
@@ -221,8 +221,7 @@
       <div class="go">
         <button class="back" disabled={!index && !question} onclick={() => player.back()}>Back</button>
         <button
-          class="next"
-          class:primary={!isOpenQuestion && !draft}
+          class={["next", { primary: !isOpenQuestion && !draft }]}
           disabled={!step || (isOver && draft !== null)}
           onclick={next}
         >

@@ -144,7 +144,7 @@
 </script>
 
 {#snippet line(whole: string, y: number, kind: string, wide = inside, most = em)}
-  {@const { text, size } = fitText(whole, wide, most, true)}
+  {const { text, size } = $derived(fitText(whole, wide, most, true))}
   <text class={kind} {y} font-size={size}>{text}</text>
 {/snippet}
 
@@ -154,8 +154,7 @@
 {/snippet}
 
 <svg
-  class="over"
-  class:wrong={wrong && over}
+  class={["over", { wrong: wrong && over }]}
   width={frame.width}
   height={frame.height}
   viewBox="0 0 {frame.width} {frame.height}"
@@ -183,32 +182,33 @@
           stroke-width={0.2 * em}
           d="M{x - 0.35 * em} {y - 0.35 * em}l{0.7 * em} {0.7 * em}m0 {-0.7 * em}l{-0.7 * em} {0.7 * em}"
         />
-      {:else}<circle class="letter" class:back cx={x} cy={y} r={0.38 * em} />{/if}
+      {:else}<circle class={["letter", { back }]} cx={x} cy={y} r={0.38 * em} />{/if}
     {/each}
   {/each}
   <g transform="translate({frame.cx} {frame.cy})" text-anchor="middle">
     {#if operation}
-      {@const place = places.placeOf(operation.coordinator)}
+      {const place = $derived(places.placeOf(operation.coordinator))}
       <!-- A routed request has no tip. It would cover the first hop, which already shows where the request entered. -->
       {#if place && !operation.path?.length && !hasMark}
-        {@const [a, b, tip] = [-0.28, 0.28, 0].map((by, i) =>
-          polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hubRadius * 0.95 : frame.radius - place.r - 0.9 * em),
+        {const [a, b, tip] = $derived(
+          [-0.28, 0.28, 0].map((by, i) =>
+            polar({ cx: 0, cy: 0 }, place.shown + by, i < 2 ? hubRadius * 0.95 : frame.radius - place.r - 0.9 * em),
+          ),
         )}
         <path class="bubble" d="M{a!.x} {a!.y}L{tip!.x} {tip!.y}L{b!.x} {b!.y}Z" />
       {/if}
       <circle class="bubble" r={hubRadius} />
       {#each small ? [] : requestLines as text, i (i)}
-        {@const y = -hubRadius * (seats ? 0.48 : 0.1) - (requestLines.length - 1 - i) * 1.15 * operationSize}
+        {const y = $derived(-hubRadius * (seats ? 0.48 : 0.1) - (requestLines.length - 1 - i) * 1.15 * operationSize)}
         <text class="request" {y} font-size={operationSize}>{text}</text>
       {/each}
       {#each { length: seats } as _, i (i)}
-        {@const x = (i - (seats - 1) / 2) * 2.5 * seat}
-        {@const answer = yes[i] ?? answers.filter(({ ok }) => !ok)[i - yes.length]}
-        {@const y = small ? -0.25 * hubRadius : 0}
-        <circle class="seat" class:yes={answer?.ok} class:no={answer && !answer.ok} cx={x} cy={y} r={seat} />
+        {const x = $derived((i - (seats - 1) / 2) * 2.5 * seat)}
+        {const answer = $derived(yes[i] ?? answers.filter(({ ok }) => !ok)[i - yes.length])}
+        {const y = $derived(small ? -0.25 * hubRadius : 0)}
+        <circle class={["seat", { yes: answer?.ok, no: answer && !answer.ok }]} cx={x} cy={y} r={seat} />
         {#if answer}<text
-            class="voter"
-            class:yes={answer.ok}
+            class={["voter", { yes: answer.ok }]}
             {x}
             {y}
             dy="0.36em"
@@ -218,11 +218,10 @@
           </text>{/if}
       {/each}
       <text
-        class="result"
-        class:good
-        class:value={good && answerOf(operation) !== null}
-        class:bad={over && !good}
-        class:stale={isStale && good}
+        class={[
+          "result",
+          { good, value: good && answerOf(operation) !== null, bad: over && !good, stale: isStale && good },
+        ]}
         y={hubRadius * (seats ? 0.66 : small ? 0.12 : 0.32)}
         font-size={Math.max(MIN_TEXT, fits(words, 1.4 * hubRadius, Math.min(1.15 * em, 0.38 * hubRadius)))}
       >
@@ -240,14 +239,12 @@
     {:else if figure}
       {@render count(figure)}
     {:else if key}
-      {@const n = Math.max(key.replicas.length, holders.length)}
-      {@const size = Math.min(1.5 * em, (1.6 * hubRadius) / n / 1.35)}
+      {const n = $derived(Math.max(key.replicas.length, holders.length))}
+      {const size = $derived(Math.min(1.5 * em, (1.6 * hubRadius) / n / 1.35))}
       {@render line(key.key, -1.7 * em, "request", 1.6 * hubRadius, 1.2 * em)}
       {#each { length: n } as _, i (i)}
         <rect
-          class="copy"
-          class:missing={i >= holders.length}
-          class:old={i < holders.length && i >= holders.length - old}
+          class={["copy", { missing: i >= holders.length, old: i < holders.length && i >= holders.length - old }]}
           x={(i - n / 2) * 1.35 * size + 0.175 * size}
           y={-size / 2}
           width={size}

@@ -7,9 +7,7 @@
 </script>
 
 <span
-  class:filled={cell.color && !cell.hollow}
-  class:hollow={cell.hollow}
-  class:blank={!cell.text && !cell.color}
+  class={{ filled: cell.color && !cell.hollow, hollow: cell.hollow, blank: !cell.text && !cell.color }}
   title={cell.hint || null}
   style:--color={cell.color && namedColor(cell.color)}
 >

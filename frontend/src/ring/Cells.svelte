@@ -44,11 +44,10 @@
       </thead>
       <tbody>
         {#each table.rows as row, i (i)}
-          {@const appearance = appearances[i]!}
-          {@const isKeptOnDisk = row && ["crashed", "removed", "left"].includes(appearance.status)}
+          {const appearance = $derived(appearances[i]!)}
+          {const isKeptOnDisk = $derived(row && ["crashed", "removed", "left"].includes(appearance.status))}
           <tr
-            class:selected={selected === i + 1}
-            class:kept={isKeptOnDisk}
+            class={{ selected: selected === i + 1, kept: isKeptOnDisk }}
             title={isKeptOnDisk ? "This peer is down, but still has its disk. The row shows its last values." : null}
           >
             <th scope="row" class="peer">

@@ -25,9 +25,9 @@
   <text {x} {y} dy="0.35em">{text}</text>
 {/snippet}
 
-<g aria-hidden="true" class:damaged={followed.damage} data-followed={followed.key}>
+<g aria-hidden="true" class={{ damaged: followed.damage }} data-followed={followed.key}>
   {#if place}
-    {@const half = 0.6 * em}
+    {const half = $derived(0.6 * em)}
     <path
       class="place"
       data-legend="place"

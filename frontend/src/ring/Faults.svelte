@@ -40,7 +40,7 @@
 </script>
 
 {#snippet plate(fault: FaultView, text: string)}
-  {@const width = plateWidth(text, em)}
+  {const width = $derived(plateWidth(text, em))}
   <rect class="plate" x={-width / 2} y={-0.8 * em} {width} height={1.6 * em} rx={0.8 * em} />
   <path class="sign" d={iconPath(fault.does)} transform="translate({em - width / 2} 0) scale({0.85 * size})" />
   {#if text}<text x={1.95 * em - width / 2} dy="0.35em">{text}</text>{/if}
@@ -48,7 +48,7 @@
 
 <g aria-hidden="true">
   {#each tears as position (position)}
-    {@const [from, to] = [0, frame.radius + 2 * em].map((out) => polar(frame, position * TURN, out))}
+    {const [from, to] = $derived([0, frame.radius + 2 * em].map((out) => polar(frame, position * TURN, out)))}
     <path class="tear" data-does="cuts" d={zigzag(from!, to!)} />
   {/each}
   {#each drawing.chords as { key, fault, path, icon: sign, hasIcon, arrow } (key)}
@@ -79,8 +79,8 @@
     </g>
   {/each}
   {#each drawing.badges as badge, i (i)}
-    {@const { fault, text } = badge}
-    {@const { x, y } = boxOfBadge(badge, i, frame)}
+    {const { fault, text } = $derived(badge)}
+    {const { x, y } = $derived(boxOfBadge(badge, i, frame))}
     <g
       class="fault"
       data-fault-number={indexOfFault(fault)}
@@ -91,7 +91,7 @@
       {@render plate(fault, text)}
     </g>
     {#each pointed === fault.line ? peerMarks(badge) : [] as { peer, sends, x, y } (peer)}
-      <circle class="mark" class:sends cx={x} cy={y} r="3" />
+      <circle class={["mark", { sends }]} cx={x} cy={y} r="3" />
     {/each}
   {/each}
 </g>

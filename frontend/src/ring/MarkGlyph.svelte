@@ -5,7 +5,7 @@
   let { mark, em }: { mark: PeerMark; em: number } = $props();
 </script>
 
-<g class:filled={mark.filled} style:--color={mark.color}>
+<g class={{ filled: mark.filled }} style:--color={mark.color}>
   <circle r={(mark.text.length > 2 ? 1 : 0.66) * em} />
   {#if mark.text}<text dy="0.36em">{mark.text}</text>{:else}<path d={mark.sign} transform="scale({0.05 * em})" />{/if}
 </g>

@@ -8,7 +8,7 @@
 
 <g aria-hidden="true">
   {#each labels as { name, lines, tone, isUrgent, x, y, leader }, i (i)}
-    <g class={tone} class:urgent={isUrgent}>
+    <g class={[tone, { urgent: isUrgent }]}>
       {#if leader}<path d="M{leader.from.x} {leader.from.y}L{leader.to.x} {leader.to.y}" />{/if}
       <text data-label={name} y={y - ((lines.length - 1) * LINE * em) / 2}>
         {#each lines as line, row (row)}<tspan {x} dy="{row ? LINE : 0.35}em">{row ? ` ${line}` : line}</tspan>{/each}

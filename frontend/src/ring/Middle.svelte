@@ -28,7 +28,7 @@
   {/each}
   {#each layout.seats as { peer, x, y, width }, i (i)}
     <g data-legend="seats" transform="translate({x} {y})">
-      <circle class:taken={peer} r={width / 2} />
+      <circle class={{ taken: peer }} r={width / 2} />
       {#if peer}<text class="voter" dy="0.35em">{peer < 100 ? peer : "✓"}</text>{/if}
     </g>
   {/each}

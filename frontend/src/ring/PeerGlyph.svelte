@@ -21,19 +21,19 @@
   />
 {/if}
 {#if appearance.arc}
-  {@const { left, ticks } = appearance.arc}
-  {@const radius = halo + (appearance.suspicion > 0 ? 4 : 0.5)}
+  {const { left, ticks } = $derived(appearance.arc)}
+  {const radius = $derived(halo + (appearance.suspicion > 0 ? 4 : 0.5))}
   <g class="timer" data-timer={left} style:--tint={appearance.tint?.color}>
     <circle class="timer-track" r={radius} />
     <circle r={radius} pathLength={ticks} transform="rotate(-90)" stroke-dasharray="{left} {ticks}" />
   </g>
 {/if}
-<g class={appearance.status} class:faint={appearance.isFaded} style:--tint={appearance.tint?.color}>
+<g class={[appearance.status, { faint: appearance.isFaded }]} style:--tint={appearance.tint?.color}>
   {#if appearance.status === "left"}
     <!-- A peer that has left has a gap in its outline, like an open door. -->
     <circle class="disc" {r} stroke-dasharray="{r * TURN * 0.8} {r * TURN * 0.2}" transform="rotate(36)" />
   {:else}
-    <circle class="disc" class:slow {r} />
+    <circle class={["disc", { slow }]} {r} />
     {#if slow && appearance.pace}
       <!-- The filled sector is the fraction of ticks in which the peer takes a turn. -->
       <path

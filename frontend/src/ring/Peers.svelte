@@ -94,15 +94,17 @@
 {/each}
 <g bind:this={group} role="group" aria-label="Peers. The arrow keys move around the ring.">
   {#each buttons as node (node.peer)}
-    {@const { peer, r, shown } = node}
-    {@const look = appearances[peer - 1]!}
+    {const { peer, r, shown } = $derived(node)}
+    {const look = $derived(appearances[peer - 1]!)}
     {#if node.isDisc && frame.isCrowded}
-      {@const [inside, edge] = [polar(frame, node.angle, frame.rim + 2), polar(frame, shown, frame.radius - r)]}
+      {const [inside, edge] = $derived([
+        polar(frame, node.angle, frame.rim + 2),
+        polar(frame, shown, frame.radius - r),
+      ])}
       <path class="stem" d="M{inside.x} {inside.y}L{edge.x} {edge.y}" />
     {/if}
     <g
-      class="peer"
-      class:still={isStill}
+      class={["peer", { still: isStill }]}
       role="button"
       tabindex={isStill ? undefined : peer === tabStop ? 0 : -1}
       data-peer={peer}
@@ -121,7 +123,7 @@
       {/if}
     </g>
     {#each marks.get(peer) ?? [] as mark, i (i)}
-      {@const at = peerMarkPosition(node, i, frame)}
+      {const at = $derived(peerMarkPosition(node, i, frame))}
       <g
         data-mark={mark.name}
         data-of={peer}
@@ -136,15 +138,14 @@
 </g>
 <g class="labels" aria-hidden="true">
   {#each labels as { peer, number, lines, size, x, y, anchor, leader } (peer)}
-    {@const { status, tint } = appearances[peer - 1]!}
+    {const { status, tint } = $derived(appearances[peer - 1]!)}
     {#if leader}<path class="stem" d="M{leader.x1} {leader.y1}L{leader.x2} {leader.y2}" />{/if}
     <text
       {x}
       {y}
       font-size={size}
       text-anchor={anchor}
-      class={status}
-      class:unusual={tint?.isUsual === false}
+      class={[status, { unusual: tint?.isUsual === false }]}
       style:--tint={tint?.color}
     >
       {#if number}<tspan class="number" {x} dy="0.35em">{number}</tspan>{/if}

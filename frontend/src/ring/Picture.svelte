@@ -157,10 +157,9 @@
 
 <div class="picture" data-sides={split?.sides.length} bind:clientWidth={width} bind:clientHeight={height}>
   {#each sides as side, i (i)}
-    {@const [column, row] = [i % columns, Math.floor(i / columns)]}
+    {const [column, row] = $derived([i % columns, Math.floor(i / columns)])}
     <div
-      class="side"
-      class:parting={i > 0}
+      class={["side", { parting: i > 0 }]}
       data-side={side ? i : null}
       style:left="{(100 * column) / columns}%"
       style:top="{(100 * row) / rows}%"
@@ -174,11 +173,11 @@
   {#if sides.length > 1}
     <svg class="tears" data-does="cuts" {width} {height} viewBox="0 0 {width} {height}" aria-hidden="true">
       {#each { length: columns - 1 } as _, i (i)}
-        {@const x = ((i + 1) * width) / columns}
+        {const x = $derived(((i + 1) * width) / columns)}
         <path d={zigzag({ x, y: 12 }, { x, y: height - 12 })} />
       {/each}
       {#each { length: rows - 1 } as _, i (i)}
-        {@const y = ((i + 1) * height) / rows + 4}
+        {const y = $derived(((i + 1) * height) / rows + 4)}
         <path d={zigzag({ x: 12, y }, { x: width - 12, y })} />
       {/each}
     </svg>

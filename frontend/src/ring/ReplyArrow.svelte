@@ -27,7 +27,7 @@
   {#if delivery === "arrived"}
     <path class="head" data-arrow-head={peer} d={line.head(0.7 * em)} />
   {:else if isStopped(delivery)}
-    {@const { x, y } = line.at(stop)}
+    {const { x, y } = $derived(line.at(stop))}
     <g transform="translate({x} {y})" data-stop={delivery}><MarkGlyph {mark} {em} /></g>
   {/if}
 </g>

@@ -189,9 +189,7 @@
   {#if width && height}
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (the peers and keys in it handle the keyboard) -->
     <div
-      class="drawing"
-      class:clickable={isClickable}
-      class:has-links={shapes.hops.length || pointers.length}
+      class={["drawing", { clickable: isClickable, "has-links": shapes.hops.length || pointers.length }]}
       aria-hidden={isStill || undefined}
       onpointermove={(event) => (hovered = trackMouse(event))}
       onpointerdown={(event) => (hovered = trackMouse(event))}

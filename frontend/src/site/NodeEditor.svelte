@@ -124,7 +124,7 @@
         {#if line}<button class="link" onclick={() => editor?.goTo(line)}>Go to line {line}</button>{/if}
       </p>
     {:else if coverage}
-      {@const [first] = coverage.gaps}
+      {const [first] = $derived(coverage.gaps)}
       <p class="quiet">
         {codeCounts(coverage)}
         {#if first}<button class="link" onclick={() => editor?.goTo(first.line)}>

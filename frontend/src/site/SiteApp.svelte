@@ -109,7 +109,7 @@
 </section>
 <div
   id="site"
-  class:split={hasEditor}
+  class={{ split: hasEditor }}
   role={hasTabs ? "tabpanel" : null}
   aria-labelledby={hasTabs ? `site-${tab}` : null}
   style:--screen="calc(100dvh - {above}px)"

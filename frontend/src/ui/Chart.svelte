@@ -166,8 +166,7 @@
   </figcaption>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
   <div
-    class="drawing"
-    class:clickable={time || (target && onpick)}
+    class={["drawing", { clickable: time || (target && onpick) }]}
     role="application"
     tabindex="0"
     aria-label="{title}. Arrow keys move {time ? 'the cursor' : 'from point to point'}{onpick
@@ -186,7 +185,7 @@
       <svg viewBox="0 0 {width} {height}" aria-hidden="true">
         <clipPath {id}><rect x={LEFT} width={inner} height={bottom + 6} /></clipPath>
         {#each roundNumbers(least, most, (most - least) * Math.min(0.38, 28 / (bottom - TOP)), time ? 1 : 0) as value (value)}
-          <path class="grid" class:zero={!value} d="M{LEFT} {y(value)}h{inner}" />
+          <path class={["grid", { zero: !value }]} d="M{LEFT} {y(value)}h{inner}" />
           <text x={LEFT - 6} y={y(value)} dy="0.35em" text-anchor="end">{format(value)}</text>
         {/each}
         {#each xLabels as value (value)}<text class="x" x={x(value)} y={bottom + 18} text-anchor="middle">
@@ -195,7 +194,7 @@
         <text x={LEFT + inner / 2} y={height - 4} text-anchor="middle">{xTitle}</text>
         <g clip-path="url(#{id})">
           {#each curves as curve, i (i)}
-            {@const [points, at] = [visible[i]!, xIn(i)]}
+            {const [points, at] = $derived([visible[i]!, xIn(i)])}
             <g style={curveStyle(curve, i)}>
               {#if time}
                 <path class="line" d={stairsPath(points, x, y)} />

@@ -31,7 +31,7 @@
   }
 </script>
 
-<button type="button" class:primary class:bare onclick={() => input.click()}>
+<button type="button" class={{ primary, bare }} onclick={() => input.click()}>
   {#if !folder}<Icon name="file" />{/if}
   {text}
 </button>

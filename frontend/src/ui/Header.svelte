@@ -39,7 +39,7 @@
   <div class="tools">
     {@render tools?.()}
     {#if HAS_MANUAL}
-      <span class="manual" class:optional={Boolean(children)}><ManualLink page="index.html">Manual</ManualLink></span>
+      <span class={["manual", { optional: Boolean(children) }]}><ManualLink page="index.html">Manual</ManualLink></span>
     {/if}
     <Help {keys} />
   </div>

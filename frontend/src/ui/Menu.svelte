@@ -25,8 +25,7 @@
   {#if open}
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
     <div
-      class="raised"
-      class:upwards
+      class={["raised", { upwards }]}
       role="group"
       aria-label={label}
       onsubmit={close}

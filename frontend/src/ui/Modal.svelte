@@ -40,8 +40,7 @@
 
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
 <dialog
-  class="raised"
-  class:tall
+  class={["raised", { tall }]}
   aria-labelledby={id}
   style:width="min({width}, calc(100vw - {tall ? 1 : 2}rem))"
   {@attach show}

@@ -45,11 +45,13 @@
 </script>
 
 <table>
-  <caption class:visually-hidden={quiet}>{caption}</caption>
+  <caption class={{ "visually-hidden": quiet }}>{caption}</caption>
   <thead>
     <tr>
       {#each columns as { title, kind, hiddenTitle }, i (i)}
-        <th scope="col" class:number={kind === "number"}><span class:visually-hidden={hiddenTitle}>{title}</span></th>
+        <th scope="col" class={{ number: kind === "number" }}>
+          <span class={{ "visually-hidden": hiddenTitle }}>{title}</span>
+        </th>
       {/each}
     </tr>
   </thead>
@@ -58,8 +60,7 @@
       {#if column.draw}{@render column.draw(row)}
       {:else if column.open}
         <button
-          class="link"
-          class:mono={column.kind === "mono"}
+          class={["link", { mono: column.kind === "mono" }]}
           aria-label={column.label?.(row)}
           onclick={() => column.open!(row)}
         >

@@ -15,7 +15,7 @@
       <Icon name={toast.mood === "good" ? "check" : "cross"} />
       <div>
         <strong>{toast.title}</strong>
-        <div class="quiet wrap text" class:mono={toast.mood === "good"}>{toast.text}</div>
+        <div class={["quiet wrap text", { mono: toast.mood === "good" }]}>{toast.text}</div>
         {#if toast.action}<button class="link" onclick={() => runAction(toast)}>{toast.action.name}</button>{/if}
       </div>
       <button class="bare" aria-label="Dismiss" onclick={() => dismiss(toast.id)}>

@@ -37,7 +37,7 @@
   } & Omit<HTMLButtonAttributes, "name"> = $props();
 </script>
 
-<li class={state} class:compact aria-current={isNext ? "step" : undefined} {...row}>
+<li class={[state, { compact }]} aria-current={isNext ? "step" : undefined} {...row}>
   <svelte:element this={heading ? "h4" : "div"}>
     <button class="bare" {...rest}>
       <Verdict {state} {word} />

@@ -24,8 +24,7 @@
 
 {#if run.canAnswer("why", question)}
   <button
-    class="small"
-    class:quiet
+    class={["small", { quiet }]}
     title={label}
     aria-label={label}
     aria-pressed={run.focus.why === question}

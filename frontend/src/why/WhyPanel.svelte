@@ -117,8 +117,8 @@
 </script>
 
 {#snippet follow(message: MessageRef, text: string)}
-  {@const question = whyMessage(message.id)}
-  {@const ends = `${message.source} → ${message.target}`}
+  {const question = $derived(whyMessage(message.id))}
+  {const ends = $derived(`${message.source} → ${message.target}`)}
   {#if run.canAnswer("why", question)}
     <button class="link small follow" onclick={() => run.askWhy(question)}>
       {text} <span class="quiet">{ends}</span>
@@ -130,9 +130,7 @@
 
 <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
 <div
-  class="panel"
-  class:stage={isStage}
-  class:unfolded={hasSteps}
+  class={["panel", { stage: isStage, unfolded: hasSteps }]}
   role="dialog"
   aria-modal="false"
   aria-labelledby="why-title"
@@ -142,7 +140,12 @@
 >
   <div class="top">
     <h2 id="why-title"><Sentence text={query.answer?.question ?? "Why?"} /></h2>
-    <button class:bare={!isStage} aria-label={isStage ? null : "Close the explanation"} title="Esc" onclick={onclose}>
+    <button
+      class={{ bare: !isStage }}
+      aria-label={isStage ? null : "Close the explanation"}
+      title="Esc"
+      onclick={onclose}
+    >
       {#if isStage}Back<span class="visually-hidden">: close the explanation</span>
         <kbd aria-hidden="true">Esc</kbd>{:else}<Icon name="cross" />{/if}
     </button>
@@ -159,9 +162,7 @@
       </p>
     {:else}
       <p
-        class="answer sentence"
-        class:notice={!isStage}
-        class:long={headline.length > LONG_HEADLINE_CHARACTERS}
+        class={["answer sentence", { notice: !isStage, long: headline.length > LONG_HEADLINE_CHARACTERS }]}
         role="status"
       >
         <Sentence text={headline} />
@@ -195,7 +196,7 @@
         {/if}
         <ol aria-label="Steps. Use the up and down arrow keys to move between them.">
           {#each steps as step, i (i)}
-            <li class={step.part} class:chosen={run.why.step === i} class:suspect={step.suspect}>
+            <li class={[step.part, { chosen: run.why.step === i, suspect: step.suspect }]}>
               <span class="number" aria-hidden="true">{i + 1}</span>
               <div>
                 <button

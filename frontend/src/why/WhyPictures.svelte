@@ -24,7 +24,7 @@
 </script>
 
 <div class="whole">
-  <div class="pictures" class:two={hasOther} class:tall={run.cells}>
+  <div class={["pictures", { two: hasOther, tall: run.cells }]}>
     <figure data-what-happened aria-busy={isBehind}>
       <figcaption class="apart">
         <h3>What happened <span class="quiet">· {isBehind ? `computing tick ${run.tick}…` : `tick ${tick}`}</span></h3>

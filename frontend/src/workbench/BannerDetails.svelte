@@ -33,7 +33,7 @@
   {/if}
   {#each parts as part, i (i)}<li data-result-part><Sentence text={part} /></li>{/each}
   {#each lines as headline, i (i)}
-    {@const text = [headline.text, headline.detail].join(" ").trimEnd()}
+    {const text = $derived([headline.text, headline.detail].join(" ").trimEnd())}
     <li data-answer={headline.tolerance}>
       <HeadlineSign tone={headline.tone} />
       <Sentence {text} />

@@ -29,8 +29,7 @@
 <div class="cures" data-cures>
   {#each cures as cure (cure.line)}
     <button
-      class="small"
-      class:primary={!cure.risk}
+      class={["small", { primary: !cure.risk }]}
       title={cure.lines.map((line) => `AT ${run.cursor} ${line}`).join("\n")}
       aria-expanded={cure.risk ? cure === risky : undefined}
       onclick={(event) => !isRepeatedClick(event) && choose(cure)}

@@ -103,8 +103,7 @@
 </script>
 
 <section
-  class="status {banner.tone}"
-  class:passed={isPassed}
+  class={["status", banner.tone, { passed: isPassed }]}
   data-tone={banner.tone}
   data-outcome={run.result?.outcome}
   data-tolerance={run.tolerance?.result}

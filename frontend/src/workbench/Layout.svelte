@@ -99,7 +99,7 @@
   {:else if name === "events"}
     <Part {run} {name}><Events {run} compact /></Part>
   {:else if name === "members"}
-    {@const hasHeartbeats = run.has.gossip && !run.hasLoggedLists}
+    {const hasHeartbeats = $derived(run.has.gossip && !run.hasLoggedLists)}
     <Part {run} {name} summary="who {hasHeartbeats ? 'hears' : 'lists'} whom"><Members {run} compact /></Part>
   {:else if name === "output"}
     <Part {run} {name} summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
@@ -108,7 +108,7 @@
   {:else if name === "faults" && run.isSimulated}
     <ActiveFaults {run} />
   {:else if name === "selected" && run.selection}
-    <div class="selected" class:inspected={run.focus.inspect}>
+    <div class={["selected", { inspected: run.focus.inspect }]}>
       <SelectionPanel {run} hasActions={viewIn(run).name !== "ring" || run.focus.table} />
     </div>
   {/if}
@@ -125,13 +125,7 @@
   {#if run.model.problem}
     <main class="message"><ErrorPanel problem={run.model.problem} home={!run.source.offline} /></main>
   {:else}
-    <main
-      class="desk"
-      class:three={columns.left.length}
-      class:guided={card}
-      class:asking={panel}
-      class:staged={isStage}
-    >
+    <main class={["desk", { three: columns.left.length, guided: card, asking: panel, staged: isStage }]}>
       <h1 class="visually-hidden">{run.info?.name ?? "Run"}</h1>
       {#if card}<div class="card">
           {#if ready}{@render card(run)}{/if}

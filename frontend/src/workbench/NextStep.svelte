@@ -71,9 +71,7 @@
   <p class="banner" role="alert">The course's scenarios could not be graded. {failure}</p>
 {:else if grade && (next || withPoints || confirmation)}
   <section
-    class="banner"
-    class:stale={isStale}
-    class:done={!next && !grade.warnings.length}
+    class={["banner", { stale: isStale, done: !next && !grade.warnings.length }]}
     aria-label="Your progress"
     aria-busy={isStale}
   >
@@ -84,7 +82,7 @@
         {finding}
       </p>
     {/each}
-    <p class="first" class:folded={!isOpen} aria-live="polite">
+    <p class={["first", { folded: !isOpen }]} aria-live="polite">
       {#if withPoints}
         <a
           {...link({ name: "course", node })}
@@ -115,7 +113,7 @@
           {/if}
         </span>
       {:else if confirmation?.summary}
-        <span class:one-line={!isOpen} data-confirmation={confirmation.state}>
+        <span class={{ "one-line": !isOpen }} data-confirmation={confirmation.state}>
           {#if withPoints && !confirmation.summary.startsWith(verdict)}<strong>{verdict}.</strong>{/if}
           {confirmation.summary}
         </span>

@@ -28,7 +28,7 @@
 </script>
 
 {#if view}
-  <section class:open={!isLarge} aria-label={view.title} data-part={name}>
+  <section class={{ open: !isLarge }} aria-label={view.title} data-part={name}>
     <div class="head">
       <h2>{view.title}</h2>
       <span class="small one-line quiet">{summary}</span>

@@ -76,7 +76,7 @@
   </div>
   {#snippet tools()}
     {@render ownTools("wide")}
-    {#if !isOffline && !nodeOnPage.editing}<div class="load" class:optional={isOwn}>
+    {#if !isOffline && !nodeOnPage.editing}<div class={["load", { optional: isOwn }]}>
         <ChooseFiles text="Load a .conf" label="Choose a file" many bare onchoose={fileOpener.open} />
       </div>{/if}
     {#if info}<button class="bare story" title="Show the run as a story, starting at this tick" onclick={openStory}>

@@ -98,7 +98,7 @@
   <Icon name="share" />
 </button>
 {#if route && run.info}
-  {@const here = location.origin + formatUrl(route)}
+  {const here = $derived(location.origin + formatUrl(route))}
   <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={() => (route = null)}>
     {#if run.info.conf}{@render packedLink(run.info, route)}{:else}{@render serverLink(here)}{/if}
     {@render list(

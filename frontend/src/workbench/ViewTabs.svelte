@@ -63,7 +63,7 @@
         </p>
       {/if}
     </div>
-    {#key view}<div class="view" class:list={view.isList}><view.View {run} /></div>{/key}
+    {#key view}<div class={["view", { list: view.isList }]}><view.View {run} /></div>{/key}
   </div>
 </div>
 

@@ -88,7 +88,13 @@
         {/each}
         {#if track.words.size}
           {#each roundNumbers(1, peers, LANE / lane) as peer (peer)}
-            <text class:selected={peer === selected} x={LEFT - 8} y={(peer - 0.5) * lane} dy="0.3em" text-anchor="end">
+            <text
+              class={{ selected: peer === selected }}
+              x={LEFT - 8}
+              y={(peer - 0.5) * lane}
+              dy="0.3em"
+              text-anchor="end"
+            >
               {peer}
             </text>
           {/each}
@@ -109,7 +115,7 @@
             <text x={LEFT - 8} y={y(value)} dy="0.35em" text-anchor="end">{shortNumber(value)}</text>
           {/each}
           {#each rows.toSorted((a, b) => Number(a.peer === selected) - Number(b.peer === selected)) as { peer, spans } (peer)}
-            <path class="steps" class:selected={peer === selected} d={stepPath(spans, x, y)}>
+            <path class={["steps", { selected: peer === selected }]} d={stepPath(spans, x, y)}>
               <title>Peer {peer}</title>
             </path>
           {/each}

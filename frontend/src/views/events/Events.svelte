@@ -141,7 +141,7 @@
   }
 </script>
 
-<div class="stack" class:compact>
+<div class={["stack", { compact }]}>
   {#if run.has.clients && run.isSimulated && !onlyOperations}<OperationField {run} />{/if}
   {#if !compact && (run.allOperations.length || searchText)}
     <input
@@ -164,14 +164,18 @@
     <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
     <ol aria-label="Events, the newest first" onkeydown={moveFocus} bind:this={list}>
       {#each lines as line, i (keys[i])}
-        {@const { tick, lastTick = tick, text, tone, why } = line}
-        {@const isQuiet = tone !== "bad" || (compact && run.status[0]?.why !== undefined)}
-        {@const operation = line.lastTick === undefined ? line.operation : undefined}
+        {const { tick, lastTick = tick, text, tone, why } = $derived(line)}
+        {const isQuiet = $derived(tone !== "bad" || (compact && run.status[0]?.why !== undefined))}
+        {const operation = $derived(line.lastTick === undefined ? line.operation : undefined)}
         <li
-          class="small"
-          class:chosen={operation && operation.transaction === run.operation?.transaction}
-          class:whole={tone === "bad" || line.isExempt}
-          class:pinned={compact && line === newestUserLine}
+          class={[
+            "small",
+            {
+              chosen: operation && operation.transaction === run.operation?.transaction,
+              whole: tone === "bad" || line.isExempt,
+              pinned: compact && line === newestUserLine,
+            },
+          ]}
           data-tone={tone}
           onfocusin={() => ([focusedKey, focusedTransaction] = [keys[i]!, line.operation?.transaction])}
           onfocusout={() => (focusedTransaction = undefined)}
@@ -190,7 +194,7 @@
                 </span>{/if}
               {#if operation && !compact}<span class="quiet">· {detailsOf(operation)}</span>{/if}
               {#if operation && run.has.ring && !votesMislead(operation)}
-                {@const votesText = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
+                {const votesText = $derived(describeVotes(run.node ? { ...operation, quorum: 0 } : operation))}
                 <span class="pips quiet" role="img" title={votesText} aria-label={votesText}>
                   {votes(operation)
                     .map((vote) => VOTE_SYMBOLS[vote])
@@ -200,7 +204,7 @@
             </span>
           </button>
           {#if why && operation && hasFailed(operation)}
-            {@const label = `${OUTCOME_WORDS[endingOf(operation)].question} ${text}`}
+            {const label = $derived(`${OUTCOME_WORDS[endingOf(operation)].question} ${text}`)}
             <WhyButton {run} question={why} {label} quiet={compact && isQuiet} />
           {:else if why}
             <WhyButton {run} question={why} about={text} quiet={isQuiet} />

@@ -64,7 +64,7 @@
   }
 </script>
 
-<div class="grade stack" class:compact data-grade-tick={grade?.tick}>
+<div class={["grade stack", { compact }]} data-grade-tick={grade?.tick}>
   {#if !grade}
     <div class="skeleton" aria-hidden="true"></div>
     <p class="visually-hidden">Loading the grade…</p>
@@ -85,7 +85,7 @@
         {:else if score.open}
           <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
         {:else}
-          <b class:bad={score.lost} class:good={isAllGood}>{score.won}</b> of {score.max} points
+          <b class={{ bad: score.lost, good: isAllGood }}>{score.won}</b> of {score.max} points
         {/if}
       </p>
       {#if !otherResult}
@@ -94,7 +94,7 @@
         </span>
       {/if}
     </div>
-    <div class="share" class:muted={otherResult || run.damage.keys.size} aria-hidden="true">
+    <div class={["share", { muted: otherResult || run.damage.keys.size }]} aria-hidden="true">
       {#each Object.entries({ won: score.won, lost: score.lost, open: score.open }) as [name, points] (name)}
         {#if points}<i class={name} style:flex-grow={points}></i>{/if}
       {/each}
@@ -112,12 +112,13 @@
       {#if sections.length > 1}<h3 class="small">{ASSIGNMENTS[kind]}</h3>{/if}
       <ul>
         {#each checks as check (check.id)}
-          {@const state = stateOf(check)}
-          {@const isExpanded =
-            expandedIds.includes(check.id) && (state !== "pending" || (check.starts_at ?? 0) < grade.tick)}
-          {@const staysOpen = grade.final && state === "pending"}
-          {@const isNext = check === next && !staysOpen}
-          {@const details = staysOpen ? check.reason : detailsOf(check, grade.tick)}
+          {const state = $derived(stateOf(check))}
+          {const isExpanded = $derived(
+            expandedIds.includes(check.id) && (state !== "pending" || (check.starts_at ?? 0) < grade.tick),
+          )}
+          {const staysOpen = $derived(grade.final && state === "pending")}
+          {const isNext = $derived(check === next && !staysOpen)}
+          {const details = $derived(staysOpen ? check.reason : detailsOf(check, grade.tick))}
           <VerdictRow
             {isNext}
             {state}
@@ -136,7 +137,7 @@
                 <span class="small quiet side" aria-hidden="true">{STATE_WORDS[state]}</span>
               {:else}
                 <span class="small side">
-                  <span class:quiet={!isNext}>
+                  <span class={{ quiet: !isNext }}>
                     {#if staysOpen}not decided
                     {:else if isRunning(check, grade.tick)}running
                     {:else}<span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}{/if}
@@ -173,8 +174,8 @@
 {/snippet}
 
 {#snippet story(check: Check)}
-  {@const { explanation, evidence } = check}
-  {@const known = withResult(check)}
+  {const { explanation, evidence } = $derived(check)}
+  {const known = $derived(withResult(check))}
   <div class="stack story small">
     <div class="row">
       {@render goButton("Start:", check.starts_at ?? null)}

@@ -80,7 +80,7 @@
 <div data-panel="properties">
   <ul>
     {#each run.verdicts as row (row.name)}
-      {@const [ruling, tone] = STYLES[styleOf(row)]}
+      {const [ruling, tone] = $derived(STYLES[styleOf(row)])}
       <VerdictRow
         state={ruling}
         word={wordOf(row)}

@@ -188,7 +188,7 @@
     <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
     <svg class="lanes" width={fullWidth} {height} onclick={seek}>
       {#each bands.shown as { disturbance, from, to }, i (i)}
-        {@const shade = shadeOf(disturbance.peer)}
+        {const shade = $derived(shadeOf(disturbance.peer))}
         {#if shade}<rect
             class="shade"
             style:fill={iconColor(disturbance.does)}
@@ -209,13 +209,15 @@
       <path class="thread" d={thread} />
       <g role="group" aria-label="Operations in the order of their start. The arrow keys move between them.">
         {#each bars as { bar, i } (bar.operation.transaction)}
-          {@const { operation, from, to, text } = bar}
-          {@const y = yOf(bar)}
+          {const { operation, from, to, text } = $derived(bar)}
+          {const y = $derived(yOf(bar))}
           <g
-            class="bar {meaningOf(operation).writes ? 'write' : 'read'} {operation.outcome ?? 'running'}"
-            class:wrong={isWrong(bar)}
-            class:odd={bar === contradicting}
-            class:chosen={chosen === operation.transaction}
+            class={[
+              "bar",
+              meaningOf(operation).writes ? "write" : "read",
+              operation.outcome ?? "running",
+              { wrong: isWrong(bar), odd: bar === contradicting, chosen: chosen === operation.transaction },
+            ]}
             role="button"
             tabindex={i === tabStop ? 0 : -1}
             data-operation={operation.transaction}
@@ -238,7 +240,7 @@
         {/each}
       </g>
       {#each order as bar (bar.operation.transaction)}
-        {@const half = (4 + 3 * String(bar.number).length) * em}
+        {const half = $derived((4 + 3 * String(bar.number).length) * em)}
         <g class="point" transform="translate({x(bar.point)} {yOf(bar) + (BAR + 2) * em})">
           <rect x={-half} y={-6.5 * em} width={2 * half} height={13 * em} rx={6.5 * em} /><text y={3.5 * em}>
             {bar.number}
@@ -266,8 +268,8 @@
         </text>
       {/each}
       {#each bands.shown as { disturbance, text, row, from, to }, i (i)}
-        {@const start = Math.max(x(from), Math.min(scrollLeft, x(to) - 20 * em))}
-        {@const y = (TICKS + row * BAND) * em}
+        {const start = $derived(Math.max(x(from), Math.min(scrollLeft, x(to) - 20 * em)))}
+        {const y = $derived((TICKS + row * BAND) * em)}
         <g class="band" style:color={iconColor(disturbance.does)}>
           <title>{disturbance.says}</title>
           <rect x={x(from)} {y} width={Math.max(2, to - from)} height={(BAND - 3) * em} />
@@ -277,8 +279,8 @@
       {/each}
       {#each copyValuesShown as { value, from, to }, i (i)}
         {#if isVisible(from, to)}
-          {@const start = Math.max(from, Math.min(scrollLeft, to))}
-          <g class="held" class:absent={value === null}>
+          {const start = $derived(Math.max(from, Math.min(scrollLeft, to)))}
+          <g class={["held", { absent: value === null }]}>
             <rect x={x(from)} y={copyRowTop + 4 * em} width={Math.max(2, to - from)} height={BAR * em} />
             <text x={x(start) + 6 * em} y={copyRowTop + 18 * em}>
               {truncateToWidth(value ?? "no such key", to - start)}
@@ -287,7 +289,7 @@
         {/if}
       {/each}
       {#if contradicting}
-        {@const middle = x((contradicting.from + contradicting.to) / 2)}
+        {const middle = $derived(x((contradicting.from + contradicting.to) / 2))}
         <path class="clash" d="M{middle} {copyRowTop + BAR * em}V{top}" />
         <g class="unequal" transform="translate({middle} {copyRowTop + (BAR + 4) * em})">
           <circle r={8 * em} /><text y={4.5 * em}>≠</text>
@@ -305,7 +307,7 @@
     </p>
   {/if}
   {#if tooltip}
-    {@const { operation } = tooltip.bar}
+    {const { operation } = $derived(tooltip.bar)}
     <Tooltip
       x={tooltip.x}
       y={tooltip.y}

@@ -172,11 +172,15 @@
   {:else if width}
     <svg {width} {height} aria-hidden="true">
       {#each labelledRows as i (i)}
-        {@const peer = order[i]!}
+        {const peer = $derived(order[i]!)}
         <text
-          class="observer"
-          class:highlighted={peer === highlights?.observer}
-          class:down={["failed", "left"].includes(shown.peers[peer - 1]!.state)}
+          class={[
+            "observer",
+            {
+              highlighted: peer === highlights?.observer,
+              down: ["failed", "left"].includes(shown.peers[peer - 1]!.state),
+            },
+          ]}
           x={left - 6}
           y={top + (i + 0.5) * size}
           dy="0.35em"
@@ -186,8 +190,7 @@
       {/each}
       {#each labelledColumns as i (i)}
         <text
-          class="column"
-          class:highlighted={highlights?.members.includes(order[i]!)}
+          class={["column", { highlighted: highlights?.members.includes(order[i]!) }]}
           x={left + (i + 0.5) * size}
           y={top - 6}
         >
@@ -219,8 +222,7 @@
           {#each order as observer, row (observer)}
             {#each order as member, column (member)}
               <text
-                class={zone(row, column)}
-                class:listed={listedOnly}
+                class={[zone(row, column), { listed: listedOnly }]}
                 x={(column + 0.5) * size}
                 y={(row + 0.5) * size}
                 dy="0.36em"

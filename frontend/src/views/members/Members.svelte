@@ -116,11 +116,11 @@
     {/if}
   </div>
 {:else}
-  <div class="members" class:titled={highlights?.members.length}>
+  <div class={["members", { titled: highlights?.members.length }]}>
     {#if highlights?.members.length}<p class="title">
         {highlights.members.map(describeListing).join(" ")}
         {#if highlights.carrier}
-          {@const { target, kind, source } = highlights.carrier}
+          {const { target, kind, source } = $derived(highlights.carrier)}
           <br /><span data-carrier>
             Peer {target} has just added the highlighted peer, after receiving “{kind}” from peer {source}.
           </span>

@@ -206,7 +206,7 @@
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
 <div
-  class="canvas"
+  class={["canvas", { over: pointed?.question }]}
   role="application"
   tabindex="0"
   aria-label="Space-time diagram. The arrow keys move between messages, and Enter explains a message. Shift with an arrow key moves the view. Plus and minus zoom."
@@ -220,7 +220,6 @@
   onpointerleave={() => (pointer = null)}
   onkeydown={onKey}
   {@attach listen}
-  class:over={pointed?.question}
   data-picture="messages"
 >
   <canvas bind:this={canvas} style:width="{width}px" style:height="{height}px"></canvas>

@@ -46,7 +46,7 @@
     <li><i class="gone" aria-hidden="true"></i>lost</li>
   {/if}
   {#each bands ? [] : roles as [role, name], i (i)}
-    {@const style = STYLES[role]}
+    {const style = $derived(STYLES[role])}
     <li>
       <svg viewBox="0 0 28 12" aria-hidden="true" style:color="var(--{role})">
         <path d="M1 6H22" stroke-width={style.width + 0.25} stroke-dasharray={style.dash.join(" ")} />

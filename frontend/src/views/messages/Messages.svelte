@@ -225,8 +225,7 @@
     {/if}
   </div>
   <p
-    class="amount small quiet"
-    class:thinned={messages && messages.every > 1}
+    class={["amount small quiet", { thinned: messages && messages.every > 1 }]}
     aria-live={run.isMoving ? "off" : "polite"}
   >
     {(messages && span && describeAmount(messages, span)) ||

@@ -14,7 +14,7 @@
 </script>
 
 <!-- The table is laid out from the bottom (`column-reverse`), so that the newest line stays visible. -->
-<div class="terminal" class:compact>
+<div class={["terminal", { compact }]}>
   <table class="small" aria-label="Printed lines, the newest last">
     {#if count > maxLines}<caption class="quiet">
         {compact ? "Enlarge this panel" : "Go back in time or select a peer"} to see earlier lines.

@@ -25,7 +25,7 @@
   Following
   <select
     aria-label="Following the key"
-    class:damaged={run.followedKey !== null && run.damage.keys.has(run.followedKey)}
+    class={{ damaged: run.followedKey !== null && run.damage.keys.has(run.followedKey) }}
     value={run.pickedKey ?? ""}
     onfocus={() => (isWanted = true)}
     onpointerenter={() => (isWanted = true)}

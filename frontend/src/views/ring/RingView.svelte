@@ -54,7 +54,7 @@
   <RingTable {run} />
 {:else}
   <div class="room">
-    <div class="parts" class:with-cells={cells}>
+    <div class={["parts", { "with-cells": cells }]}>
       <div class="above">
         {#if lookError}<p class="notice bad small wrap" role="alert">
             A peer is drawn in the default style, because its _look_ method failed. {lookError}

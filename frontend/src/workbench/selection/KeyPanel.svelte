@@ -48,7 +48,7 @@
     </h3>{/if}
   <ol>
     {#each run.has.ring ? key.replicas : otherHolders as peer, rank (peer)}
-      {@const [words, tone] = describeHolder(peer)}
+      {const [words, tone] = $derived(describeHolder(peer))}
       <li>
         <span class="rank" aria-hidden="true">{run.has.ring ? rank + 1 : "•"}</span>
         <button class="link" onclick={() => run.selectPeer(peer)}>Peer {peer}</button>

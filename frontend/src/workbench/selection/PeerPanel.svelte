@@ -68,7 +68,7 @@
   {#if attributes.length}
     <dl class="facts small wrap" data-panel="attributes">
       {#each attributes as [name, value] (name)}
-        {@const cells = lists.find(({ title }) => title === name)?.cells}
+        {const cells = $derived(lists.find(({ title }) => title === name)?.cells)}
         <dt>{name}</dt>
         {#if cells?.length}
           <dd class="cells" title={value}>

@@ -117,10 +117,10 @@
 </script>
 
 {#if rows.length > 1}
-  <section class="branches" class:folded={!shown} aria-label="Branches">
+  <section class={["branches", { folded: !shown }]} aria-label="Branches">
     <div class="row bar">
       <button class="bare small" aria-expanded={shown} onclick={toggle}>
-        <span class="arrow" class:shown><Icon name="chevron" size={0.625} /></span>Branches
+        <span class={["arrow", { shown }]}><Icon name="chevron" size={0.625} /></span>Branches
         <span class="quiet">{rows.length}</span>
       </button>
       {#if shown && currentRow}
@@ -133,7 +133,12 @@
           </button>
         {/if}
         {#if comparedRow}
-          {@const compareRoute = { name: "compare", a: comparedRow.run.id, b: run.id, tick: run.cursor } as const}
+          {const compareRoute = $derived({
+            name: "compare",
+            a: comparedRow.run.id,
+            b: run.id,
+            tick: run.cursor,
+          } as const)}
           <button class="bare small quiet" onclick={() => router.go(compareRoute)}>
             <Icon name="differs" size={0.75} />Compare with {branchName(comparedRow.run)}
           </button>
@@ -143,8 +148,8 @@
     {#if shown}
       <ul bind:this={list}>
         {#each rows as row, i (row.run.id)}
-          {@const current = row.run.id === run.id}
-          <li class:current>
+          {const current = $derived(row.run.id === run.id)}
+          <li class={{ current }}>
             {#if renaming === row.run.id}
               <input
                 class="small"

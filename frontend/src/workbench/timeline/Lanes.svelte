@@ -36,8 +36,8 @@
 
 <Track {time} {since} {axis} lanesHeight={LANES_HEIGHT} phoneLanesHeight={lanes.length * PHONE_LANE_HEIGHT}>
   {#snippet children({ width, height, lanesHeight, isPhone, xOf }, hover)}
-    {@const laneHeight = lanesHeight / lanes.length}
-    {@const hovered = hover === null ? [] : findHovered(hover, width)}
+    {const laneHeight = $derived(lanesHeight / lanes.length)}
+    {const hovered = $derived(hover === null ? [] : findHovered(hover, width))}
     {#if !isPhone}<LaneNames lanes={lanes.map(({ name }) => ({ name, height: laneHeight }))} />{/if}
     <svg viewBox="0 0 {width} {height}" aria-hidden="true">
       <defs>

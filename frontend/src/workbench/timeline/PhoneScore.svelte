@@ -24,7 +24,7 @@
 </script>
 
 {#if score?.max}
-  <p class="small" class:bad={score.lost} class:unneeded={isGradeInSight} data-score {@attach watchGrade}>
+  <p class={["small", { bad: score.lost, unneeded: isGradeInSight }]} data-score {@attach watchGrade}>
     <b>{score.won}/{score.max}</b>
     {score.open ? "so far" : "points"}
   </p>

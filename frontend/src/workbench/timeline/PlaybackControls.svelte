@@ -34,7 +34,7 @@
 </script>
 
 {#snippet button(icon: IconName, name: string, key: string, action: () => void, rare = false)}
-  <button class="bare" class:rare aria-label={name} title="{name} ({key})" onclick={action}>
+  <button class={["bare", { rare }]} aria-label={name} title="{name} ({key})" onclick={action}>
     <Icon name={icon} />
   </button>
 {/snippet}

@@ -78,13 +78,12 @@
 
 <g role="group" aria-label={lane.name}>
   {#each boxes as box, i (i)}
-    {@const result = resultAt(box.spans, tick)}
-    {@const sign = box.label && SIGNS[result]}
-    {@const y = top + (box.row + 0.5) * rowHeight}
+    {const result = $derived(resultAt(box.spans, tick))}
+    {const sign = $derived(box.label && SIGNS[result])}
+    {const y = $derived(top + (box.row + 0.5) * rowHeight)}
     <!-- A click does not take the focus, so that the arrow keys and Space still control the cursor afterwards. -->
     <g
-      class="span {result}"
-      class:inside={box.side === "inside"}
+      class={["span", result, { inside: box.side === "inside" }]}
       role="button"
       tabindex={i === 0 ? 0 : -1}
       aria-label="{box.label}. {describeSpans(box.spans, tick).join(' ')}"
@@ -99,7 +98,7 @@
       onblur={() => onpoint(null)}
     >
       {#if result === "active"}
-        {@const cursorX = frame.xOf(tick)}
+        {const cursorX = $derived(frame.xOf(tick))}
         <!-- This bar is opaque, so the hatching and the cursor are drawn again on top of it. -->
         <path class="bar" d={outlineOf(box, y)} />
         <path class="hatching" d={outlineOf(box, y)} fill={hatching.fill} clip-path={hatching.clipPath} />

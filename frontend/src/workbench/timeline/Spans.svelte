@@ -81,7 +81,7 @@
 {/if}
 <svg viewBox="0 0 {frame.width} {frame.height}" role="toolbar" aria-label="Spans" tabindex="-1" onkeydown={onKeyDown}>
   {#each shownLanes as lane, i (lane.name)}
-    {@const top = countRowsBefore(i) * rowHeight}
+    {const top = $derived(countRowsBefore(i) * rowHeight)}
     {#if i}<path d="M{frame.isPhone ? MARGIN : -NAMES_WIDTH} {top}H{frame.width - MARGIN}" />{/if}
     <SpanRows
       {lane}

@@ -160,7 +160,7 @@
 </script>
 
 <svelte:window bind:innerWidth={windowWidth} />
-<div class="lanes" class:has-names={!isPhone} data-picture="timeline">
+<div class={["lanes", { "has-names": !isPhone }]} data-picture="timeline">
   <div
     class="track"
     role="presentation"
