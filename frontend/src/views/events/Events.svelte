@@ -90,13 +90,13 @@
     void width;
     untrack(() => heights.clear());
   });
-  $effect(() => {
-    if (!compact) return;
-    for (const [i, { text }] of lines.entries()) {
-      const measured = heights.has(text) ? 0 : list!.children[i]!.getBoundingClientRect().height;
-      if (measured) heights.set(text, measured);
-    }
-  });
+
+  /** Record the height of a rendered line. Each line measures itself, because `lines` can be ahead of the DOM. */
+  function measure(item: HTMLElement, text: string): void {
+    if (!compact || heights.has(text)) return;
+    const measured = item.getBoundingClientRect().height;
+    if (measured) heights.set(text, measured);
+  }
 
   /** Return a text such as "sent through peer 3 at tick 60", with the written value and the reason for a failure. */
   function detailsOf(operation: OperationView): string {
@@ -180,6 +180,7 @@
           onfocusin={() => ([focusedKey, focusedTransaction] = [keys[i]!, line.operation?.transaction])}
           onfocusout={() => (focusedTransaction = undefined)}
           data-transaction={line.operation?.transaction}
+          {@attach (item) => measure(item, line.text)}
         >
           <button
             class="link"
