@@ -1,18 +1,18 @@
 # Ringscope as a service; docs/how-to/server.md says how to run it, compose.yaml does.
 
-FROM node:24-slim AS page
+FROM node:26-slim AS page
 WORKDIR /ringscope/frontend
 COPY frontend ./
 RUN npm run build
 
-FROM python:3.11-slim AS manual
+FROM python:3.15-slim AS manual
 WORKDIR /ringscope
 COPY docs/tools/requirements.txt ./pins.txt
 RUN pip install --no-cache-dir --require-hashes -r pins.txt
 COPY . ./
 RUN python docs/tools/build.py
 
-FROM python:3.11-slim AS installed
+FROM python:3.15-slim AS installed
 RUN useradd --create-home ringscope && install -d -o ringscope /data
 WORKDIR /ringscope
 COPY requirements.txt ./

@@ -61,7 +61,7 @@ site-page:
 
 # Pin the newest versions anew; the files carry hashes and no address of a registry.
 # Extras stay in them: pip would seek a pinned `coverage` for `coverage[toml]` among newer ones, too.
-LOCK := $(BIN)/uv pip compile --quiet --upgrade --generate-hashes --universal --python-version 3.11 \
+LOCK := $(BIN)/uv pip compile --quiet --upgrade --generate-hashes --universal --python-version 3.14 \
 	--no-header --no-annotate --no-strip-extras
 lock: .venv/test-installed
 	@grep '^#' requirements.txt > .venv/pins && $(LOCK) pyproject.toml >> .venv/pins

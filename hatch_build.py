@@ -123,7 +123,7 @@ class PackageHook(BuildHookInterface[Any]):
             return None
         if not self._npm("check-node"):
             return (
-                "Building the page needs npm and Node 20.19 or newer on the PATH. Install them "
+                "Building the page needs npm and Node 24 or newer on the PATH. Install them "
                 "from https://nodejs.org. " + _USE_A_WHEEL
             )
         if not self._npm("build"):

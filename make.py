@@ -66,12 +66,13 @@ MAX_WORKERS = 8
 SERVER_START_SECONDS = 2
 #: The main thread is given this long to handle a signal that may have ended a command.
 SIGNAL_HANDLING_SECONDS = 1
+#: The minor version of the oldest Python 3 that can run Ringscope.
+OLDEST_MINOR = 14
 #: For each platform, the minor versions of Python 3 for which the pinned packages have wheels. With
 #: another version, pip would fail with a compiler error.
 WHEELS = {
-    "an Intel Mac": range(11, 14),
-    "win-amd64": range(11, 16),
-    "win-arm64": range(12, 15),
+    "win-amd64": range(14, 16),
+    "win-arm64": range(14, 15),
     "win32": range(0),
 }
 
@@ -191,7 +192,7 @@ def in_frontend() -> "list[Path]":
 # --- Environments ---------------------------------------------------------------------------------
 
 
-def check_python(minors: range = range(11, 100), where: str = "") -> None:
+def check_python(minors: range = range(OLDEST_MINOR, 100), where: str = "") -> None:
     """Exit with an error unless this Python's minor version is in `minors`.
 
     `where` names the platform that has this restriction, for the error message.
@@ -202,17 +203,21 @@ def check_python(minors: range = range(11, 100), where: str = "") -> None:
         refuse(
             "Ringscope needs a 64-bit Python, but this Python is 32-bit.  Install a 64-bit Python."
         )
-    wanted = f"to 3.{minors[-1]} on {where}" if where else "or newer"
+    if where:
+        wanted = " or ".join(f"3.{minor}" for minor in minors) + f" on {where}"
+        advised = f"3.{minors[-1]}"
+    else:
+        wanted = f"3.{minors[0]} or newer"
+        advised = "3.15"
     refuse(
-        f"Ringscope needs Python 3.{minors[0]} {wanted}; this is {platform.python_version()}.  "
-        "Try: make PYTHON=python3.13, or on Windows: py -3.13 make.py run"
+        f"Ringscope needs Python {wanted}; this is {platform.python_version()}.  "
+        f"Try: make PYTHON=python{advised}, or on Windows: py -{advised} make.py run"
     )
 
 
 def check_wheels() -> None:
     """Exit with an error if the pinned packages have no wheels for this Python and platform."""
-    is_intel_mac = (sys.platform, platform.machine()) == ("darwin", "x86_64")
-    system = "an Intel Mac" if is_intel_mac else sysconfig.get_platform()
+    system = sysconfig.get_platform()
     if system in WHEELS:
         check_python(WHEELS[system], system)
 
@@ -233,6 +238,18 @@ def check_venv_location(environment: Path) -> None:
             refuse(
                 f"{name} needs the Python in {home}, which no longer exists; delete {name} and "
                 "try again."
+            )
+
+
+def check_venv_python() -> None:
+    """Exit with an error if an earlier release has set up `.venv` with a Python that is too old."""
+    config = VENV / "pyvenv.cfg"
+    text = config.read_text(encoding="utf-8") if config.exists() else ""
+    for minor in re.findall(r"(?m)^version = 3\.(\d+)", text):
+        if int(minor) < OLDEST_MINOR:
+            refuse(
+                f".venv has Python 3.{minor}, but Ringscope needs 3.{OLDEST_MINOR} or newer; "
+                "delete .venv and build, and try again."
             )
 
 
@@ -690,6 +707,7 @@ TARGETS = {
 
 def main(words: "list[str]") -> None:
     """Run the targets in the command-line arguments `words`, which may also set NAME=value."""
+    check_venv_python()
     check_python()
     targets = []
     for word in words:

@@ -6,10 +6,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # With this variable, a test that is skipped for a missing tool fails; see tests/skips.py.
 export CI=true
 
-# Distributions build Python with PGO, which saves a fifth of the time; pyenv does not.
-export PYTHON=/usr/bin/python3
-"$PYTHON" -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2> /dev/null || PYTHON=python3
-
 # Install the Debian packages that are missing. Without root or apt, only name them.
 install_packages() {
     local package missing=()

@@ -431,10 +431,9 @@ def test_unknown_argument_is_refused(checkout):
 @pytest.mark.parametrize(
     ("platform", "minor", "reason"),
     [
-        ("linux x86_64 linux-x86_64", 10, "needs Python 3.11 or newer"),
-        ("darwin x86_64 macosx-10.9-universal2", 14, "needs Python 3.11 to 3.13 on an Intel Mac"),
-        ("win32 ARM64 win-arm64", 11, "needs Python 3.12 to 3.14 on win-arm64"),
-        ("win32 AMD64 win32", 13, "needs a 64-bit Python"),
+        ("linux x86_64 linux-x86_64", 13, "needs Python 3.14 or newer"),
+        ("win32 ARM64 win-arm64", 15, "needs Python 3.14 on win-arm64"),
+        ("win32 AMD64 win32", 15, "needs a 64-bit Python"),
     ],
 )
 def test_setup_refuses_a_python_without_wheels_and_gives_advice(checkout, platform, minor, reason):
@@ -449,6 +448,12 @@ def test_setup_refuses_a_python_without_wheels_and_gives_advice(checkout, platfo
     done = checkout.make(pretend, program=(sys.executable, "-c"), **os.environ)
     assert (done.returncode, reason in done.stderr) == (2, True), done.stderr
     assert not (checkout.folder / ".venv").exists()
+
+
+def test_environment_with_an_old_python_is_refused_before_anything_is_installed(checkout):
+    (checkout.folder / ".venv/pyvenv.cfg").write_text("version = 3.11.2\n")
+    done = checkout.make("run", **os.environ)
+    assert (done.returncode, ".venv has Python 3.11" in done.stderr) == (2, True), done.stderr
 
 
 def test_make_py_is_valid_python_3_6():
@@ -467,4 +472,4 @@ def test_make_py_lists_the_windows_pythons_with_wheels_for_all_pins(name, machin
         return subprocess.run(command, cwd=ROOT, check=False).returncode == 0
 
     known = runpy.run_path(str(ROOT / "make.py"))["WHEELS"][f"win-{name}"]
-    assert [*filter(has_wheels, range(11, 16))] == [*known]
+    assert [*filter(has_wheels, range(14, 16))] == [*known]

@@ -86,11 +86,10 @@ def test_the_makefile_names_the_tools_of_the_environment_by_their_path() -> None
 @pytest.mark.parametrize(
     "pins", ["requirements.txt", "tests/requirements.txt", "docs/notebooks/requirements.txt"]
 )
-def test_an_intel_mac_gets_the_last_numba_that_was_built_for_it(pins: str) -> None:
+def test_an_intel_mac_gets_no_numba_because_none_is_built_for_it(pins: str) -> None:
     mac = {"sys_platform": "darwin", "platform_machine": "x86_64"}
-    lines = re.findall(r"(?m)^(numba==.*) \\$", (ROOT / pins).read_text())
-    [pin] = [req for req in map(Requirement, lines) if not req.marker or req.marker.evaluate(mac)]
-    assert str(pin.specifier).startswith("==0.62.")
+    lines = re.findall(r"(?m)^((?:numba|llvmlite)==.*) \\$", (ROOT / pins).read_text())
+    assert [Requirement(line).marker.evaluate(mac) for line in lines] == [False, False]
 
 
 @pytest.mark.skipif(not shutil.which("git"), reason="git is not installed")

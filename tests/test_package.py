@@ -23,7 +23,7 @@ from ringscope.testcases import shipped, shipped_nodes
 
 ROOT = Path(__file__).parent.parent
 RUNNING = "{}.{}".format(*sys.version_info)
-SUPPORTED = ("3.11", "3.12", "3.13", "3.14", "3.15")
+SUPPORTED = ("3.14", "3.15")
 
 #: Puts a shell script on the PATH as ``npm``.
 FakeNpm = Callable[[str], None]
@@ -177,7 +177,6 @@ def test_an_sdist_contains_the_page_and_the_manual_and_needs_no_npm(fake_npm: Fa
     sdist = build_sdist("dist")
     fake_npm("exit 1")
     with tarfile.open(f"dist/{sdist}") as archive:
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # from Python 3.11.4 on
         archive.extractall()
     os.chdir(sdist.removesuffix(".tar.gz"))
     with zipfile.ZipFile(build_wheel(".")) as package:
@@ -190,7 +189,7 @@ def test_an_sdist_contains_the_page_and_the_manual_and_needs_no_npm(fake_npm: Fa
 @pytest.mark.parametrize(
     ("script", "reason"),
     [
-        (None, "Building the page needs npm and Node 20.19 or newer on the PATH."),
+        (None, "Building the page needs npm and Node 24 or newer on the PATH."),
         ("[ $3 = check-node ]", "npm failed to build the page (see above)"),
     ],
     ids=["no npm", "a failing build"],

@@ -40,7 +40,7 @@ jobs:
     timeout-minutes: 90
     # Ringscope is developed on Debian 12, and the tests of the grader's sandbox need root.
     container:
-      image: python:3.11-bookworm
+      image: python:3.15-bookworm
       # Bubblewrap needs namespaces, and --init collects the processes that tests have killed.
       options: --privileged --init
     steps:
@@ -75,7 +75,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405 # v6.2.0
         with:
-          python-version: "3.13"
+          python-version-file: .python-version
       - run: ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
@@ -91,9 +91,9 @@ jobs:
       matrix:
         # These wheels have machine code. The last one has none, and fits every platform and Python.
         os: [ubuntu-24.04, macos-15]
-        python: ["3.11", "3.12", "3.13", "3.14"]
+        python: ["3.14", "3.15"]
         include:
-          - { os: windows-2025, python: "3.13", pure: "1" }
+          - { os: windows-2025, python: "3.15", pure: "1" }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     defaults:

@@ -2,7 +2,7 @@
 
 This needs Linux on x86-64, `micromamba`, binutils and Wine, which root gets through apt. Without
 Wine or `micromamba`, `make release` prints "Windows was NOT tested". The files take 1.2 GB in
-`~/.cache/ringscope/wine-3.12`.
+`~/.cache/ringscope/wine-3.14`.
 """
 
 import fcntl
@@ -21,7 +21,7 @@ import pytest
 from uv import find_uv_bin
 
 ROOT = Path(__file__).parents[2]
-VERSION = "3.12"
+VERSION = "3.14"
 #: Seconds that anything under Wine may take, however slow or busy the machine is.
 PATIENCE = 600
 #: Wheels in Rust take random bytes from a library that Wine 8 lacks.  This one

@@ -120,7 +120,7 @@ def autograder_zip(
     # that differ only in case.
     arguments = shlex.join(options)
     common = {"ringscope.zip": _zip(_library())}
-    # The versions are only upper bounds, because the platform's Python may be too old for the
+    # The versions are only upper bounds, because the platform may have no wheels for the
     # versions that are installed here.
     bounds = (f"{name}<={version(name)}\n" for name in REQUIREMENTS)
     common["requirements.txt"] = "".join(bounds).encode()

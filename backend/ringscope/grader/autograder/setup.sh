@@ -7,12 +7,11 @@ export DEBIAN_FRONTEND=noninteractive
 
 apt-get update
 apt-get install -y --no-install-recommends bubblewrap g++ make python3-venv
-python=/usr/bin/python3
-if ! "$python" -c 'import tomllib' 2>/dev/null; then
-  apt-get install -y --no-install-recommends python3.11-venv
-  python=/usr/bin/python3.11
-fi
-"$python" -m venv /opt/ringscope
+# The Python of these systems is too old. uv downloads a newer one unless it finds one.
+/usr/bin/python3 -m venv /opt/ringscope-uv
+/opt/ringscope-uv/bin/python -m pip install --no-cache-dir uv==0.14.1
+UV_PYTHON_INSTALL_DIR=/opt/ringscope-python \
+  /opt/ringscope-uv/bin/uv venv --no-cache --no-project --clear --seed --python 3.15 /opt/ringscope
 python=/opt/ringscope/bin/python
 "$python" -m pip install --no-cache-dir -r "$here/requirements.txt"
 packages=$("$python" -c 'import sysconfig; print(sysconfig.get_path("purelib"))')
