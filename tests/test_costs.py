@@ -15,8 +15,8 @@ from ringscope.kernel import COMPILED
 from ringscope.kernel.ahead import not_built
 from ringscope.precompile import usual_calls
 
-#: Counts only what is Ringscope's: the rest depends on the versions of Python and libraries.  So
-#: do comprehensions, which are calls before Python 3.12; and `kernel` depends on what is built.
+#: Counts only what is Ringscope's: the rest depends on the versions of Python and libraries, and
+#: `kernel` depends on what is built.
 COUNTER = """
 import cProfile, json, os, sys
 before, profile = {*sys.modules}, cProfile.Profile(builtins=False)
@@ -26,7 +26,7 @@ def is_ours(file): return file.startswith(folder) and not file.startswith(folder
 files = {name: getattr(sys.modules[name], "__file__", "") or "" for name in {*sys.modules} - before}
 calls = sum(
     one.callcount for one in profile.getstats()
-    if is_ours(one.code.co_filename) and not one.code.co_name.endswith("comp>")
+    if not isinstance(one.code, str) and is_ours(one.code.co_filename)
 )
 with open("cost.json", "w") as file:
     json.dump([sum(map(is_ours, files.values())), calls, [*files]], file)

@@ -177,10 +177,7 @@ def test_a_file_is_graded_as_it_is_now_or_not_at_all(grade):
     save("store.py", OWN)
     with serving("store.py") as client:
         assert_passes_as(grade(client, "store.py", "store"), Named("user", reference_of(OWN)))
-        # Python 3.11.2 can fail if two threads parse at once, so the server reloads first.
         save("store.py", EDITED)
-        if grade is in_shell:
-            client.get("/api/files")
         assert_passes_as(grade(client, "store.py", "store"), Named("user", reference_of(EDITED)))
         save("store.py", BROKEN)
         assert_refused(grade, client, "store.py", "store", naming="store.py.*1")

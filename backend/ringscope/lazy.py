@@ -21,7 +21,7 @@ class _LazyPattern:
         return found
 
 
-def lazy_pattern(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
+def lazy_pattern[AnyStr: (bytes, str)](pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     """Return a proxy for `re.compile(pattern, flags)` that compiles the pattern on first use.
 
     Call its methods directly. Functions such as `re.sub` do not accept the proxy.

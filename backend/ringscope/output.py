@@ -149,7 +149,8 @@ def _record_of(file: Path, algorithm: str) -> Path:
 
 def _digest(file: Path, hasher: Callable[[], Any]) -> bytes:
     with file.open("rb", buffering=0) as stream:
-        return file_digest(stream, hasher).digest().hex().encode()
+        digest: bytes = file_digest(stream, hasher).digest()
+    return digest.hex().encode()
 
 
 def _is_same_scenario(existing: str, text: str) -> bool:

@@ -35,7 +35,7 @@ class Summary(NamedTuple):
     def _row_lines(self) -> Iterator[str]:
         widths = [max(map(len, column)) for column in zip(*self.rows, strict=True)]
         for *cells, reason in self.rows:
-            yield "  ".join(map(str.ljust, cells, widths)).rstrip()
+            yield "  ".join(map(str.ljust, cells, widths, strict=False)).rstrip()
             yield from (f"    {line}" for line in reason.splitlines())
 
     def as_html(self) -> str:

@@ -126,7 +126,7 @@ def test_grade_defaults_to_the_course_scenarios(
 
     def remember(
         scenarios: list[SimpleNamespace], seeds: range, jobs: int, dask: None
-    ) -> Generator[Report, None, None]:
+    ) -> Generator[Report]:
         seen.extend(scenario.name for scenario in scenarios)
         yield from ()
 

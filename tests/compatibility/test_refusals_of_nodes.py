@@ -127,6 +127,7 @@ def test_data_file_opened_without_an_encoding_gets_a_warning(
     saved_as, settings, tmp_path, monkeypatch, caplog
 ):
     monkeypatch.setattr("locale.getpreferredencoding", lambda _: "cp1252")
+    monkeypatch.setattr("io.text_encoding", lambda given: given or "locale")  # not in UTF-8 mode
     (tmp_path / "greeting.txt").write_text("Grüße", saved_as)
     source = """
         from pathlib import Path

@@ -60,7 +60,7 @@ def as_then(today: Any, then: Any) -> Any:
     if isinstance(today, dict) and isinstance(then, dict):
         return {name: as_then(today[name], then[name]) for name in then if name in today}
     if isinstance(today, list) and isinstance(then, list) and len(today) == len(then):
-        return [*map(as_then, today, then)]
+        return [*map(as_then, today, then, strict=False)]
     return today
 
 

@@ -218,6 +218,7 @@ def test_non_ascii_data_read_with_a_default_code_page_is_refused(
     default, text, read, is_refused, tmp_path, monkeypatch
 ):
     monkeypatch.setattr("locale.getpreferredencoding", lambda _: default)
+    monkeypatch.setattr("io.text_encoding", lambda given: given or "locale")  # not in UTF-8 mode
     head = (
         f"from pathlib import Path\nDATA = Path(__file__).with_name('a.txt')\n{read}  # {default}"
     )

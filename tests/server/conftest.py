@@ -142,11 +142,8 @@ def kill(process: int) -> None:
         from ringscope.system.win32 import wait_for_process
 
         wait_for_process(process)
-    elif hasattr(os, "waitid"):
+    else:
         os.waitid(os.P_PID, process, os.WEXITED | os.WNOWAIT)
-    else:  # on macOS before Python 3.13
-        while b"Z" not in subprocess.check_output(["ps", "-o", "stat=", "-p", str(process)]):
-            pass
 
 
 @pytest.fixture

@@ -579,7 +579,7 @@ def saved_yet(case: Case, key: str, some: str) -> bool:
 @sentence(r"Clients on (?:both|all N) sides (?:ask for|save|change|delete) K(?:, to [^.]*)?\.")
 def all_sides(case: Case, _: str | None, key: str) -> bool:
     asked = [{op.coordinator} for op in case.operations if op.key == key]
-    return len(asked) == len(case.sides) and all(map(set.__le__, asked, case.sides))
+    return len(asked) == len(case.sides) and all(map(set.__le__, asked, case.sides, strict=False))
 
 
 @sentence(r"(?:Both|All three) get V\.", r"One gets V, the other V\.", r"They get V, V and V\.")

@@ -110,13 +110,14 @@ def test_a_new_assumption_changes_a_digest_only_if_it_is_used(monkeypatch):
     assert today == unused != used
 
 
-@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the digest depends on the bytecode")
+@pytest.mark.skipif(sys.version_info[:2] != (3, 15), reason="the digest depends on the bytecode")
 def test_a_class_with_a_shipped_workload_keeps_its_released_digest():
     class Ids(rs.Node):
         workload = rs.workloads.UniqueIds
 
     fingerprint = frozen_class.freeze(Ids)[1]
-    assert reference_of("Ids", fingerprint) == "Ids@2d789f58e4ea", (
+    # Release 0.14.0 gives this digest in Python 3.15.
+    assert reference_of("Ids", fingerprint) == "Ids@342094aab785", (
         "the methods of rs.Workload, with their docstrings, are part of users' run ids"
     )
 

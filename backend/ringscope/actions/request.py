@@ -50,8 +50,8 @@ class Request(ClientOperation, of_store=False):
     @classmethod
     def parse_via(cls, line: LineParser) -> int | None:
         """Consume the optional `VIA <peer>` at the end of `line`, and return the peer or None."""
-        via: int | None
-        [via] = cls._values(line)
+        values: list[int | None] = list(cls._values(line))
+        [via] = values
         return via
 
     def replace(self, **values: Any) -> Self:

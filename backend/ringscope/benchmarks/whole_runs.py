@@ -356,7 +356,7 @@ def logs(bench: Bench) -> None:
 
     def grade() -> None:
         texts = (path.read_text(encoding="utf-8") for path in paths)
-        combine(SEED, map(grade_run, scenarios, map(read_log, texts)))
+        combine(SEED, map(grade_run, scenarios, map(read_log, texts), strict=False))
 
     grade()
     seconds = bench.times(grade, bench.scale.repeats)

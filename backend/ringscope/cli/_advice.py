@@ -87,7 +87,7 @@ def _has_one_output() -> bool:
     """Return whether stdout and stderr lead to the same terminal or file."""
     try:
         return os.path.sameopenfile(sys.stdout.fileno(), sys.stderr.fileno())
-    except (AttributeError, OSError, ValueError):
+    except AttributeError, OSError, ValueError:
         return False
 
 

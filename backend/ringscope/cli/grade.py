@@ -357,7 +357,7 @@ def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: i
 
 def grade_seeds(
     scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None, dask: str | None = None
-) -> Generator[Report, None, None]:
+) -> Generator[Report]:
     """Grade the scenarios with each seed, and yield one report per seed, in order.
 
     The work runs in up to `jobs` processes, or on the Dask cluster at the address `dask`. A caller

@@ -236,7 +236,7 @@ class LazyGroup(click.Group):
                     return super().invoke(ctx)
                 finally:
                     sys.stdout.flush()  # Flush here, so that a full disk is handled below.
-        except (click.ClickException, click.exceptions.Exit, click.Abort):
+        except click.ClickException, click.exceptions.Exit, click.Abort:
             raise
         except KeyboardInterrupt:
             raise Interrupted(

@@ -576,7 +576,7 @@ def _event(line: bytes) -> str:
     """Describe a line of `events.jsonl`, as in " (ReplicaAnswered at tick 151)", or return ""."""
     try:
         event = msgspec.json.decode(line, type=dict[str, object])
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         return ""
     return f" ({event.get('event')} at tick {event.get('tick')})"
 

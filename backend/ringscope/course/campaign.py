@@ -70,7 +70,9 @@ def grade_seed(
     untested = [scenario for scenario in scenarios if not has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed)
     reports = [*each(play, tested), *map(play, untested)]
-    return _merge_reports(list(map(_GradedScenario, [*tested, *untested], reports)), seed)
+    return _merge_reports(
+        list(map(_GradedScenario, [*tested, *untested], reports, strict=False)), seed
+    )
 
 
 # --- running one scenario -------------------------------------------------------------------------

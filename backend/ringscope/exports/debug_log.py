@@ -126,7 +126,9 @@ class DebugLog:
         unfinished = (_tick(line) for line in self._lines[len(self._ticks) :])
         numbers: Iterator[int] = count(3)
         if self._left_out:
-            numbers = map(add, numbers, accumulate(self._left_out[index] for index in count()))
+            numbers = map(
+                add, numbers, accumulate(self._left_out[index] for index in count()), strict=False
+            )
         records = zip(numbers, chain(self._ticks, unfinished), self._lines, strict=False)
         return list(map(LogLine._make, records))
 

@@ -24,7 +24,6 @@ from ringscope.course._subject import describe_subjects, subject_of
 from ringscope.hunting._search_job import GRACE_SECONDS as GRACE_SECONDS
 from ringscope.hunting._search_job import RunContext as RunContext
 from ringscope.hunting._search_job import SearchJob, call
-from ringscope.hunting._search_job import T as T
 from ringscope.hunting.arguments import (
     Names,
     _as_whole,
@@ -90,11 +89,11 @@ class SearchProgress(msgspec.Struct):
     smallest: Callable[[], Finding] | None = None
 
 
-class Findings(Generator[Finding, None, None]):
+class Findings(Generator[Finding]):
     """An iterator over the bugs that a search finds. Iterating over it drives the search."""
 
     def __init__(
-        self, searching: Generator[SearchProgress, None, None], plan: SchedulePlan | None = None
+        self, searching: Generator[SearchProgress], plan: SchedulePlan | None = None
     ) -> None:
         self._searching = searching
         self._progress = SearchProgress()
@@ -213,7 +212,7 @@ def search(
     promise: Names = (),
     executor: Executor | None = None,
     within: RunContext = nullcontext,
-) -> Generator[SearchProgress, None, None]:
+) -> Generator[SearchProgress]:
     """Run a failure search, and yield its progress after each batch and each shrinking step.
 
     The arguments are those of `hunt`. With `findings=0`, violations are counted but not shrunk.
@@ -304,7 +303,7 @@ class _Search:
         self._reported_kinds: set[object] = set()
         self._shrinking_seconds = 0.0
 
-    def run(self, seconds: float) -> Generator[SearchProgress, None, None]:
+    def run(self, seconds: float) -> Generator[SearchProgress]:
         """Yield the progress of the search, which has `seconds` from the start of the iteration."""
         begun = now()
         self._job = self._job._replace(deadline=begun + seconds)
@@ -373,7 +372,7 @@ class _Search:
                 worth_shrinking.append(violated)
         return worth_shrinking
 
-    def _add_findings(self, violations: list[Violated]) -> Generator[SearchProgress, None, None]:
+    def _add_findings(self, violations: list[Violated]) -> Generator[SearchProgress]:
         """Examine `violations` until there are enough findings. Duplicates are dropped."""
         for violated in violations:
             if not self._needs_more_findings():

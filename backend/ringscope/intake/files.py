@@ -55,6 +55,8 @@ class UserFile(Protocol):
     def open(self) -> BinaryIO:
         """Open the file for reading bytes. Raises `IntakeError` or `OSError` on failure."""
 
+    def __hash__(self) -> int: ...
+
 
 class DiskFile(NamedTuple):
     """A user's file on disk.

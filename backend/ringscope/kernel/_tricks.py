@@ -161,7 +161,7 @@ def _surviving_cache_errors(folder: Path) -> Iterator[None]:
         yield
     except OSError:
         pass  # The disk may be full, or the folder may belong to another user.
-    except (EOFError, UnpicklingError):
+    except EOFError, UnpicklingError:
         rmtree(folder, ignore_errors=True)  # A file is damaged, and numba would never replace it.
     except Exception as error:
         _report_loss("each command compiles the simulation again", error)

@@ -33,7 +33,9 @@ FILE = Path(__file__).with_name(NAME + EXTENSION_SUFFIXES[0])
 
 def load(file: Path) -> ModuleType:
     """Import the extension module from `file`. Raise ImportError if it is missing or unusable."""
-    spec = spec_from_file_location(NAME, file, loader=ExtensionFileLoader(NAME, str(file)))
+    loader = ExtensionFileLoader(NAME, str(file))
+    # The stubs still ask a loader for `load_module`, which Python 3.15 has removed.
+    spec = spec_from_file_location(NAME, file, loader=loader)  # type: ignore[arg-type]
     assert spec is not None
     return module_from_spec(spec)
 

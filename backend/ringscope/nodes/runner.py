@@ -602,7 +602,7 @@ class NodeRunner:
         latest.first_sent = len(self._outbox.envelopes)
         try:
             result = call()
-        except (Exception, SystemExit):
+        except Exception, SystemExit:
             if not latest.crashed:  # After the crash, the handler's errors do not count.
                 raise
         finally:

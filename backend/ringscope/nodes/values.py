@@ -195,7 +195,7 @@ def pack(kind: str, fields: dict[str, Any]) -> bytes:
     """Pickle the fields of a message. Raise `TypeError` naming any field that cannot be pickled."""
     try:
         return pickle.dumps(fields, 4)
-    except (pickle.PicklingError, TypeError, AttributeError):
+    except pickle.PicklingError, TypeError, AttributeError:
         pass  # For example, an instance of a notebook's class in a worker needs cloudpickle.
     for name, value in fields.items():
         try:

@@ -63,7 +63,7 @@ class LiveOutput:
         with self._lock:
             try:
                 progress = self.client.get(f"{self._path}/progress")
-            except (ConnectionError, RefusedError):
+            except ConnectionError, RefusedError:
                 return False
             if progress != self._progress and (is_urgent or self._is_due(progress)):
                 self._fetch_still(progress)
@@ -77,7 +77,7 @@ class LiveOutput:
     def _fetch_still(self, progress: Any) -> None:
         try:
             self._still = self.client.get(f"{self._path}/still")
-        except (ConnectionError, RefusedError):
+        except ConnectionError, RefusedError:
             return  # The earlier still names its tick, so it remains true.
         finally:
             self._progress = progress

@@ -54,7 +54,7 @@ def _summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report])
     by_scenario = [reports[first : first + seeds] for first in range(0, len(reports), seeds)]
     by_seed = []
     for index in range(seeds):
-        graded = list(map(_GradedScenario, scenarios, reports[index::seeds]))
+        graded = list(map(_GradedScenario, scenarios, reports[index::seeds], strict=False))
         by_seed.append(_merge_reports(graded, reports[index].seed))
     names = [scenario.name for scenario in scenarios]
     summary = _summarize_grading(

@@ -119,8 +119,8 @@ def hunt(
 
 
 def _with_progress(
-    searching: Generator[SearchProgress, None, None],
-) -> Generator[SearchProgress, None, None]:
+    searching: Generator[SearchProgress],
+) -> Generator[SearchProgress]:
     found = 0
     with briefly(KeyboardInterrupt), closing(searching), ProgressLine() as line:
         for progress in searching:

@@ -10,7 +10,7 @@ from itertools import groupby
 from numbers import Integral
 from os import PathLike
 from time import process_time
-from typing import Any, BinaryIO, TypeVar, cast
+from typing import Any, BinaryIO, cast
 
 from ringscope.course.campaign import _list_scenarios_to_grade
 from ringscope.events import to_json_value
@@ -33,8 +33,6 @@ from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import refuse_empty_name
 
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 #: A context manager that provides an executor, or None to work in this process. It is entered only
 #: when the work begins.
 Workers = AbstractContextManager[Executor | None]
@@ -179,7 +177,7 @@ def sweep_rows(
     measures: Sequence[type[Measure]],
     seeds: Iterable[int] | str,
     values: Mapping[str, object],
-    share: Callable[..., Generator[Numbers, None, None]] | None = None,
+    share: Callable[..., Generator[Numbers]] | None = None,
     resume: PathLike[str] | str | None = None,
 ) -> tuple[list[str], list[list[object]]]:
     """Run a sweep like `sweep`, but return the column names and a list with one row per run.
@@ -377,9 +375,9 @@ def grade(
 # --- sharing the work -----------------------------------------------------------------------------
 
 
-def map_runs(
+def map_runs[Item, Result](
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
-) -> Generator[Result, None, None]:
+) -> Generator[Result]:
     """Yield `work(run)` for each run in order, computed by `workers`, and show the progress."""
     batch = min(BATCH, max(1, len(runs) // _MIN_BATCHES))
     with (
@@ -394,9 +392,9 @@ def map_runs(
                 line.show(f"{done:,} of {len(runs):,} runs")
 
 
-def map_on_demand(
+def map_on_demand[Item, Result](
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
-) -> Generator[Result, None, None]:
+) -> Generator[Result]:
     """Yield `work(run)` for each run in order, and start `workers` only if that seems worthwhile.
 
     The first runs are done in this process, to estimate how long the others will take.
@@ -413,14 +411,14 @@ def map_on_demand(
 
 def _make_mapper(
     executor: Executor | None, measures: Sequence[type[Measure]]
-) -> Callable[..., Generator[Numbers, None, None]]:
+) -> Callable[..., Generator[Numbers]]:
     fingerprints = [fingerprint(measure) for measure in measures if not _is_shipped(measure)]
     return partial(_map_on, executor, code=" ".join(fingerprints))
 
 
-def _map_on(
+def _map_on[Item, Result](
     executor: Executor | None, work: Callable[[Item], Result], runs: Sequence[Item], code: str = ""
-) -> Generator[Result, None, None]:
+) -> Generator[Result]:
     """Map `work` over `runs` on `executor`, or on a local process pool if there are many runs.
 
     `code` is a fingerprint of the user's code. A pool is reused only for the same fingerprint.
@@ -454,7 +452,7 @@ class SweepResults(dict[str, Numbers]):
     def _load_line(self, line: bytes) -> None:
         try:
             names, run, numbers = json.loads(line)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             return
         if names == self._names and isinstance(run, str) and isinstance(numbers, dict):
             self[run] = numbers

@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Callable, Generator, Iterable
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from ringscope.compat import same_release
 from ringscope.system.signals import result_of
@@ -12,17 +12,14 @@ from ringscope.system.signals import result_of
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 
-
-def map_parallel(
+def map_parallel[Item, Result](
     work: Callable[[Item], Result],
     items: Iterable[Item],
     executor: "Executor | None",
     batch: int = 1,
     max_ahead: int | None = None,
-) -> Generator[Result, None, None]:
+) -> Generator[Result]:
     """Yield `work(item)` for every item, in the order of `items`.
 
     Closing the generator cancels the batches that have not started.
@@ -51,5 +48,5 @@ def map_parallel(
             future.cancel()
 
 
-def _map_batch(work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
+def _map_batch[Item, Result](work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
     return list(map(work, items))

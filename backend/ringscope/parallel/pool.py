@@ -121,7 +121,7 @@ class ProcessPool(Executor):
         try:
             send(worker.stdin, task)
             answer = receive(worker.stdout)
-        except (OSError, EOFError):
+        except OSError, EOFError:
             self._broken = self._broken or f"a worker process {describe_exit(worker.wait())}"
             raise BrokenExecutor(self._broken) from None
         result, traceback = pickle.loads(answer)

@@ -172,7 +172,7 @@ class Scenario(ScenarioSettings):
         """
         text = with_final_newline(normalize_text(self.text))
         first_new_line = text.count("\n") + 1
-        candidates = list(map(PlacedAction, self.timeline, self.lines))
+        candidates = list(map(PlacedAction, self.timeline, self.lines, strict=False))
         candidates += map(PlacedAction, actions, count(first_new_line))
         candidates.sort(key=attrgetter("action.tick"))
 

@@ -69,13 +69,9 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         return RunInputs, astuple(self), vars(self)
 
     def _parse_ahead(self) -> None:
-        """Fill the slow cached properties, in a way that lets the parser's `yield_hook` wait.
-
-        In Python 3.11, a `cached_property` holds one lock for all instances while it computes.
-        """
+        """Fill the slow cached properties now, while the parser's `yield_hook` may wait."""
         for name in "scenario", "actions", "run_id", "conf":
-            if name not in vars(self):
-                vars(self)[name] = getattr(RunInputs, name).func(self)
+            getattr(self, name)
 
     @cached_property
     def scenario(self) -> Scenario:

@@ -402,7 +402,7 @@ class KeyViewCache:
             if copies == before:
                 continue
             # Comparing by identity in `map` is much faster than a loop over all keys.
-            is_replaced = map(is_not, copies.values(), map(before.get, copies))
+            is_replaced = map(is_not, copies.values(), map(before.get, copies), strict=False)
             new = list(compress(copies, is_replaced))
             kept = len(copies) - sum(key not in before for key in new)
             gone = sorted(before.keys() - copies.keys()) if kept < len(before) else ()

@@ -100,7 +100,7 @@ def allowed_connections(wanted: int, other_files: int) -> int:
         files = files if hard == resource.RLIM_INFINITY else min(files, hard)
         try:
             resource.setrlimit(resource.RLIMIT_NOFILE, (files, hard))
-        except (ValueError, OSError):  # macOS has a maximum that it does not report as `hard`.
+        except ValueError, OSError:  # macOS has a maximum that it does not report as `hard`.
             files = soft
         return min(wanted, max(files // 2, files - other_files))
     return wanted
@@ -114,5 +114,5 @@ def physical_memory() -> int | None:
 
             return win32.physical_memory()
         return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    except (AttributeError, OSError, ValueError):
+    except AttributeError, OSError, ValueError:
         return None

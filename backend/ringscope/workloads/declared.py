@@ -329,7 +329,7 @@ class DeclaredWorkload:
         """
         known = self.operations[kind].arguments
         return (
-            *map(Argument.value, known, words),
+            *map(Argument.value, known, words, strict=False),
             *(argument.default for argument in known[len(words) :]),
         )
 

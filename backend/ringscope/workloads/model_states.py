@@ -76,7 +76,7 @@ class ModelStates:
             key = _key(model) if small is None else small
         except RefusedError:
             return None, state
-        except (Exception, SystemExit):
+        except Exception, SystemExit:
             # We enter this block only after an error, because it is as slow as the operation
             # itself.
             with workload.running(f"“{operation.request}”"):
@@ -222,6 +222,7 @@ def identity_of(value: Any) -> Hashable:
             (name, identity_of(attribute)) for name, attribute in sorted(vars(value).items())
         )
     if isinstance(value, bool | float | bytes | Enum) or callable(value):
-        return type(value), value
+        return type(value), value  # type: ignore[return-value]  # mypy cannot hash a class
     # Any other object is identified by the data that `copy` would use to rebuild it.
-    return type(value), identity_of(list(islice(value.__reduce_ex__(4), 1, 3)))
+    data = list(islice(value.__reduce_ex__(4), 1, 3))
+    return type(value), identity_of(data)  # type: ignore[return-value]

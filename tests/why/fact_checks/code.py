@@ -39,7 +39,7 @@ def value_at(variables, place):
                 value = value[int(key[:-1]) :]
             else:
                 value = {describe(entry): value[entry] for entry in value}[key]
-    except (KeyError, AttributeError, TypeError):
+    except KeyError, AttributeError, TypeError:
         return ABSENT
     return value
 

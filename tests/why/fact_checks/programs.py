@@ -12,7 +12,9 @@ def _(fact, run, refs=()):
     lines = [event.text.strip() for event in run.of(e.NodePrinted, tick=fact.tick, peer=peer)]
     lines = [*filter(None, lines)]
     assert len(lines) == len(fact.lines) + fact.more
-    assert all(map(str.startswith, lines, (line.removesuffix("…") for line in fact.lines)))
+    assert all(
+        map(str.startswith, lines, (line.removesuffix("…") for line in fact.lines), strict=False)
+    )
 
 
 @of(programs.SystemObserved)

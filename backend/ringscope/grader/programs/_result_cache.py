@@ -44,7 +44,7 @@ def read_results(path: Path) -> list[ProgramResults] | None:
     """Return the cached results in the file `path`, or None if it is missing or damaged."""
     try:
         return _decode_results(path.read_bytes())
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         return None
 
 

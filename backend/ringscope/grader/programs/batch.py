@@ -218,7 +218,7 @@ class Batch:
             secrets.add(home_of_mp1(options.staff_mp1))
         return secrets
 
-    def grades(self) -> Generator[ProgramGrade, None, None]:
+    def grades(self) -> Generator[ProgramGrade]:
         """Yield the grades in the order of the submissions, each as soon as it is known.
 
         A Python node that solves both assignments gets two grades. If the skeleton or the staff's

@@ -70,4 +70,4 @@ def blame_full_network(section: Section, before: Section, tick: int) -> Section:
         why = replace(check.explanation, causes=(cause.text,), specific=True, defects=(cause,))
         return replace(check, explanation=why)
 
-    return Section.of(list(map(blame, section.checks, before.checks)))
+    return Section.of(list(map(blame, section.checks, before.checks, strict=False)))

@@ -238,5 +238,5 @@ def _read_manifest(path: Path) -> _Manifest | None:
     try:
         with zipfile.ZipFile(path) as archive:
             return msgspec.convert(json.loads(archive.read(_MANIFEST)), _Manifest)
-    except (OSError, KeyError, ValueError, zipfile.BadZipFile, msgspec.ValidationError):
+    except OSError, KeyError, ValueError, zipfile.BadZipFile, msgspec.ValidationError:
         return None

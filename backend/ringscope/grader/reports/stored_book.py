@@ -160,7 +160,7 @@ class StoredBook:
         self.assignment = folder / ASSIGNMENT_FILE
         try:
             record = msgspec.json.decode((self.results / RECORD_FILE).read_bytes(), type=_Record)
-        except (OSError, msgspec.DecodeError):
+        except OSError, msgspec.DecodeError:
             record = _recover_record(folder / "grades.jsonl")
         self.kinds = set(record.kinds)
         self.grading = record.grading

@@ -161,7 +161,7 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
 _COUNT_STEPS = 200
 
 
-@cache
+@cache  # mypy takes a tuple of classes for unhashable, so it objects to each call.
 def _receivers(properties: Sequence[type[Property]]) -> Mapping[type[Any], Sequence[int]]:
     """Map each event type to the indexes of the `properties` that subscribe to it."""
     kinds = {
@@ -224,7 +224,7 @@ class PropertyMonitor:
             (
                 RunStarted,
                 ActionRejected,
-                *_receivers(PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS),
+                *_receivers(PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS),  # type: ignore[arg-type]
                 *ActivityWatcher.events,
             ),
             self.on_event,
@@ -337,7 +337,7 @@ class PropertyMonitor:
         self._receivers = dict.fromkeys((*DISTURBANCES, ActionApplied, NodeFailed), ())
         self._receivers |= {
             kind: [self._properties[index] for index in indexes]
-            for kind, indexes in _receivers(properties).items()
+            for kind, indexes in _receivers(properties).items()  # type: ignore[arg-type]
         }
         self._open = dict.fromkeys(self._properties, -1)
 

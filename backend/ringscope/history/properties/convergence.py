@@ -201,5 +201,5 @@ def _are_equal(text: str | None, other: str | None) -> bool:
 def _parsed(text: str) -> object:
     try:
         return literal_eval(text)
-    except (ValueError, SyntaxError, TypeError, RecursionError, MemoryError):
+    except ValueError, SyntaxError, TypeError, RecursionError, MemoryError:
         return text

@@ -161,7 +161,7 @@ class Accuracy(Property):
             case PeerStarted(tick=tick, peer=peer):
                 self._started[peer] = tick if peer in self._started else -np.inf
             case MembersJoined() if not self._has_entries:
-                self._has_entries = any(map(ne, event.observers, event.members))
+                self._has_entries = any(map(ne, event.observers, event.members, strict=False))
             case MembersRemoved() if self._violation is None:
                 self._has_removals = True
                 self._check(event)

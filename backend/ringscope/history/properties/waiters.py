@@ -163,6 +163,6 @@ class Waiters:
                         checker.begin(operation)
                 if self._is_known:
                     return question(checker)
-        except (TooHardError, WorkloadError):  # The consistency property reports these errors.
+        except TooHardError, WorkloadError:  # The consistency property reports these errors.
             self._is_known = False
         return False

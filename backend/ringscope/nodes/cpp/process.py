@@ -141,7 +141,7 @@ class Process:
             while len(answer) < 4 + int.from_bytes(answer[:4]):
                 answer += self._read()
             return _decode(memoryview(answer)[4:])
-        except (BrokenPipeError, msgspec.DecodeError):
+        except BrokenPipeError, msgspec.DecodeError:
             self._check_machine()
             raise ProcessEndedError(
                 "has ended, probably because its memory was corrupted"

@@ -196,7 +196,7 @@ class _Trial:
                     # A real run reports it.  We must not close it, as the node may have kept it.
                     with warnings.catch_warnings(action="ignore"):
                         del result
-            except (Exception, SystemExit):
+            except Exception, SystemExit:
                 self._errors += 1
 
 

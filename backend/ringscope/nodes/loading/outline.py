@@ -185,7 +185,7 @@ def _is_built_in(name: str) -> bool:
 def _is_installed(name: str) -> bool:
     try:
         spec = find_spec(name)
-    except (ImportError, ValueError):
+    except ImportError, ValueError:
         return name in sys.modules
     return spec is not None and spec.origin is not None
 
@@ -195,7 +195,7 @@ def _parse(text: str) -> ast.Module:
     try:
         with warnings.catch_warnings(action="ignore"):
             return ast.parse(text)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         return ast.Module([], [])
 
 

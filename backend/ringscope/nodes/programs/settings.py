@@ -194,7 +194,7 @@ def _filled(name: str, text: Any, example: str, **values: object) -> str:
     _expect(isinstance(text, str), name, f'"{example}"')
     try:
         return str(text.format(**values))
-    except (LookupError, ValueError, AttributeError):
+    except LookupError, ValueError, AttributeError:
         known = ", ".join(f"{{{key}}}" for key in values)
         raise ValueError(
             f"the only placeholders allowed in the setting {name} are {known}; for a literal "

@@ -46,7 +46,7 @@ class Client:
                 connection.request(method, path, body, {"Content-Type": "application/json"})
                 response = connection.getresponse()
                 answer = json.load(response)
-        except (OSError, HTTPException):
+        except OSError, HTTPException:
             stopped = "the server of this dashboard has stopped; call rs.serve again"
             raise brief(ConnectionError(stopped)) from None
         if response.status >= HTTPStatus.BAD_REQUEST:

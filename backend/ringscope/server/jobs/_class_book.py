@@ -226,7 +226,7 @@ def _unpack(files: bytes, folder: Path) -> bool:
             if archive.testzip():
                 return False
             archive.extractall(folder)
-    except (zipfile.BadZipFile, zlib.error, EOFError, ValueError, NotImplementedError):
+    except zipfile.BadZipFile, zlib.error, EOFError, ValueError, NotImplementedError:
         return False
     return True
 

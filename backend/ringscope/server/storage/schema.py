@@ -174,7 +174,7 @@ def _keep_classes(database: Database) -> None:
         content = database.value("SELECT grading FROM log_gradings WHERE id = ?", grading)
         try:
             summary = summarize_class(content)
-        except (ValueError, TypeError, OSError, EOFError, zlib.error):
+        except ValueError, TypeError, OSError, EOFError, zlib.error:
             summary = ClassSummary()  # It may be a class whose students' pages still work.
         if summary:
             row = grading, msgspec.json.encode(summary), owner

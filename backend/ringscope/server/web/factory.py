@@ -64,7 +64,6 @@ def create_app(config: Config) -> DocumentedApp:
     )
     app.config["MAX_CONTENT_LENGTH"] = config.limits.upload
     socketio = make_socketio(config.async_mode)
-    # On Windows before Python 3.13, `monotonic` is too coarse: one step lasts eight time slices.
     runtime = Runtime(time.perf_counter, socketio.sleep, socketio.start_background_task)
     auth = AuthMiddleware(
         config.host,

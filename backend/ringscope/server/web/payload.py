@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec import inspect
@@ -12,13 +12,11 @@ from ringscope.intake.typed_values import read_as
 from ringscope.intake.values import UnreadableError
 from ringscope.server.problems import bad_request
 
-S = TypeVar("S", bound=msgspec.Struct)
-
 _FIELD_ERROR = re.compile(r"Object (?:(contains unknown)|missing required) field `(.*)`")
 _EMPTY_ERROR = re.compile(r"Expected `\w+` of length >= 1")
 
 
-def parse_payload(payload: object, kind: type[S]) -> S:
+def parse_payload[S: msgspec.Struct](payload: object, kind: type[S]) -> S:
     """Convert decoded JSON to the struct type `kind`. Raises `ProblemError` if it is invalid."""
     try:
         return msgspec.convert(payload, kind, dec_hook=_unchanged)
@@ -49,7 +47,7 @@ def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) 
             raise bad_request(f"{name}: the value {error}") from None
         except msgspec.ValidationError as error:
             raise bad_request(_describe(f"{error} - at `$.{name}`")) from None
-        except (msgspec.DecodeError, RecursionError):
+        except msgspec.DecodeError, RecursionError:
             raise bad_request(f"{name}: the value is not valid JSON") from None
     return values
 

@@ -30,11 +30,11 @@ class _ViewClaims(ClaimChecker):
         if (error := super()._refute(claim, nodes, paused, is_invariant)) and is_invariant:
             try:
                 claim.function(list(nodes), **claim.extras(paused, self.crashed))
-            except (AttributeError, NameError):
+            except AttributeError, NameError:
                 raise ScenarioError(
                     f"{error}; this error is in your Program class, not in the program itself"
                 ) from None
-            except (Exception, SystemExit):
+            except Exception, SystemExit:
                 return error
         return error
 
