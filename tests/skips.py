@@ -13,7 +13,6 @@ import pytest
 _ONLY_ON_WINDOWS = ("POSIX replaces an open file", "only Windows lacks the modules of POSIX")
 _ONLY_ON_LINUX = (
     "bubblewrap is not installed",
-    "it waits for the server by a pidfd",
     "needs a device that is always full",
     "the virtual system stands for Linux",
     "this machine has no setpriv",

@@ -16,7 +16,7 @@ from ringscope.kernel.ahead import not_built
 from ringscope.precompile import usual_calls
 
 #: Counts only what is Ringscope's: the rest depends on the versions of Python and libraries, and
-#: `kernel` depends on what is built.
+#: `kernel` depends on what is built. `__annotate__` is how Python evaluates annotations.
 COUNTER = """
 import cProfile, json, os, sys
 before, profile = {*sys.modules}, cProfile.Profile(builtins=False)
@@ -27,6 +27,7 @@ files = {name: getattr(sys.modules[name], "__file__", "") or "" for name in {*sy
 calls = sum(
     one.callcount for one in profile.getstats()
     if not isinstance(one.code, str) and is_ours(one.code.co_filename)
+    and one.code.co_name != "__annotate__"
 )
 with open("cost.json", "w") as file:
     json.dump([sum(map(is_ours, files.values())), calls, [*files]], file)

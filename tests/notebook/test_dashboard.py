@@ -1,12 +1,12 @@
 """The live dashboard: a server that belongs to the process that asked for it."""
 
 import os
-import select
 import signal
 import subprocess
 import sys
 from pathlib import Path
 
+import psutil
 import pytest
 import requests
 from tests.server.conftest import PATIENCE
@@ -33,7 +33,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not hasattr(os, "pidfd_open"), reason="it waits for the server by a pidfd")
+@pytest.mark.posix("SIGKILL")
 def test_serve_shows_a_run_and_stops_when_its_parent_process_is_killed(tmp_path: Path) -> None:
     with subprocess.Popen(
         [sys.executable, "-c", KERNEL],
@@ -49,10 +49,9 @@ def test_serve_shows_a_run_and_stops_when_its_parent_process_is_killed(tmp_path:
         found = requests.get(run.replace("/runs/", "/api/runs/"), timeout=PATIENCE).json()
         assert (found["name"], found["seed"]) == ("read", 7)
         assert "AT 120 FAIL 3" in found["conf"]
-        end = os.pidfd_open(int(server))
+        process = psutil.Process(int(server))
     assert kernel.returncode == -signal.SIGKILL
-    assert select.select([end], [], [], PATIENCE)[0], "the server ends, too"
-    os.close(end)
+    process.wait(PATIENCE)  # The server ends, too.
     assert [*tmp_path.iterdir()] == [], "nothing is left of it"
 
 

@@ -8,7 +8,6 @@ Wine or `micromamba`, `make release` prints "Windows was NOT tested". The files 
 import fcntl
 import os
 import platform
-import select
 import shutil
 import subprocess
 import sys
@@ -17,6 +16,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from uuid import uuid4
 
+import psutil
 import pytest
 from uv import find_uv_bin
 
@@ -156,6 +156,10 @@ class Wine:
             shutil.rmtree(folder, ignore_errors=True)
         # Wine 8 crashes in this module; without it, `platform` asks the system in the older way.
         (self._cpython / "DLLs/_wmi.pyd").unlink()
+        # Wine 8 lacks this function; without it, `shutil` copies files in the older way.
+        (self._cpython / "Lib/sitecustomize.py").write_text(
+            "import _winapi\ndel _winapi.CopyFile2\n"
+        )
         self.run("winecfg", "-v", "win10")
         random = self._folder / "prefix/drive_c/windows/system32/bcryptprimitives.dll"
         if not random.exists():
@@ -195,9 +199,8 @@ class Program:
     def has_ended(self, seconds: float) -> bool:
         """Wait for the end of all processes; return whether it came."""
         for process in self.processes():
-            with suppress(ProcessLookupError), open(os.pidfd_open(process), "rb") as end:
-                if not select.select([end], [], [], seconds)[0]:
-                    return False
+            with suppress(psutil.NoSuchProcess, psutil.TimeoutExpired):
+                psutil.Process(process).wait(seconds)
         return not self.processes()
 
 
