@@ -1,5 +1,7 @@
 """Every action does what it says, or says why it cannot."""
 
+from typing import TypeVar
+
 import pytest
 
 from models.scenarios import scenario_of
@@ -29,6 +31,8 @@ from ringscope.faults.peers import (
 from ringscope.protocol.ring import Ring
 from ringscope.simulation.cluster import Cluster
 
+T = TypeVar("T")
+
 
 def run(*timeline: Action, peers: int = 6, ticks: int = 200, seed: int = 1) -> list[AnyEvent]:
     cluster = Cluster(scenario_of(peers, ticks=ticks), actions=timeline, seed=seed)
@@ -38,7 +42,7 @@ def run(*timeline: Action, peers: int = 6, ticks: int = 200, seed: int = 1) -> l
     return events
 
 
-def of[T](kind: type[T], events: list[AnyEvent]) -> list[T]:
+def of(kind: type[T], events: list[AnyEvent]) -> list[T]:
     return [event for event in events if isinstance(event, kind)]
 
 

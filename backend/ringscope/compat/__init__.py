@@ -11,11 +11,13 @@ from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from types import ModuleType
-from typing import Any, cast
+from typing import Any, TypeVar, cast
 
 import ringscope
 from ringscope.compat.names import ALIASES
 from ringscope.compat.names import MOVED as MOVED
+
+Result = TypeVar("Result")
 
 
 def new_path(path: str) -> str | None:
@@ -98,7 +100,7 @@ class ReleaseError(RuntimeError):
     """A remote worker has a different Ringscope release than the process that sent it the work."""
 
 
-def same_release[Result](work: Callable[..., Result]) -> Callable[..., Result]:
+def same_release(work: Callable[..., Result]) -> Callable[..., Result]:
     """Wrap `work`, a function for remote workers, so that it first checks the worker's release.
 
     The wrapper raises `ReleaseError` if that Ringscope release differs from the one running here.
@@ -106,9 +108,7 @@ def same_release[Result](work: Callable[..., Result]) -> Callable[..., Result]:
     return partial(_call_in_release, ringscope.__version__, work)
 
 
-def _call_in_release[Result](
-    release: str, work: Callable[..., Result], *arguments: object
-) -> Result:
+def _call_in_release(release: str, work: Callable[..., Result], *arguments: object) -> Result:
     if release != ringscope.__version__:
         raise ReleaseError(
             f"a worker has Ringscope {ringscope.__version__} and its client {release}; "

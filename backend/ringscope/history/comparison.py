@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from itertools import groupby
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -136,6 +136,9 @@ class ComparedRun(NamedTuple):
     numbers: Mapping[str, float | None] = {}
 
 
+HashableValue = TypeVar("HashableValue", bound=Hashable)
+
+
 def compare(
     a: ComparedRun,
     b: ComparedRun,
@@ -211,7 +214,7 @@ def _by_tick(actions: Sequence[Action]) -> dict[int, list[str]]:
     return {tick: [str(action) for action in group] for tick, group in grouped}
 
 
-def _multiset_difference[HashableValue: Hashable](
+def _multiset_difference(
     here: Sequence[HashableValue],
     there: Sequence[HashableValue],
     key: Callable[[HashableValue], Hashable] = lambda value: value,

@@ -5,7 +5,7 @@ from concurrent.futures import Executor
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from math import inf
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from ringscope.compat import same_release
 from ringscope.hunting.schedules import SchedulePlan
@@ -13,6 +13,8 @@ from ringscope.nodes.branches.recorder import exclusively
 from ringscope.scenario import Scenario
 from ringscope.system.signals import result_of
 from ringscope.time_limit import until
+
+T = TypeVar("T")
 
 #: Returns a context manager in which runs are executed; see `within` in `hunt`.
 RunContext = Callable[[], AbstractContextManager[Any]]
@@ -49,7 +51,7 @@ class SearchJob(NamedTuple):
             yield
 
 
-def call[T](executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:
+def call(executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:
     """Return `work(*arguments)`, computed by `executor`, or in this process if that is None."""
     task = partial(work, *arguments)
     return task() if executor is None else result_of(executor.submit(same_release(task)))

@@ -10,7 +10,7 @@ from itertools import groupby
 from numbers import Integral
 from os import PathLike
 from time import process_time
-from typing import Any, BinaryIO, cast
+from typing import Any, BinaryIO, TypeVar, cast
 
 from ringscope.course.campaign import _list_scenarios_to_grade
 from ringscope.events import to_json_value
@@ -33,6 +33,8 @@ from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import refuse_empty_name
 
+Item = TypeVar("Item")
+Result = TypeVar("Result")
 #: A context manager that provides an executor, or None to work in this process. It is entered only
 #: when the work begins.
 Workers = AbstractContextManager[Executor | None]
@@ -375,7 +377,7 @@ def grade(
 # --- sharing the work -----------------------------------------------------------------------------
 
 
-def map_runs[Item, Result](
+def map_runs(
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result]:
     """Yield `work(run)` for each run in order, computed by `workers`, and show the progress."""
@@ -392,7 +394,7 @@ def map_runs[Item, Result](
                 line.show(f"{done:,} of {len(runs):,} runs")
 
 
-def map_on_demand[Item, Result](
+def map_on_demand(
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result]:
     """Yield `work(run)` for each run in order, and start `workers` only if that seems worthwhile.
@@ -416,7 +418,7 @@ def _make_mapper(
     return partial(_map_on, executor, code=" ".join(fingerprints))
 
 
-def _map_on[Item, Result](
+def _map_on(
     executor: Executor | None, work: Callable[[Item], Result], runs: Sequence[Item], code: str = ""
 ) -> Generator[Result]:
     """Map `work` over `runs` on `executor`, or on a local process pool if there are many runs.

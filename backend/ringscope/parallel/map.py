@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Callable, Generator, Iterable
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from ringscope.compat import same_release
 from ringscope.system.signals import result_of
@@ -12,8 +12,11 @@ from ringscope.system.signals import result_of
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
+Item = TypeVar("Item")
+Result = TypeVar("Result")
 
-def map_parallel[Item, Result](
+
+def map_parallel(
     work: Callable[[Item], Result],
     items: Iterable[Item],
     executor: "Executor | None",
@@ -48,5 +51,5 @@ def map_parallel[Item, Result](
             future.cancel()
 
 
-def _map_batch[Item, Result](work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
+def _map_batch(work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
     return list(map(work, items))

@@ -1,7 +1,7 @@
 """The `Explanation` that every *why* query returns, and functions that build it from facts."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -18,6 +18,7 @@ from ringscope.why.facts.incidents import IncidentOrigin, PeersChanged
 from ringscope.why.facts.store import CopyRepaired
 
 Part: TypeAlias = Literal["root", "cause", "missing", "effect"]
+_Fact = TypeVar("_Fact", bound=Fact)
 
 #: A step refers to at most this many messages; its text contains the total.
 MESSAGES_LISTED = 50
@@ -269,7 +270,7 @@ def without_roots(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
     return [step if step.part == "missing" else replace(step, part="cause") for step in steps]
 
 
-def _as_deeds[F: Fact](fact: F, injected: Mapping[str, Action]) -> F:
+def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
     """Reword a statement (`fact`) to say "you crashed peer 3" if the user caused that.
 
     `injected` has the actions that the user added to the run, keyed by their scenario lines.

@@ -7,7 +7,7 @@ request.
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import Generic, NamedTuple, TypeVar
 
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause, LostCheck
@@ -17,6 +17,7 @@ LogDetector = Callable[[LostCheck], Iterator[LossCause]]
 LiveDetector = Callable[[LostCheck, LiveRun], Iterator[LossCause]]
 #: A detector for a single request. The string describes the request, for use in messages.
 RequestDetector = Callable[[LostCheck, LoggedRequest, str], Iterator[LossCause]]
+D = TypeVar("D", LogDetector, LiveDetector, RequestDetector)
 
 
 class Found(NamedTuple):
@@ -35,7 +36,7 @@ def id_of(detector: Callable[..., Iterator[LossCause]]) -> str:
 
 
 @dataclass(frozen=True)
-class Stage[D: (LogDetector, LiveDetector, RequestDetector)]:
+class Stage(Generic[D]):
     """A group of detectors (functions that diagnose lost points) that run in order on a check.
 
     Attributes:

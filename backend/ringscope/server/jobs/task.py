@@ -13,11 +13,14 @@ or `WorkerPool.results`.
 from collections.abc import Callable, Hashable, Iterator
 from copy import copy
 from functools import wraps
-from typing import Any, Concatenate, NamedTuple
+from typing import Any, Concatenate, Generic, NamedTuple, ParamSpec, TypeVar
 
 import msgspec
 
 from ringscope.server.arguments import arguments_of, call
+
+P = ParamSpec("P")
+T = TypeVar("T")
 
 
 class TaskContext:
@@ -38,7 +41,7 @@ class TaskContext:
     def __contains__(self, key: Hashable) -> bool:
         return key in self._cache
 
-    def cached[T](self, key: Hashable, make: Callable[[], T]) -> T:
+    def cached(self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key`. If there is none, call `make` and cache its result.
 
         When the cache is full, the least recently used value is dropped.
@@ -55,13 +58,13 @@ class TaskContext:
         context.yield_now = yield_now
         return context
 
-    def run[T](self, task: "Task[T]") -> T:
+    def run(self, task: "Task[T]") -> T:
         """Run a task that yields exactly one result in this process, and return the result."""
         [result] = task.results(self)
         return result
 
 
-class Task[T](NamedTuple):
+class Task(NamedTuple, Generic[T]):
     """A deferred call of a generator function that has the decorator `@task`.
 
     Attributes:
@@ -79,7 +82,7 @@ class Task[T](NamedTuple):
         return results
 
 
-def task[**P, T](
+def task(
     kind: str = "runs",
 ) -> Callable[[Callable[Concatenate[TaskContext, P], Iterator[T]]], Callable[P, Task[T]]]:
     """Return a decorator that makes a generator function return a `Task` instead of running.

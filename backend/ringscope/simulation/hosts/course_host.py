@@ -17,11 +17,11 @@ from ringscope.faults.peers import Crash
 from ringscope.protocol.membership.lists import DOWN
 from ringscope.scenario import Scenario
 from ringscope.scenario.rules import COURSE_BUFFER
-from ringscope.simulation.hosts.host import Host, HostedNode, Inbox
+from ringscope.simulation.hosts.host import Host, Inbox, NodeT
 from ringscope.simulation.member_lists import MemberLists, TickResults
 
 
-class CourseHost[NodeT: HostedNode](Host[NodeT]):
+class CourseHost(Host[NodeT]):
     """A host whose peers run their own membership protocol, as in the course's C++ framework.
 
     It imitates two details of that framework, because a student's points can depend on them:
