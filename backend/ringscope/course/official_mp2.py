@@ -65,8 +65,8 @@ def _grade_create(lines: Sequence[LogLine], timeout: int) -> list[OfficialResult
     # The course's rule awards its points even for an empty log. We keep the points, but a pass
     # needs evidence.
     reason = (
-        "The log has no create operations. The course's rule still gives the points, but the "
-        "check does not count as passed."
+        "The course's grader finds no create operations in the log. Its rule still gives the "
+        "points, but the check does not count as passed."
     )
     check = replace(result.check, passed=False, reason=reason)
     return [OfficialResult(check, None, "create operations", "none")]

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from ringscope.course.official import read_log
@@ -69,6 +69,7 @@ moves = st.lists(
 @pytest.mark.slow
 @settings(max_examples=100)
 @given(name=st.sampled_from(COURSE_SCENARIOS), moves=moves)
+@example(name="create", moves=[("garble", 30, 9)])  # A NUL byte hides the creates from grep.
 def test_every_lost_point_is_explained(
     name: str, moves: list[Move], scenarios: dict[str, Scenario], perfect: dict[str, Lines]
 ) -> None:
@@ -80,9 +81,9 @@ def test_every_lost_point_is_explained(
         assert [(c.id, c.points, c.passed) for c in explained.checks] == [
             (c.id, c.points, c.passed) for c in section.checks
         ]
-        for check in explained.checks:
+        for unexplained, check in zip(section.checks, explained.checks, strict=True):
             assert 0 <= check.points <= check.max
-            if check.id == "create.1" and check.points and not check.evidence:
+            if check.id == "create.1" and check.points and not unexplained.evidence:
                 # The course's rule gives its points to a log without creates, which is no pass.
                 assert (check.passed, "no create operations" in check.reason) == (False, True)
                 continue
