@@ -46,4 +46,5 @@ RELEASES = [
     Release("0.12", "5561f04e", 11),
     Release("0.13", "c833c685", 12),
     Release("0.14", "956596df", 13),
+    Release("0.15", "0e9e1b59", 13),
 ]

@@ -89,6 +89,14 @@ AT 55 DROP 0.3 UNTIL 70
 AT 60 CREATE tea green
 AT 100 READ tea
 """
+#: A peer crashes while it hands over its copies, which a scenario can ask for since 0.15.
+CRASH_WHILE_LEAVING = """MAX_NNB: 6
+TICKS: 160
+AT 60 CREATE tea green
+AT 80 LEAVE 3
+AT 81 FAIL 3
+AT 140 READ tea
+"""
 #: The store in C++ without its MP1.
 ON_GOSSIP = """MAX_NNB: 5
 TICKS: 120
@@ -221,6 +229,7 @@ def main(folder: Path, work: Path) -> None:
     runs.append(run(120, scenario="read"))
     post(f"/runs/{runs[-1]}/actions", line="READ tea")
     post(f"/runs/{runs[-1]}/step", ticks=580)
+    runs.append(run(160, text=CRASH_WHILE_LEAVING, name="leaving"))
     of_cpp = [run(150, scenario="cpp"), run(120, text=ON_GOSSIP, name="on-gossip")]
 
     shell("hunt", "tally.py", "--allow=loss", "--faults=loss", "--jobs=1")

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from tests.compatibility.releases import RELEASES
 from tests.compatibility.store import PHONES, write_class
 from tests.compatibility.test_stored import since_0_8, since_0_9
 from tests.compatibility.test_stored_server import as_then, check_all, seen
@@ -16,7 +17,10 @@ from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
 
 from ringscope.cli import main
+from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
+
+SINCE_0_15 = RELEASES[[release.name for release in RELEASES].index("0.15") :]
 
 
 @pytest.fixture
@@ -102,6 +106,21 @@ def test_old_grade_book_can_be_continued(release, tmp_path):
     assert points((book / "grades.csv").read_text("utf-8-sig")) == then | {"late": "40"}, (
         done.output
     )
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+@pytest.mark.parametrize("release", SINCE_0_15, ids=lambda release: release.folder.name)
+def test_old_class_on_a_server_can_be_continued_with_only_the_late_work(release, folder, tmp_path):
+    students = write_class(tmp_path / "class")
+    shutil.copytree(students / "first", tmp_path / "mailed/late")
+    archive = Path(shutil.make_archive(str(tmp_path / "mailed"), "zip", tmp_path / "mailed"))
+    limits = ServerLimits(grades_programs=True, program_isolation=False)
+    with application(Config(folder, limits=limits)) as client, archive.open("rb") as file:
+        form = {"class": release.expected["programs"]["job"], "file": (file, archive.name)}
+        table = client.post("/api/grade-program/grades.csv", data=form)
+    assert table.status_code == 200, table.text
+    assert points(table.text) == {"first": "40", "second": "15", "late": "40"}
 
 
 def unpacked(link):
