@@ -189,6 +189,19 @@ def test_guest_modules_import_nothing_from_ringscope() -> None:
     assert [name for module in guest for name in imported(module) if layer(name)] == []
 
 
+def test_no_regular_expression_repeats_a_group_possessively() -> None:
+    """Before 3.11.5, Python lets `(?:,\\d)*+` match a lone comma.  `(?>(?:,\\d)*)` is right.
+
+    The guest modules of a user's program may still run in such a Python.
+    """
+    texts = ((module, node) for module in MODULES for node in nodes(module))
+    assert not [
+        (module, node.value)
+        for module, node in texts
+        if isinstance(node, ast.Constant) and re.search(r"(?<!\\)\)[*+?]\+", str(node.value))
+    ]
+
+
 #: Ways to ask on which system a module runs.
 SYSTEM_QUESTION = (
     r"sys\.platform|os\.name\b|\bIS_(WINDOWS|MAC|BROWSER)\b|platform\.system\(\) *(==|!=|in )"
