@@ -18,13 +18,13 @@ PACKAGE = Path(ringscope.__file__).parent
 
 #: From the ground up: each may import itself and those before it.
 LAYERS = (
-    "system", "testcases", "_manual", "compat", "lazy", "yielding", "kernel",
+    "system", "testcases", "_manual", "lazy", "yielding", "kernel",
     "output", "randomness", "phrasing", "intake",
     "summary", "tracebacks", "user_classes", "time_limit", "parallel", "actions", "events",
     "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",
     "history", "tolerance", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
     "grader", "server", "notebook",
-    "site", "benchmarks", "cli", "__main__", "wrappers",
+    "site", "benchmarks", "cli", "__main__",
 )  # fmt: skip
 #: The packages of the server, in the same way; its other single modules are below them.
 SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", "web")
@@ -86,8 +86,6 @@ def forget_syntax() -> Iterator[None]:
 
 def layer(module: str) -> str:
     """The package or file right under `ringscope` that a module belongs to."""
-    if module.startswith("ringscope.compat.wrappers"):
-        return "wrappers"
     return module.split(".")[1] if module.startswith("ringscope.") else ""
 
 
@@ -142,7 +140,7 @@ def test_no_files_import_each_other_in_a_circle() -> None:
 
 @pytest.mark.parametrize(
     ("package", "users"),
-    [("benchmarks", {"cli"}), ("grader", {"cli", "server", "notebook", "wrappers"})],
+    [("benchmarks", {"cli"}), ("grader", {"cli", "server", "notebook"})],
 )
 def test_package_is_imported_only_by_its_allowed_layers(package: str, users: set[str]) -> None:
     found = {layer(module) for module in MODULES if package in map(layer, imported(module))}
@@ -151,7 +149,7 @@ def test_package_is_imported_only_by_its_allowed_layers(package: str, users: set
 
 def test_other_layers_do_not_import_from_submodules_of_the_grader() -> None:
     for module in MODULES:
-        if layer(module) not in ("grader", "wrappers"):  # Some wrappers are members of its classes.
+        if layer(module) != "grader":
             froms = [n.module for n in nodes(module) if isinstance(n, ast.ImportFrom)]
             inside = [other for other in froms if other and other.startswith("ringscope.grader.")]
             assert not inside, f"{module} reaches into {inside}"

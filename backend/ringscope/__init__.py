@@ -14,11 +14,8 @@ To write your own peer, subclass `Node`. A `Workload` defines its operations, a 
 Each name imports its module on first use.
 """
 
-import sys
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
-
-from ringscope.compat import OldPaths
 
 if TYPE_CHECKING:
     from ringscope import events as events
@@ -49,8 +46,6 @@ if TYPE_CHECKING:
 
 #: The release number. Runs do not depend on it, but on `ringscope.scenario.rules`.
 __version__ = "0.15.0"
-
-sys.meta_path.insert(0, OldPaths())
 
 #: The module that defines each public class and function.
 _HOMES = {

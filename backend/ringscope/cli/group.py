@@ -258,7 +258,7 @@ class LazyGroup(click.Group):
         except Exception as error:
             from concurrent.futures import BrokenExecutor
 
-            from ringscope.compat import ReleaseError
+            from ringscope.parallel.map import ReleaseError
             from ringscope.scenario import ScenarioError
 
             if isinstance(error, ScenarioError | ReleaseError | BrokenExecutor):

@@ -10,7 +10,7 @@ import click
 
 from ringscope import __version__
 from ringscope.cli.group import BadInput, console_on
-from ringscope.compat import same_release
+from ringscope.parallel.map import same_release
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor

@@ -12,7 +12,6 @@ from typing import Any, ClassVar
 import numpy as np
 
 from ringscope.actions.operations import OPERATIONS
-from ringscope.compat import link_method_names
 from ringscope.events import (
     AnyEvent,
     BytesSent,
@@ -57,7 +56,6 @@ class Measure:
     why_empty: ClassVar[tuple[tuple[str, str], ...]] = ()
 
     def __init_subclass__(cls) -> None:
-        link_method_names(cls, old="see", new="on_event")
         # We use `__new__` because a subclass need not call `super().__init__`. This also delays the
         # error about an invalid method until the class is used.
         if _find_deferred_method(cls) or own_copies(own_members(cls, Measure)):
@@ -80,9 +78,6 @@ def _missing_method(measure: Measure, signature: str) -> NotImplementedError:
 
     name = type(measure).__name__
     return brief(NotImplementedError(f"the measure {name} needs a method {signature}"))
-
-
-link_method_names(Measure, old="see", new="on_event")
 
 
 def _find_deferred_method(cls: type[Measure]) -> str | None:

@@ -7,9 +7,9 @@ from functools import partial
 from math import inf
 from typing import Any, NamedTuple, TypeVar
 
-from ringscope.compat import same_release
 from ringscope.hunting.schedules import SchedulePlan
 from ringscope.nodes.branches.recorder import exclusively
+from ringscope.parallel.map import same_release
 from ringscope.scenario import Scenario
 from ringscope.system.signals import result_of
 from ringscope.time_limit import until

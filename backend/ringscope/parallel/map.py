@@ -6,7 +6,7 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, TypeVar
 
-from ringscope.compat import same_release
+import ringscope
 from ringscope.system.signals import result_of
 
 if TYPE_CHECKING:
@@ -14,6 +14,27 @@ if TYPE_CHECKING:
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
+
+
+class ReleaseError(RuntimeError):
+    """A remote worker has a different Ringscope release than the process that sent it the work."""
+
+
+def same_release(work: Callable[..., Result]) -> Callable[..., Result]:
+    """Wrap `work`, a function for remote workers, so that it first checks the worker's release.
+
+    The wrapper raises `ReleaseError` if that Ringscope release differs from the one running here.
+    """
+    return partial(_call_in_release, ringscope.__version__, work)
+
+
+def _call_in_release(release: str, work: Callable[..., Result], *arguments: object) -> Result:
+    if release != ringscope.__version__:
+        raise ReleaseError(
+            f"a worker has Ringscope {ringscope.__version__} and its client {release}; "
+            "install the same release on all machines"
+        )
+    return work(*arguments)
 
 
 def map_parallel(

@@ -42,9 +42,7 @@ def _handler(observer: Any, kind: type) -> Callable[[Any], object] | None:
     handlers: dict[type, Callable[[Any], object]] | None = getattr(observer, "handlers", None)
     if handlers is not None:
         return handlers.get(kind)
-    # In release 0.6, `on_event` was called `see`.
-    name = "on_event" if hasattr(observer, "on_event") else "see"
-    handler: Callable[[Any], object] = getattr(observer, name)
+    handler: Callable[[Any], object] = observer.on_event
     return handler
 
 

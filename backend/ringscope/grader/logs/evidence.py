@@ -17,9 +17,9 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from posixpath import basename
 from typing import Literal, NamedTuple
 
-from msgspec.structs import force_setattr, replace
+from msgspec import Struct
+from msgspec.structs import replace
 
-from ringscope.compat.log_sets import OldLogSetFields
 from ringscope.course.official import TESTS, Assignment, course_test
 from ringscope.exports.debug_log import MAGIC
 from ringscope.grader.file_use import FileUse
@@ -70,7 +70,7 @@ class Evidence(NamedTuple):
         return "present" if self.logs else "missing"
 
 
-class LogSet(OldLogSetFields, frozen=True):
+class LogSet(Struct, frozen=True):
     """The logs of one student or group for one assignment.
 
     Attributes:
@@ -95,18 +95,6 @@ class LogSet(OldLogSetFields, frozen=True):
     needs_scenario: bool = False
     files: Sequence[FileUse] = ()
     owner: str = ""
-
-    def __post_init__(self) -> None:
-        logs = self._pop_old_field("logs")
-        tests = self._pop_old_field("wanted")
-        if logs is None and tests is None:
-            return
-        found = self.evidence
-        if logs is not None:
-            found = replace(self, evidence={}).with_logs(logs).evidence
-        if tests is None:
-            tests = self.evidence or logs
-        force_setattr(self, "evidence", {test: found.get(test, Evidence()) for test in tests})
 
     @property
     def logs(self) -> dict[str, UserFile]:

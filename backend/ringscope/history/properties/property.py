@@ -6,7 +6,6 @@ from typing import Any, ClassVar, Literal, NamedTuple, TypeAlias
 
 from ringscope import phrasing
 from ringscope.actions.action import Action
-from ringscope.compat import link_method_names
 from ringscope.events import (
     AnyEvent,
     Event,
@@ -326,7 +325,6 @@ class Property:
     def __init_subclass__(cls) -> None:
         cls.name = cls.__name__.lower()
         cls.rule = (cls.__doc__ or "").partition("\n")[0]
-        link_method_names(cls, old="see", new="on_event")
         # An inherited `can_wait` describes the parent's `judge`, so it is reset.
         if "judge" in vars(cls) and "can_wait" not in vars(cls):
             cls.can_wait = Property.can_wait  # type: ignore[method-assign]
@@ -359,9 +357,6 @@ class Property:
         this to save time when only violations and the final verdict matter.
         """
         return False
-
-
-link_method_names(Property, old="see", new="on_event")
 
 
 class LivenessProperty(Property):

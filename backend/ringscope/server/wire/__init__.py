@@ -13,11 +13,3 @@ The Socket.IO events that a client may send are in `ringscope.server.commands`. 
 - `gone` (`Problem`): when a run can no longer be watched, with the reason.
 - `files` (`ServedFileList`): when a served file is saved, if the client has sent `follow`.
 """
-
-#: `ringscope.compat` imports these released names on first use.
-__all__ = [
-    "SERVER_EVENTS", "CheckedConf", "ConfProblem", "ConfWord", "Done", "Finding", "Frame",
-    "Grading", "GradingState", "History", "Hunt", "Lane", "LogGrading", "LogLines", "LogOf",
-    "LogSetGrade", "Mark", "OperationView", "Problem", "ReplicaAnswer", "RunGrade", "RunInfo",
-    "RunOrigin", "RunState", "ScenarioInfo", "Series",
-]  # fmt: skip
