@@ -1,4 +1,4 @@
-"""The releases whose programs and data must keep working.
+"""The releases whose stored data must still open.
 
 This module imports nothing from `ringscope`, so that it also works with an old release.
 """

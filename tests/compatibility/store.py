@@ -108,6 +108,51 @@ AT 110 READ tea
 """
 #: The scenario sets a constant of the node, which is new in rules 10.
 TUNED = "MAX_NNB: 5\nTICKS: 100\nNODE: detector\nPATIENCE: 6\nAT 40 FAIL 2\n"
+#: A failure detector with a constant, and a node with assumptions.
+DETECTOR = '''"""A failure detector in which every peer calls all others."""
+
+from ringscope import Node
+
+
+class Detector(Node):
+    PATIENCE = 15
+
+    def start(self):
+        self.members = {self.id: self.now}
+
+    def tick(self):
+        self.members[self.id] = self.now
+        self.send([peer for peer in self.peers if peer != self.id], "here")
+        for peer, heard in [*self.members.items()]:
+            if self.now - heard > self.PATIENCE:
+                del self.members[peer]
+
+    def on_here(self, sender):
+        self.members[sender] = self.now
+'''
+STEADY = '''import ringscope as rs
+
+
+class Steady(rs.Node):
+    """Peer 1 never crashes, and the other peers follow it."""
+
+    assumes = rs.Assumptions(reliable=[1])
+
+    def start(self):
+        self.leader = None
+
+    def tick(self):
+        if self.id == 1:
+            self.send(self.peers, "follow")
+
+    def on_follow(self, sender):
+        self.leader = sender
+
+    @staticmethod
+    def eventually_always(nodes):
+        """All peers follow peer 1."""
+        return all(node.leader == 1 for node in nodes)
+'''
 #: A node of two files with a workload.
 TALLY = {
     "tally.py": """import ringscope as rs
@@ -165,7 +210,7 @@ def main(folder: Path, work: Path) -> None:
     """Fill `folder`; `work` is for what is not kept."""
     (node := work / "mine.py").write_text(NODE.format(3))
     limits = ServerLimits(grades_programs=True, program_isolation=False)
-    for name, text in TALLY.items():
+    for name, text in (TALLY | {"detector.py": DETECTOR, "steady.py": STEADY}).items():
         (work / name).write_text(text)
 
     def shell(*words: str) -> None:
@@ -177,8 +222,8 @@ def main(folder: Path, work: Path) -> None:
         node,
         work / "tally.py",
         work / "heartbeat.py",
-        Path(shutil.copy(Path(__file__).with_name("users") / "detector.py", work)),
-        Path(shutil.copy(Path(__file__).with_name("users") / "steady.py", work)),
+        work / "detector.py",
+        work / "steady.py",
         Path(shutil.copytree(ROOT / "tests/cpp/solution", work / "cpp")),
     )
     app = create_app(Config(folder / "instance", limits=limits, files=files))

@@ -85,3 +85,30 @@ def test_an_unsupported_call_reached_only_after_a_fault_gives_no_verdict(
     told = CliRunner().invoke(main, command.split())
     assert told.exit_code == 2, told.output
     assert "main.py:3: a peer cannot read the clock 99" in " ".join(told.output.split())
+
+
+@pytest.mark.parametrize(
+    "probe",
+    [
+        "try: select.epoll()\nexcept Exception: pass",
+        "try: socket.socket(socket.AF_INET6)\nexcept OSError: time.sleep(1)",
+        "keyboard = open(0, closefd=False)",
+        "socket.if_nameindex()",
+    ],
+)
+def test_program_that_works_despite_an_unsupported_call_passes(write, probe):
+    greeting = "socket.socket(type=socket.SOCK_DGRAM).sendto(b'hi', ('vm1', 7))"
+    assert rs.run(write(f"{probe}\n{greeting}\ninput()", peers=2)).properties.kept.all()
+
+
+@pytest.mark.parametrize("command", ["run mine.py", "hunt mine.py --schedules 2 --jobs 1"])
+def test_program_that_only_swallows_an_unsupported_call_gets_no_verdict(
+    write, monkeypatch, command
+):
+    file = write("try: socket.socket().sendmsg([])\nexcept Exception: input()", peers=2)
+    monkeypatch.chdir(file.parent)
+    done = CliRunner().invoke(main, command)
+    assert (done.exit_code, "a peer cannot use sendmsg" in " ".join(done.output.split())) == (
+        2,
+        True,
+    )

@@ -14,6 +14,8 @@ from tests.upgrade import files, pages
 from tests.upgrade.results import Results
 
 ROOT = Path(__file__).parents[2]
+#: The results that the last release got from its own examples.
+RECORD = Path(__file__).with_name("examples.json")
 #: The pages copy some folders of C++ from the tests.
 _PARTS = ("README.md", "docs/", "testcases/", "tests/cpp/", "tests/golden/")
 

@@ -13,7 +13,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from tests.compatibility.releases import RELEASES
-from tests.upgrade.examples import ROOT, extract_release, list_examples, run_example
+from tests.upgrade.examples import RECORD, ROOT, extract_release, list_examples, run_example
 
 import ringscope
 
@@ -41,7 +41,7 @@ def main() -> None:
                 if _is_promise(step, result)
             ]
             lines.append(f" {json.dumps(example)}: {{\n" + ",\n".join(steps) + "\n }")
-    (release.folder / "examples.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+    RECORD.write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
 
 if __name__ == "__main__":

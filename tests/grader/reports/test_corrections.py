@@ -315,3 +315,17 @@ def test_correction_may_use_the_name_on_the_roster():
     roster = Roster([Enrolled("Ann Lee", "1")], "Canvas")
     sheet = sheet_of(work_of(ANN, 40), roster=roster, corrections=[fix(70, "Lee, Ann")])
     assert points_of(sheet) == {"mp2": 70}
+
+
+@pytest.mark.parametrize(
+    "table",
+    [
+        "student,assignment,points,reason\nann,mp2,80,12\n",
+        "student,points,reason,assignment\nann,80,12,mp2\n",
+    ],
+)
+def test_number_as_the_reason_of_a_correction_is_not_taken_for_decimals(table, tmp_path, caplog):
+    path = tmp_path / "corrections.csv"
+    path.write_text(table)
+    assert read_corrections(path) == [Correction("ann", 80, "12", "mp2")]
+    assert "is read as two columns: 80 points, and the reason 12" in caplog.text

@@ -1,19 +1,126 @@
-"""Nodes, workloads and searches that worked in release 0.10.0, and that 0.11.0 refused."""
+"""A stored run includes the source of its node, so a node that once ran must still run.
 
-from decimal import Decimal
-from math import inf
+Such a node may use a name that has a meaning today, or make a mistake that changes no result.
+"""
+
+from contextlib import closing
 from textwrap import dedent
 
 import pytest
-from click.testing import CliRunner
 from tests.nodes.test_node import scenario
 
 import ringscope as rs
-from ringscope.cli import main
-from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, quiet_scenario, search
 from ringscope.nodes.cpp.folder import read_solution
 from ringscope.nodes.loading.code import from_source
-from ringscope.scenario.with_node import scenario_of
+from ringscope.nodes.loading.files import find_node
+from ringscope.scenario import parse_scenario
+from ringscope.scenario.with_node import parse_with_node, scenario_of
+from ringscope.server.storage.served_files import FileOffer, ServedFiles
+from ringscope.testcases import NODES_DIR
+
+# --- names that have a meaning today --------------------------------------------------------------
+
+NODE = """
+import ringscope as rs
+
+class Load:
+    def read(self): ...
+    def start(self): ...
+
+class Settings:
+    {mixed_in}
+
+class Old(rs.Node, Settings):
+    {own}
+
+    def start(self):
+        self.seen = self.{name}
+"""
+STORE = """
+    def create(self, client, key, value):
+        self.store[key] = value
+        self.finish(client, None)
+
+    def read(self, client, key):
+        self.finish(client, self.store.get(key))
+
+    def finish(self, client, value):
+        self.reply(client, (value, len(self.members)))
+"""
+LINES = [
+    "workload = 'heavy'", "workload = Load", "workload = 3", "tolerates = 0.25",
+    "tolerates = ['loss']", "tolerates = 'crashes'", "recovers_within = 2.5", "say = 'hello'",
+    "paused = True", "keeps_members = True", "uses_members = False", "uses_ring = True",
+    "uses_disk = True", "eventually_at = 5", "eventually_more = staticmethod(lambda a, b: a > b)",
+    "eventually_even = staticmethod(lambda number: number % 2 == 0)",
+]  # fmt: skip
+
+
+def assert_is_only_an_attribute(line, handlers):
+    def played(line):
+        name = line.split()[0]
+        source = NODE.format(own=line, mixed_in="pass", name=name)
+        scenario = scenario_of(from_source("old", source + handlers)).with_(peers=5)
+        run = rs.run(scenario)
+        verdicts = run.properties[["name", "standing", "text"]].to_dict()
+        return verdicts, scenario.membership, scenario.code.features, scenario.timeline
+
+    assert played(line) == played("harmless = 1")
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:.*the liveness check ignores .* because its value is not")
+@pytest.mark.parametrize("line", LINES)
+def test_old_node_attribute_with_a_newly_reserved_name_has_no_effect(line):
+    assert_is_only_an_attribute(line, STORE)
+
+
+@pytest.mark.parametrize("name", ["counter", "kv", "set", "lin-kv", "broadcast"])
+def test_a_store_may_have_any_text_as_its_workload(name):
+    assert_is_only_an_attribute(f"workload = {name!r}", STORE)
+
+
+@pytest.mark.parametrize("value", ["'heavy'", "Load"])
+def test_a_node_without_clients_may_have_an_unrelated_workload(value):
+    assert_is_only_an_attribute(f"workload = {value}", "")
+
+
+@pytest.mark.parametrize("name", ["workload", "tolerates", "recovers_within", "say"])
+def test_node_hides_no_attribute_of_a_mixin(name):
+    code = from_source("old", NODE.format(own="pass", mixed_in=f"{name} = 7", name=name))
+    assert getattr(code.cls, name) == 7
+
+
+# --- earlier versions of the examples -------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "lines", ["AT 9 UPDATE likes ada\nAT 30 READ likes", "at 9 read likes via 1", "CRUD_TEST: READ"]
+)
+def test_the_counter_still_takes_the_operations_of_the_store(lines):
+    text = f"MAX_NNB: 10\n{lines}\n"
+    assert parse_scenario(f"NODE: counter\n{text}", "old").node == "counter@1189b09cc965"
+    assert parse_with_node(text, "old", "old", find_node("counter")).node == "counter@1189b09cc965"
+
+
+def test_scenarios_without_store_operations_get_the_current_counter():
+    for lines in "", "AT 9 READ # all", "AT 9 READ VIA 2", "AT 9 ADD 1":
+        assert parse_scenario(f"MAX_NNB: 3\nNODE: counter\n{lines}\n", "new").workload
+    today = find_node("counter").reference
+    for rest in "counter\nAT 5 ADD 1", today:
+        with pytest.raises(
+            rs.ScenarioError, match="READ has unexpected extra text, starting at 'likes'"
+        ):
+            parse_scenario(f"MAX_NNB: 3\nNODE: {rest}\nAT 9 READ likes\n", "new")
+
+
+@pytest.mark.slow
+def test_public_server_that_offers_the_examples_has_their_old_versions(tmp_path):
+    with closing(ServedFiles(FileOffer(folders=[NODES_DIR], is_public=True), tmp_path)):
+        assert (tmp_path / "counter@330599759be4.py").is_file()
+
+
+# --- timers ---------------------------------------------------------------------------------------
 
 RING = "\ndef ring(self, what): self.rung = True"
 
@@ -44,21 +151,11 @@ def passes(played, **settings):
     return rs.run(played, **settings).properties.kept.all()
 
 
-# --- timers ---------------------------------------------------------------------------------------
-
-
 @pytest.mark.parametrize("rules", [9, 10, None])
 def test_cancel_of_none_gets_one_warning_under_all_rules(rules, caplog):
     code = from_source(f"phases_{rules}", PHASES)
     assert passes(scenario_of(code), **({"rules": rules} if rules else {}))
     assert caplog.text.count(".py:9: this call does not cancel any timer") == 1
-
-
-def test_run_command_passes_a_node_that_cancels_none(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    (tmp_path / "phases.py").write_text(PHASES)
-    done = CliRunner().invoke(main, "run phases.py")
-    assert done.exit_code == 0, done.output
 
 
 @pytest.mark.parametrize(
@@ -142,7 +239,7 @@ def test_data_file_opened_without_an_encoding_gets_a_warning(
     assert "greeting.txt: is opened without an encoding" in caplog.text
 
 
-# --- workloads and measures -----------------------------------------------------------------------
+# --- workloads ------------------------------------------------------------------------------------
 
 
 def with_workload(methods, line="ADD 1"):
@@ -176,66 +273,36 @@ def test_argument_outside_its_literal_type_gets_a_warning(caplog):
     assert caplog.text.count("expects 1 or 2 as its amount, but got '77'") == 1
 
 
-def test_a_base_class_of_measures_may_have_a_generator_that_is_overridden():
-    class Base(rs.Measure):
-        def result(self):
-            yield
+# --- constants ------------------------------------------------------------------------------------
 
-    class Constant(Base):
-        def on_event(self, event): ...
+WITH_CONSTANT = """\
+import ringscope as rs
 
-        def result(self):
-            return {"number": 7}
+class Mine(rs.Node):
+    PERIOD = 5
 
-    assert [*rs.sweep("MAX_NNB: 2\nTICKS: 9", Constant, seeds=[1]).number] == [7]
-
-
-# --- the search -----------------------------------------------------------------------------------
-
-SMALL = quiet_scenario().with_(peers=3, ticks=90)
-
-
-def count_schedules(plan, **limits):
-    *_, tried = search(plan, **{"schedules": 1, **limits})
-    return tried.schedules.total()
+    def start(self):
+        self.period = self.PERIOD
+"""
 
 
 @pytest.mark.parametrize(
-    "given", [{"seed": -1}, {"seed": 2**70}, {"seed": "a"}, {"operations": -1}, {"operations": 4.0}]
+    ("title", "rules"),
+    [("Period 5", 9), ("Period: long", 9), ("Period: long", 10), ("Periods 2", 10)],
 )
-def test_random_schedules_take_the_numbers_of_release_0_10(given):
-    assert count_schedules(RandomSchedules(SMALL, faults=["loss"], **given)) == 1
+def test_title_that_resembles_a_constant_of_the_node_stays_a_title(title, rules, tmp_path):
+    node = tmp_path / "mine.py"
+    node.write_text(WITH_CONSTANT)
+    scenario = rs.load(f"{title}\nMAX_NNB: 3\nTICKS: 10\nRULES: {rules}\n", node=node)
+    assert scenario.text.startswith(f"# {title}\n")
 
 
-def test_random_schedules_accept_more_than_10000_operations():
-    assert RandomSchedules(SMALL, operations=10_001).operations == 10_001
-
-
-@pytest.mark.parametrize(
-    "limits",
-    [
-        {"findings": inf}, {"findings": 2.0}, {"findings": None}, {"first": -1}, {"seconds": -1},
-        {"seconds": Decimal(5)},
-    ],
-)  # fmt: skip
-def test_a_search_takes_the_limits_of_release_0_10(limits):
-    assert count_schedules(RandomSchedules(SMALL, faults=["loss"]), **limits) == 1
-
-
-@pytest.mark.parametrize(
-    ("fault", "given"),
-    [
-        ("FAIL", {"lasting": 0}), ("FAIL", {"first": -1}), ("FAIL", {"last": inf}),
-        ("PAUSE", {"last": 50.0}), ("PAUSE", {"lasting": inf}),
-    ],
-)  # fmt: skip
-def test_a_systematic_search_takes_the_numbers_of_release_0_10(fault, given):
-    assert count_schedules(ExhaustiveSchedules(SMALL, fault, **given)) == 1
-
-
-def test_exhaustive_search_still_refuses_a_pause_of_zero_ticks():
-    with pytest.raises(rs.ScenarioError, match="`lasting` must be a whole number of at least 1"):
-        ExhaustiveSchedules(SMALL, "PAUSE", lasting=0)
+@pytest.mark.parametrize("line", ["PERIOD: long", "Period: 5x", "Periods = 2"])
+def test_mistyped_constant_of_the_node_is_still_refused(line, tmp_path):
+    node = tmp_path / "mine.py"
+    node.write_text(WITH_CONSTANT)
+    with pytest.raises(rs.ScenarioError, match="PERIOD"):
+        rs.load(f"{line}\nMAX_NNB: 3\nTICKS: 10\n", node=node)
 
 
 # --- C++ ------------------------------------------------------------------------------------------

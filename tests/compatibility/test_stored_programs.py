@@ -1,4 +1,4 @@
-"""Programs with sockets that worked in release 0.10.0, and that 0.11.0 refused.
+"""A stored run of a program with sockets opens, even if it uses what Ringscope does not simulate.
 
 The expected output and hashes were recorded with release 0.10.0.
 """
@@ -189,33 +189,6 @@ def test_rules_9_keep_the_results_that_rules_10_refuse_or_correct(write, play):
 def test_socket_option_or_flag_that_would_change_the_data_is_refused(write, call, limit):
     with pytest.raises(rs.ScenarioError, match=f"{limit}, which is a limit of Ringscope"):
         _ = rs.run(write_caller(write, [call])).history
-
-
-@pytest.mark.parametrize(
-    "probe",
-    [
-        "try: select.epoll()\nexcept Exception: pass",
-        "try: socket.socket(socket.AF_INET6)\nexcept OSError: time.sleep(1)",
-        "keyboard = open(0, closefd=False)",
-        "socket.if_nameindex()",
-    ],
-)
-def test_program_that_works_despite_an_unsupported_call_passes(write, probe):
-    greeting = "socket.socket(type=socket.SOCK_DGRAM).sendto(b'hi', ('vm1', 7))"
-    assert rs.run(write(f"{probe}\n{greeting}\ninput()", peers=2)).properties.kept.all()
-
-
-@pytest.mark.parametrize("command", ["run mine.py", "hunt mine.py --schedules 2 --jobs 1"])
-def test_program_that_only_swallows_an_unsupported_call_gets_no_verdict(
-    write, monkeypatch, command
-):
-    file = write("try: socket.socket().sendmsg([])\nexcept Exception: input()", peers=2)
-    monkeypatch.chdir(file.parent)
-    done = CliRunner().invoke(main, command)
-    assert (done.exit_code, "a peer cannot use sendmsg" in " ".join(done.output.split())) == (
-        2,
-        True,
-    )
 
 
 def test_program_that_only_swallows_an_unsupported_call_runs_under_rules_9(write, caplog):
