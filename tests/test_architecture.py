@@ -124,9 +124,9 @@ def test_todays_protocols_do_not_import_old_rules() -> None:
     importers = {
         module
         for module, other in imports()
-        if layer(module) == "protocol" and ".legacy" in other and ".legacy" not in module
+        if layer(module) == "protocol" and ".old_rules" in other and ".old_rules" not in module
     }
-    assert importers == {"ringscope.protocol.store.versions"}
+    assert importers == {"ringscope.protocol.store.buggy_stores"}
 
 
 def test_no_files_import_each_other_in_a_circle() -> None:

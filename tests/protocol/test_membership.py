@@ -10,8 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ringscope.emulnet.codes import Codes, decode
-from ringscope.protocol.membership import all_to_all, gossip, joining, legacy
+from ringscope.protocol.membership import all_to_all, gossip, joining
 from ringscope.protocol.membership import lists as m
+from ringscope.protocol.old_rules import membership11
 from ringscope.simulation import member_lists
 
 
@@ -21,7 +22,7 @@ def uncompiled(monkeypatch: pytest.MonkeyPatch) -> None:
 
     `test_gossip_model` and `test_protocols` run the machine code.
     """
-    for module in (m, gossip, all_to_all, joining, legacy, member_lists):
+    for module in (m, gossip, all_to_all, joining, membership11, member_lists):
         for name, value in [*vars(module).items()]:
             if hasattr(value, "py_func") and name != "draw_below":
                 monkeypatch.setattr(module, name, value.py_func)
@@ -151,21 +152,30 @@ def test_diff_reports_ignores_the_previous_report_of_a_starting_peer() -> None:
 
 
 def test_join_requests_go_to_the_introducer_and_sometimes_to_other_peers() -> None:
-    assert [legacy.join_target(3, attempt, 5) for attempt in range(8)] == [0, 4, 0, 0, 0, 1, 0, 2]
+    assert [membership11.join_target(3, attempt, 5) for attempt in range(8)] == [
+        0,
+        4,
+        0,
+        0,
+        0,
+        1,
+        0,
+        2,
+    ]
 
 
 @pytest.mark.parametrize(("ticks_since_turn", "sent"), [(1, []), (2, [(m.JOIN_REQUEST, 1, 2)])])
 def test_a_slow_peer_sends_the_join_request_that_fell_due_between_its_turns(ticks_since_turn, sent):
     me, now = a_peer(1, m.JOINING, heartbeat=row(-1, 0, -1)), m.JOIN_RETRY_TICKS + 1
     me.own[m.LAST_TURN] = now - ticks_since_turn
-    legacy.send_join_request(me, now, outbox := box())
+    membership11.send_join_request(me, now, outbox := box())
     assert content(outbox) == sent
 
 
 def test_a_peer_starts_a_new_group_after_all_join_requests_fail() -> None:
-    assert legacy.join_target(3, 9, 5) == legacy.join_target(3, 20, 5) == -1
-    assert [legacy.join_target(0, attempt, 3) for attempt in range(3)] == [1, 2, -1]
-    assert legacy.join_target(0, 0, 1) == -1
+    assert membership11.join_target(3, 9, 5) == membership11.join_target(3, 20, 5) == -1
+    assert [membership11.join_target(0, attempt, 3) for attempt in range(3)] == [1, 2, -1]
+    assert membership11.join_target(0, 0, 1) == -1
 
 
 # --- gossip --------------------------------------------------------------------------------------
@@ -218,7 +228,7 @@ def test_old_all_to_all_contacts_removed_peers_and_requests_a_list_only_every_te
     me, requests = a_peer(1, last_seen=row(0, 5, m.REMOVED, m.ABSENT, 5)), set()
     for now in range(1, 200):
         me.own[m.LAST_TURN], outbox = now - 1, box()
-        legacy.send_heartbeats_and_reconnect(me, now, CONFIG, outbox)
+        membership11.send_heartbeats_and_reconnect(me, now, CONFIG, outbox)
         sent = content(outbox)
         assert [target for *_, target in sent] == ([0, 2, 4] if now % 10 == 9 else [0, 4])
         if asked := [target for kind, _, target in sent if kind == m.JOIN_REQUEST]:
@@ -240,13 +250,13 @@ def test_all_to_all_sends_no_heartbeat_while_joining_or_leaving(state, sent) -> 
 def test_under_old_rules_an_initial_peer_asks_the_introducer_only_while_joining(state, sent):
     me, outbox = a_peer(1, state, last_seen=row(0, 0, m.REMOVED)), box()
     me.own[m.LAST_TURN] = -1
-    legacy.seek_group_by_old_rules(me, 0, outbox)
+    membership11.seek_group_by_old_rules(me, 0, outbox)
     assert content(outbox) == sent
 
 
 @pytest.mark.parametrize(
     ("module", "name", "heartbeats"),
-    [(gossip, "turn", [6, 6, 5]), (legacy, "_gossip_turn", [6, 6, 8])],
+    [(gossip, "turn", [6, 6, 5]), (membership11, "_gossip_turn", [6, 6, 8])],
 )
 def test_only_old_gossip_takes_heartbeats_of_third_peers_from_a_join_request(
     module, name, heartbeats
@@ -260,7 +270,7 @@ def test_only_old_gossip_takes_heartbeats_of_third_peers_from_a_join_request(
 
 def test_a_users_protocol_keeps_its_own_turn_under_old_rules() -> None:
     protocol = replace(gossip.PROTOCOL, turn=lambda *arguments: None)
-    assert legacy.get_old_turn(protocol) is protocol.turn
+    assert membership11.get_old_turn(protocol) is protocol.turn
 
 
 def test_a_late_peer_asks_the_introducer_and_then_four_times_as_many_peers_each_time() -> None:
@@ -269,7 +279,7 @@ def test_a_late_peer_asks_the_introducer_and_then_four_times_as_many_peers_each_
     for now in range(16):
         assert me.own[m.SEEKS]
         me.own[m.LAST_TURN], outbox = now - 1, box()
-        legacy.seek_group_once(me, now, outbox)
+        membership11.seek_group_once(me, now, outbox)
         if outbox[0]:
             asked[now] = len(content(outbox))
     assert asked == {0: 1, 5: 1 + 4, 10: 1 + 16, 15: 19}

@@ -1,8 +1,8 @@
 """Who offers what to whom, who answers what, and when a copy may go."""
 
 from msgspec.structs import replace
-from ringscope.protocol.store.rules6 import Stabiliser6
 
+from ringscope.protocol.old_rules.store6 import Stabiliser6
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.messages import (
     Copy,

@@ -10,7 +10,7 @@ from tests.upgrade.examples import read_testcases
 
 import ringscope as rs
 from ringscope.nodes.loading import frozen_class
-from ringscope.nodes.loading.versions import EARLIER_EXAMPLES
+from ringscope.nodes.loading.old_rules import EARLIER_EXAMPLES
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.testcases import LEGACY_NODES_DIR, NODES_DIR
 
@@ -28,7 +28,7 @@ GOSSIP_OF_TODAY = reference_of("gossip", (NODES_DIR / "gossip.py").read_text("ut
 def test_every_earlier_version_of_an_example_has_its_rules():
     listed = {f"{name}@{digest}" for name, old in EARLIER_EXAMPLES.items() for _, digest in old}
     assert listed == {path.stem for path in LEGACY_NODES_DIR.glob("*.py")}, (
-        "list each file of testcases/nodes/legacy in EARLIER_EXAMPLES (nodes/loading/versions.py)"
+        "list each file of testcases/nodes/legacy in EARLIER_EXAMPLES (nodes/loading/old_rules.py)"
     )
 
 

@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from ringscope.emulnet import layer_queue
-from ringscope.protocol.membership.legacy import get_old_turn
 from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.protocol.old_rules.membership11 import get_old_turn
 from ringscope.protocol.store import stabilisation
 from ringscope.simulation import member_lists
 

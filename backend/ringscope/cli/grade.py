@@ -503,9 +503,9 @@ def lesson(files: tuple[Path, ...]) -> None:
     Prints the tick of each step, and the correct answer to each question according to the
     simulation. If a step searches for a failure, it also prints how soon a failure is found.
     """
-    from ringscope.teaching.lessons._earlier_verdicts import NOTE_PREFIX
     from ringscope.teaching.lessons.conditions import LessonError
     from ringscope.teaching.lessons.lesson_file import read_lesson
+    from ringscope.teaching.lessons.old_rules import NOTE_PREFIX
     from ringscope.teaching.lessons.resolve import resolve_lesson
 
     for path in files:

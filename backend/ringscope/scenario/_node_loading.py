@@ -6,7 +6,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.faults.registry import check_verbs
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import before_workloads, find_node
-from ringscope.nodes.loading.versions import find_versions
+from ringscope.nodes.loading.old_rules import find_versions
 from ringscope.scenario._conf_reader import ConfReader
 from ringscope.scenario.capabilities import features_under, node_capabilities
 from ringscope.scenario.conf_syntax import ConfEntry

@@ -12,24 +12,24 @@ RULES: dict[int, str] = {
     6: "The rules of release 0.6.",
     7: (
         "The old replicas hand over their copies before the new replicas answer, and updates "
-        "share their turn (the previous store is in `legacy.rules6`).  A peer that starts late "
+        "share their turn (the previous store is in `old_rules.store6`).  A peer that starts late "
         "looks for the existing group and does not create a new group (`Cluster`)."
     ),
     8: (
         "The store has a roster, which determines its quorums and the peers to wait for after an "
         "outage.  The store forwards hand-overs and repairs contested copies (the previous store "
-        "is in `legacy.rules7`)."
+        "is in `old_rules.store7`)."
     ),
     9: (
         "A peer of the store knows only the roster, its disk and its messages.  Peers that "
         "continue without a missing peer begin a new term.  A repair allows a write that is still "
-        "in transit to arrive (the previous store is in `legacy.rules8`).  In C++ code, clocks "
+        "in transit to arrive (the previous store is in `old_rules.store8`).  In C++ code, clocks "
         "advance within a tick."
     ),
     10: (
         "In the store, one peer that knows the group is enough to admit a new peer or a peer with "
         "an empty disk.  A copy is dropped only after the key's current replicas confirm that "
-        "they have it (the previous store is in `legacy.rules9`).  The code of an assignment is "
+        "they have it (the previous store is in `old_rules.store9`).  The code of an assignment is "
         "stopped if it gets out of control (`nodes.runaway`).  In C++, a message waits for a peer "
         "that has not started yet, and the messages of a tick arrive in the same order as in the "
         "course.  A program's sockets obey their options and detect closed ports.  If a program "
@@ -43,13 +43,13 @@ RULES: dict[int, str] = {
         "that a write is lost.  Refusing every write does not count as progress.  A plain "
         "`eventually` condition that becomes false again gets a warning.  In the store, a refused "
         "write gets no promise.  A repair takes its version from the promise that it overrides, "
-        "not from a clock (the previous store is in `legacy.rules10`)."
+        "not from a clock (the previous store is in `old_rules.store10`)."
     ),
     12: (
         "Peers that start, restart or miss other peers all search for the group in the same way "
-        "(the previous searches are in `membership.legacy`).  In the store, a coordinator keeps "
-        "sending a confirmed write to the replicas that have missed it (the previous store is in "
-        "`legacy.rules11`)."
+        "(the previous searches are in `old_rules.membership11`).  In the store, a coordinator "
+        "keeps sending a confirmed write to the replicas that have missed it (the previous store "
+        "is in `old_rules.store11`)."
     ),
     13: (
         "In a course test, dbg.log marks the lines of an added operation that the test does not "

@@ -61,7 +61,7 @@ from ringscope.testcases import shipped
 if TYPE_CHECKING:
     from ringscope.faults.palette import ConfWord
     from ringscope.nodes.loading.code import NodeCode
-    from ringscope.nodes.loading.versions import NodeVersions
+    from ringscope.nodes.loading.old_rules import NodeVersions
     from ringscope.workloads.declared import DeclaredWorkload
 
 #: The largest file that is read, in bytes.

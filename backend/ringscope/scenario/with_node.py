@@ -10,7 +10,7 @@ from ringscope.faults.peers import Join
 from ringscope.nodes.assumptions import choose_crash
 from ringscope.nodes.loading.code import NodeCode, from_class
 from ringscope.nodes.loading.files import find_node, load_node
-from ringscope.nodes.loading.versions import find_versions
+from ringscope.nodes.loading.old_rules import find_versions
 from ringscope.nodes.runaway import scale_of
 from ringscope.scenario._node_loading import code_for
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries, with_timeline, with_value

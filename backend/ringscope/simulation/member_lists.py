@@ -37,12 +37,6 @@ from ringscope.kernel import borrowed, kernel, kernel_with
 from ringscope.protocol.membership import lists
 from ringscope.protocol.membership.gossip import has_at_most
 from ringscope.protocol.membership.joining import seek_group
-from ringscope.protocol.membership.legacy import (
-    choose_old_search,
-    get_old_turn,
-    has_old_rules,
-    seek_group_by_old_rules,
-)
 from ringscope.protocol.membership.lists import (
     ABSENT,
     DOWN,
@@ -66,6 +60,12 @@ from ringscope.protocol.membership.lists import (
     send,
 )
 from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.protocol.old_rules.membership11 import (
+    choose_old_search,
+    get_old_turn,
+    has_old_rules,
+    seek_group_by_old_rules,
+)
 from ringscope.protocol.ring import Placement, Ring, listed_peers
 from ringscope.protocol.store.messages import SavedMembers
 from ringscope.randomness import stream_key
@@ -192,7 +192,7 @@ def run_ticks(
             if not has_old_rules(me):
                 turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
                 seek_group(me, now, config, borrowed(outbox))
-            else:  # Legacy hook: rules 11 and earlier take their turns in `membership.legacy`.
+            else:  # Legacy hook: rules 11 and earlier take their turns in `old_rules.membership11`.
                 _old_turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
                 seek_group_by_old_rules(me, now, borrowed(outbox))
             starting = status[LAST_TURN] < status[SINCE]

@@ -134,7 +134,7 @@ class RunName:
     def _scenario_of_example(self) -> Scenario:
         """Return an example's own `SCENARIO`, which may differ between its versions."""
         from ringscope.nodes.loading.files import find_node
-        from ringscope.nodes.loading.versions import find_versions
+        from ringscope.nodes.loading.old_rules import find_versions
         from ringscope.scenario.with_node import scenario_of
 
         code = self._code

@@ -4,7 +4,7 @@ Waiting is right if the crashed peers may have newer data, because they were eno
 quorum. Peers that have lost their disks count towards that quorum. docs/reference/outages.md lists
 the conditions. They are derived from the events alone, not from the store's own state.
 
-Version 9 of the store's rules (`legacy.rules9`) also lets it wait if too few *witnesses* are
+Version 9 of the store's rules (`old_rules.store9`) also lets it wait if too few *witnesses* are
 running. A witness is a peer that the group has admitted and that has kept its disk.
 """
 

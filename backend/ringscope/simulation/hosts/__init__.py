@@ -17,8 +17,8 @@ from ringscope.simulation.hosts.store_host import StoreHost
 def _store_host(scenario: Scenario) -> type:
     if scenario.rules >= TERMS:
         return StoreHost
-    from ringscope.simulation.hosts.legacy.store_host7 import StoreHost7
-    from ringscope.simulation.hosts.legacy.store_host8 import StoreHost8
+    from ringscope.simulation.old_rules.store_host7 import StoreHost7
+    from ringscope.simulation.old_rules.store_host8 import StoreHost8
 
     return StoreHost8 if scenario.rules >= ROSTER else StoreHost7
 

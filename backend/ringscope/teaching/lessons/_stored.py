@@ -2,7 +2,7 @@
 
 A release may change how a property such as durability is checked, which can break a lesson. Its
 link may be printed in a handout, and its readers cannot fix it. So if the old checks in
-`_earlier_verdicts` do not help, we drop the failing parts. New lessons do not get this treatment.
+`old_rules` do not help, we drop the failing parts. New lessons do not get this treatment.
 """
 
 from contextlib import suppress
@@ -10,9 +10,9 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from ringscope.scenario import ScenarioError
-from ringscope.teaching.lessons._earlier_verdicts import NOTE_PREFIX, depends_on_verdicts
 from ringscope.teaching.lessons.conditions import LessonError, parse_condition
 from ringscope.teaching.lessons.lesson_file import Lesson, ParsedLesson, ParsedStep
+from ringscope.teaching.lessons.old_rules import NOTE_PREFIX, depends_on_verdicts
 from ringscope.teaching.lessons.resolve import _NeverTrueError, resolve_lesson
 
 _NO_QUESTION = "The step's question is left out, because it no longer has exactly one right answer."

@@ -17,7 +17,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from . import options, rules9
+from . import old_rules, options
 from .errors import mark_exempt
 from .journal import (
     FIRST_FD,
@@ -486,7 +486,7 @@ class Socket:
 
     def getsockopt(self, level: int, number: int, size: int = 0) -> Any:
         if not NETWORK.is_faithful:
-            return rules9.get_option(self._open, level, number)
+            return old_rules.get_option(self._open, level, number)
         end = self._open
         name = self._option(level, number, errno.EOPNOTSUPP)
         facts = {
@@ -499,7 +499,7 @@ class Socket:
 
     def setsockopt(self, level: int, number: int, value: Any, *_: int) -> None:
         if not NETWORK.is_faithful:
-            rules9.set_option(self._open, level, number, value)
+            old_rules.set_option(self._open, level, number, value)
             return
         end = self._open
         name = self._option(level, number, errno.ENOPROTOOPT)
@@ -569,7 +569,7 @@ def getaddrinfo(
     host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
 ) -> list[Any]:
     if not NETWORK.is_faithful:
-        return rules9.getaddrinfo(host, port, family, type, flags)
+        return old_rules.getaddrinfo(host, port, family, type, flags)
     if family not in (_socket.AF_UNSPEC, _socket.AF_INET):
         error = _socket.gaierror(_socket.EAI_FAMILY, "ai_family not supported")
         raise mark_exempt(error, describe_limit("use IPv6", "use IPv4 addresses"))
@@ -615,7 +615,7 @@ def _address_entries(type: int, proto: int, name: str, address: Address) -> list
 
 def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
     if not NETWORK.is_faithful:
-        return rules9.find_host(name)
+        return old_rules.find_host(name)
     ip = NETWORK.resolve(name)
     peer = NETWORK.peer_at(ip)
     if not peer:
@@ -629,14 +629,14 @@ def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
 
 def gethostbyname_ex(name: str) -> tuple[str, list[str], list[str]]:
     if not NETWORK.is_faithful:
-        return rules9.find_host(name)
+        return old_rules.find_host(name)
     ip = NETWORK.resolve(name)
     return (name, [], [ip]) if name == ip or not NETWORK.peer_at(ip) else gethostbyaddr(ip)
 
 
 def getnameinfo(address: Address, flags: int) -> tuple[str, str]:
     if not NETWORK.is_faithful:
-        return rules9.find_host(address[0])[0], str(address[1])
+        return old_rules.find_host(address[0])[0], str(address[1])
     host, port = _address(address)
     wants_name = not flags & _socket.NI_NUMERICHOST
     if wants_name and (NETWORK.peer_at(host) or flags & _socket.NI_NAMEREQD):

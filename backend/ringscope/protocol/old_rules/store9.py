@@ -11,9 +11,9 @@ stay down after an outage if a peer was removed by `LEAVE` or `FORGET`.
 
 from collections.abc import Collection
 
+from ringscope.protocol.old_rules.store10 import KeyValueNode10
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.hand_over import HandOver
-from ringscope.protocol.store.legacy.rules10 import KeyValueNode10
 from ringscope.protocol.store.messages import GroupView, HandOverReply
 from ringscope.protocol.store.recovery import OutageRecovery, was_admitted
 from ringscope.protocol.store.roster import PeerRoster

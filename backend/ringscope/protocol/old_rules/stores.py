@@ -3,12 +3,12 @@
 No other module of today's store imports `legacy`.
 """
 
-from ringscope.protocol.store.legacy.rules6 import KeyValueNode6
-from ringscope.protocol.store.legacy.rules7 import KeyValueNode7
-from ringscope.protocol.store.legacy.rules8 import KeyValueNode8
-from ringscope.protocol.store.legacy.rules9 import KeyValueNode9
-from ringscope.protocol.store.legacy.rules10 import KeyValueNode10
-from ringscope.protocol.store.legacy.rules11 import KeyValueNode11
+from ringscope.protocol.old_rules.store6 import KeyValueNode6
+from ringscope.protocol.old_rules.store7 import KeyValueNode7
+from ringscope.protocol.old_rules.store8 import KeyValueNode8
+from ringscope.protocol.old_rules.store9 import KeyValueNode9
+from ringscope.protocol.old_rules.store10 import KeyValueNode10
+from ringscope.protocol.old_rules.store11 import KeyValueNode11
 from ringscope.protocol.store.node import KeyValueNode
 
 #: The node classes, by the first rules number that uses them.

@@ -13,9 +13,9 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
+from ringscope.protocol.old_rules.store8 import HandOver8, KeyValueNode8, Replica8
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER, StoreConfig, effective_quorum
-from ringscope.protocol.store.legacy.rules8 import HandOver8, KeyValueNode8, Replica8
 from ringscope.protocol.store.messages import (
     Copy,
     HandOverReply,

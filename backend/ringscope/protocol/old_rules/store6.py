@@ -16,12 +16,12 @@ from operator import gt
 from msgspec.structs import astuple, replace
 
 from ringscope.actions.operations import OPERATIONS
+from ringscope.protocol.old_rules.store7 import KeyValueNode7
+from ringscope.protocol.old_rules.store8 import Coordinator8
+from ringscope.protocol.old_rules.store9 import Stabiliser9
+from ringscope.protocol.old_rules.store10 import Replica10
 from ringscope.protocol.ring import FULL_CIRCLE, ReplicaSet, Ring, key_position, peer_positions
 from ringscope.protocol.store.coordinator import NEVER, PendingOperation, StoreConfig
-from ringscope.protocol.store.legacy.rules7 import KeyValueNode7
-from ringscope.protocol.store.legacy.rules8 import Coordinator8
-from ringscope.protocol.store.legacy.rules9 import Stabiliser9
-from ringscope.protocol.store.legacy.rules10 import Replica10
 from ringscope.protocol.store.messages import (
     NO_VERSION,
     TIME,

@@ -15,6 +15,8 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
+from ringscope.protocol.old_rules.store9 import Stabiliser9
+from ringscope.protocol.old_rules.store10 import Coordinator10, KeyValueNode10, Replica10
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import (
     NEVER,
@@ -24,8 +26,6 @@ from ringscope.protocol.store.coordinator import (
     StoreConfig,
 )
 from ringscope.protocol.store.hand_over import HandOver, State
-from ringscope.protocol.store.legacy.rules9 import Stabiliser9
-from ringscope.protocol.store.legacy.rules10 import Coordinator10, KeyValueNode10, Replica10
 from ringscope.protocol.store.messages import (
     GroupView,
     HandOverReply,

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from ringscope.protocol.store.legacy.rules8 import PeerRoster8
+from ringscope.protocol.old_rules.store8 import PeerRoster8
 from ringscope.simulation.hosts.host import Host
 from ringscope.simulation.hosts.store_host import StoreHost
 

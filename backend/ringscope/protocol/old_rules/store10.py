@@ -14,8 +14,8 @@ from msgspec import UNSET
 from msgspec.structs import astuple, replace
 
 from ringscope.actions.operations import OPERATIONS
+from ringscope.protocol.old_rules.store11 import KeyValueNode11
 from ringscope.protocol.store.coordinator import Coordinator, PendingOperation
-from ringscope.protocol.store.legacy.rules11 import KeyValueNode11
 from ringscope.protocol.store.messages import (
     NO_VERSION,
     TIME,

@@ -4,7 +4,7 @@
 from collections.abc import Mapping
 
 from ringscope.simulation.hosts.host import Host
-from ringscope.simulation.hosts.legacy.store_host8 import StoreHost8
+from ringscope.simulation.old_rules.store_host8 import StoreHost8
 
 
 class StoreHost7(StoreHost8):
