@@ -15,7 +15,6 @@ import msgspec
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import OPERATIONS
-from ringscope.actions.operations import OperationKind as OperationKind
 from ringscope.phrasing import join_words, peer_set
 
 Layer = Literal["membership", "store"]

@@ -10,7 +10,7 @@ from tests.cli.conftest import Invoke
 import ringscope as rs
 from ringscope.cli.group import FAILED, PASSED
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.queries import WhyProperty
+from ringscope.why.violation import WhyProperty
 
 ALL_HOLDERS = ("hunt", "--jobs", "1", "--schedules", "16", "--faults", "stranded")
 

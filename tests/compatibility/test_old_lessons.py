@@ -14,9 +14,10 @@ from tests.server.conftest import application
 
 from ringscope.cli import main
 from ringscope.server.web.factory import Config
+from ringscope.teaching.lessons._forms import Lesson
 from ringscope.teaching.lessons._stored import resolve_stored_lesson
 from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import Lesson, parse_lesson
+from ringscope.teaching.lessons.lesson_file import parse_lesson
 from ringscope.teaching.lessons.old_rules import NOTE_PREFIX
 from ringscope.teaching.lessons.resolve import resolve_lesson
 

@@ -13,7 +13,8 @@ from tests.cpp.conftest import READ, edited, events_of, scenario_of
 from tests.grader.programs.conftest import GOLDEN
 
 from ringscope.events import NodeFailed, OperationEnded
-from ringscope.grader.programs.batch import Batch, BatchOptions
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs.batch import Batch
 from ringscope.grader.programs.submissions import find_submissions
 from ringscope.nodes.cpp.compiler import Compiler, find_compiler
 

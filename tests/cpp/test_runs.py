@@ -38,7 +38,9 @@ from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cpp_memory import examine_memory
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation
+from ringscope.why.detection import WhyDetection
+from ringscope.why.message import WhyMessage
+from ringscope.why.operation import WhyOperation
 
 CREATE = "AT 55 CREATE coffee black\n"
 

@@ -13,7 +13,8 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.why.check import explain_check
 from ringscope.why.facts.clients import NoCopySent
 from ringscope.why.facts.membership import ListChanged
-from ringscope.why.queries import WhyOperation, WhyProperty
+from ringscope.why.operation import WhyOperation
+from ringscope.why.violation import WhyProperty
 
 pytestmark = pytest.mark.slow
 

@@ -18,7 +18,7 @@ from ringscope.scenario.scenario import conf_words
 from ringscope.server.web.factory import Config
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.queries import WhyDetection
+from ringscope.why.detection import WhyDetection
 
 
 class Mute(NetworkFault):

@@ -13,9 +13,8 @@ from ringscope.course.official import TESTS, Assignment
 from ringscope.course.report import Section
 from ringscope.course.rubric import RULES
 from ringscope.grader.logs import grade as log_grade
-from ringscope.grader.logs.evidence import Evidence
+from ringscope.grader.logs.evidence import Evidence, LogSet
 from ringscope.grader.logs.grade import GradedLogSet, Rubric, grade_log_set
-from ringscope.grader.logs.log_sets import LogSet
 from ringscope.intake import IntakeError, UserFile
 from ringscope.phrasing import escape_undecoded
 from ringscope.scenario import Scenario, parse_scenario

@@ -12,7 +12,7 @@ from tests.intake.forms import tarred, written, zipped
 from ringscope.grader import Correction, MarkSheet, StaffChoices
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs.submissions import find_class
-from ringscope.grader.reports.mark_sheet import CountedWork, PersonMark
+from ringscope.grader.reports.person_mark import CountedWork, PersonMark
 from ringscope.intake import Enrolled, IntakeError, Roster, Student, call_roll, read_roster
 from ringscope.intake.archives import ZipLimits
 from ringscope.intake.trees import open_tree

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from ringscope.grader.logs.log_sets import NO_LOGS, LogSet, find_log_sets, uploaded_log_sets
+from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.log_sets import NO_LOGS, find_log_sets, uploaded_log_sets
 from ringscope.intake import IntakeError, UserFile, ZipLimits
 from ringscope.scenario import load_scenario, parse_scenario, shipped
 

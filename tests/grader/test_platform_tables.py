@@ -20,7 +20,7 @@ from ringscope.grader import (
     write_platform_table,
 )
 from ringscope.grader.inventory import Inventory
-from ringscope.grader.reports.mark_sheet import PersonMark
+from ringscope.grader.reports.person_mark import PersonMark
 from ringscope.grader.reports.platforms import write_gradescope, write_prairielearn
 from ringscope.intake import Enrolled, Roster, Student
 from ringscope.intake.roll_call import call_roll

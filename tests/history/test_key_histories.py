@@ -2,12 +2,12 @@
 
 import pytest
 
+from ringscope.actions.operations import OperationKind
 from ringscope.events import (
     AnyEvent,
     FaultBegan,
     FaultEnded,
     OperationEnded,
-    OperationKind,
     OperationStarted,
     Outcome,
     PeerFailed,

@@ -12,7 +12,7 @@ from ringscope.history.properties import judge_run
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.facts.counterfactuals import WithMoreTime
-from ringscope.why.queries import WhyOperation
+from ringscope.why.operation import WhyOperation
 
 WRITES = "30 CREATE tea hot; 60 UPDATE tea cold; 90 READ tea"
 #: Each kind, allowed and refused, far enough apart for the longest delay.

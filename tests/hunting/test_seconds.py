@@ -11,8 +11,8 @@ from ringscope import time_limit
 from ringscope.cli import main
 from ringscope.hunting import RandomSchedules, quiet_scenario, search
 from ringscope.hunting._examination import Examination
+from ringscope.hunting._search_job import GRACE_SECONDS
 from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.search import GRACE_SECONDS
 
 LOSSES = RandomSchedules(quiet_scenario(), faults=["stranded"])
 

@@ -8,7 +8,7 @@ from ringscope.cli import main
 from ringscope.nodes.loading.code import from_source
 from ringscope.scenario.with_node import scenario_of
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.queries import WhyProperty
+from ringscope.why.violation import WhyProperty
 
 
 def verdict_of(name, node, *lines, ticks=200, rules=11, peers=3):

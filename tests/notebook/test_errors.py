@@ -5,8 +5,8 @@ import pickle
 import pytest
 
 import ringscope as rs
-from ringscope.notebook.errors import brief
 from ringscope.simulation.rerun import QueryError
+from ringscope.tracebacks import brief
 
 SMALL = "MAX_NNB: 4\nTICKS: 50\nAT 20 FAIL 1\n"
 

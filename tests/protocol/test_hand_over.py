@@ -5,8 +5,8 @@ from msgspec.structs import replace
 from tests.protocol.test_recovery import PATIENCE, founded
 
 from ringscope.events import WaitChanged
-from ringscope.protocol.ranges import NOWHERE, Ranges
-from ringscope.protocol.ring import FULL_CIRCLE, Positions, Ring
+from ringscope.protocol.ranges import FULL_CIRCLE, NOWHERE, Ranges
+from ringscope.protocol.ring import Positions, Ring
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.protocol.store.hand_over import HandOver, State
 from ringscope.protocol.store.messages import (

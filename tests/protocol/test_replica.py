@@ -6,8 +6,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from models.invariants import allows
-from ringscope.actions.operations import OPERATIONS
-from ringscope.events import OperationKind
+from ringscope.actions.operations import OPERATIONS, OperationKind
 from ringscope.protocol.store.messages import Copy, Promise, QueryRequest, Reply, Version
 from ringscope.protocol.store.replica import LEASE_TICKS, Replica
 

@@ -7,10 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ringscope.protocol.ranges import Ranges
+from ringscope.protocol.ranges import FULL_CIRCLE, Ranges
 from ringscope.protocol.ring import (
     CACHED_KEYS,
-    FULL_CIRCLE,
     ForeignPlacement,
     Positions,
     Ring,

@@ -25,7 +25,7 @@ from ringscope.events import (
     TickEnded,
 )
 from ringscope.simulation.rerun import Rerun
-from ringscope.teaching.lessons.lesson_file import LessonStep
+from ringscope.teaching.lessons._forms import LessonStep
 
 
 class GroupState:

@@ -9,7 +9,7 @@ from tests.history.runs import HEAD, run_of, scenarios
 from tests.teaching.story_case import Case
 from tests.teaching.story_sentences import check
 
-from ringscope.teaching.lessons.lesson_file import Lesson
+from ringscope.teaching.lessons._forms import Lesson
 from ringscope.teaching.story.build import build_story
 
 #: Together they have each form of sentence that 200 random scenarios had.

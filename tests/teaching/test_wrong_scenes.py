@@ -10,10 +10,11 @@ from tests.history.runs import STALE_READ, run_of
 from ringscope.course.official import read_log
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.logs.course_log import CourseLog
-from ringscope.grader.logs.grade import grade_official
 from ringscope.grader.logs.logged_run import reconstruct_run
+from ringscope.grader.logs.official_grade import grade_official
 from ringscope.scenario import load_scenario, shipped
-from ringscope.teaching.lessons.lesson_file import LessonStep, read_lesson
+from ringscope.teaching.lessons._forms import LessonStep
+from ringscope.teaching.lessons.lesson_file import read_lesson
 from ringscope.teaching.lessons.resolve import resolve_lesson
 from ringscope.teaching.story.build import build_log_story, build_story, story_to_toml
 

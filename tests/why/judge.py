@@ -19,8 +19,10 @@ from ringscope.actions.operations import ClientOperation
 from ringscope.faults.fault import Fault
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
+from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import Explanation
-from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation
+from ringscope.why.message import WhyMessage
+from ringscope.why.operation import WhyOperation
 
 
 def random_scenario(seed: int, rules: int) -> str:

@@ -28,10 +28,15 @@ from ringscope.scenario.with_node import node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
 from ringscope.testcases import NODES_DIR
-from ringscope.why import queries
 from ringscope.why.check import explain_check
+from ringscope.why.detection import WhyDetection
 from ringscope.why.facts import AnyFact
+from ringscope.why.incident import WhyIncident
+from ringscope.why.key_copies import WhyKey
+from ringscope.why.listing import WhyListed
+from ringscope.why.message import WhyMessage
 from ringscope.why.operation import explain_each
+from ringscope.why.violation import WhyProperty
 
 SOLUTION = Path(__file__).parents[1] / "cpp" / "solution"
 SHOWN = Path(__file__).parents[1] / "hunting" / "shown"
@@ -203,30 +208,26 @@ def explanations(run, random):
     yield from explain_each(rerun, sorted(some([*run.started], 8)))
     by_kind = {message.kind: name for name, message in some([*run.messages.items()], 200)}
     lost = [name for name, message in run.messages.items() if message.arrival != message.tick + 1]
-    asked += map(queries.WhyMessage, [*some([*by_kind.values()], 4), *some(lost, 1)])
+    asked += map(WhyMessage, [*some([*by_kind.values()], 4), *some(lost, 1)])
     for event in some([*run.of(e.MembersSuspected), *run.of(e.MembersRemoved)], 2):
         verb = "suspect" if isinstance(event, e.MembersSuspected) else "remove"
         asked.append(
-            queries.WhyDetection(
-                verb, int(event.observers[0]), int(event.members[0]), event.tick + 1
-            )
+            WhyDetection(verb, int(event.observers[0]), int(event.members[0]), event.tick + 1)
         )
     ticks = range(1, run.scenario.ticks + 1)
     if run.scenario.peers > 1:
         pair = random.sample(range(1, run.scenario.peers + 1), 2)
-        asked.append(queries.WhyListed(*pair, random.choice(ticks)))
-    asked += [
-        queries.WhyKey(event.key, random.choice(ticks)) for event in some(run.of(e.CopyStored), 1)
-    ]
+        asked.append(WhyListed(*pair, random.choice(ticks)))
+    asked += [WhyKey(event.key, random.choice(ticks)) for event in some(run.of(e.CopyStored), 1)]
     incidents = [*run.of(e.PeerFailed), *run.of(e.FaultBegan), *run.of(e.FaultEnded)]
-    asked += [queries.WhyIncident(event.tick) for event in some(incidents, 1)]
+    asked += [WhyIncident(event.tick) for event in some(incidents, 1)]
     for query in asked:
         with suppress(QueryError):  # a peer that is down, or a key before its first write
             yield query.answer(rerun)
     for name in dict.fromkeys(
         verdict.name for verdict in run.verdicts if verdict.standing == "violated"
     ):
-        yield queries.WhyProperty(name).answer(rerun)
+        yield WhyProperty(name).answer(rerun)
     for failed in some([judged for judged in run.checks.values() if not judged.passed], 2):
         yield explain_check(run.inputs, failed.id, run.scenario.ticks, advise=causes_of_check)
 

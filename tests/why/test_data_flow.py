@@ -8,8 +8,8 @@ import ringscope as rs
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.explanation import SCREEN_WORDS, Explanation, ExplanationStep
 from ringscope.why.facts.code import HandlerRan
-from ringscope.why.queries import WhyProperty
 from ringscope.why.remarks import explain_violation
+from ringscope.why.violation import WhyProperty
 
 
 def inputs_of(node, *lines):

@@ -5,8 +5,9 @@ from tests.history.runs import events_of, root_text, run_of
 
 from ringscope.events import MembersRemoved, MembersSuspected
 from ringscope.simulation.rerun import QueryError, Rerun
-from ringscope.why.detection import DetectionVerb, WhyDetection
+from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import Explanation
+from ringscope.why.facts.membership import DetectionVerb
 
 SIX = "MAX_NNB: 6\nTICKS: 130\nSTARTS_PER_TICK: 6\n"
 

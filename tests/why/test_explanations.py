@@ -19,8 +19,9 @@ from ringscope.events import (
 )
 from ringscope.history.message_tracker import traced_message
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.detection import DetectionVerb, WhyDetection
+from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import Explanation
+from ringscope.why.facts.membership import DetectionVerb
 from ringscope.why.message import WhyMessage
 from ringscope.why.operation import WhyOperation
 

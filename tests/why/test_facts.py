@@ -17,7 +17,7 @@ from ringscope.why.explanation import Explanation
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.fact import Fact
 from ringscope.why.facts.incidents import NoFaultYet
-from ringscope.why.queries import WhyOperation
+from ringscope.why.operation import WhyOperation
 
 
 def false_facts(kind, seed):

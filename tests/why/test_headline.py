@@ -5,8 +5,10 @@ from click.testing import CliRunner
 
 from ringscope.cli import main
 from ringscope.simulation.inputs import RunInputs
+from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import SCREEN_WORDS, words_in
-from ringscope.why.queries import WhyDetection, WhyOperation, WhyProperty
+from ringscope.why.operation import WhyOperation
+from ringscope.why.violation import WhyProperty
 
 TEN = "MAX_NNB: 10\nTICKS: 120\n"
 COFFEE = f"{TEN}AT 50 CREATE coffee black\n"

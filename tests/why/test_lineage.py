@@ -11,8 +11,10 @@ from ringscope.runs.saved import save_run
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.story.build import build_story
 from ringscope.testcases import NODES_DIR
+from ringscope.why.detection import WhyDetection
+from ringscope.why.message import WhyMessage
 from ringscope.why.nodes.handler_calls import HandlerTracker
-from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation
+from ringscope.why.operation import WhyOperation
 
 
 class Backup(rs.Node):

@@ -13,7 +13,7 @@ from ringscope.nodes.loading.code import from_source
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.facts.code import HandlerRan
-from ringscope.why.queries import WhyProperty
+from ringscope.why.violation import WhyProperty
 
 
 def faulty_lines(sound, wrong):

@@ -16,8 +16,10 @@ from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
+from ringscope.why.detection import WhyDetection
 from ringscope.why.facts.counterfactuals import MaybeLuck
-from ringscope.why.queries import WhyDetection, WhyOperation, WhyProperty
+from ringscope.why.operation import WhyOperation
+from ringscope.why.violation import WhyProperty
 
 CASES = Path(__file__).with_name("cases")
 VOTES = from_source("votes", (CASES / "votes.py").read_text("utf-8"))

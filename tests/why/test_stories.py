@@ -16,8 +16,9 @@ from ringscope.why.facts.code import HandlerRan, PeerWaits, Sending, StateChange
 from ringscope.why.facts.messages import MessagesMissed
 from ringscope.why.nodes.state import differences
 from ringscope.why.nodes.story import STEPS
-from ringscope.why.queries import WhyOperation, WhyProperty
+from ringscope.why.operation import WhyOperation
 from ringscope.why.remarks import explain_violation
+from ringscope.why.violation import WhyProperty
 
 #: Viewstamped Replication, in which a backup takes the log of any `start_view` of its own view.
 VIEWSTAMPED = (Path(__file__).with_name("cases") / "viewstamped.py").read_text("utf-8")

@@ -14,8 +14,11 @@ from ringscope.simulation.rerun import QueryError
 from ringscope.why.facts.clients import NoCopySent
 from ringscope.why.facts.code import TrailEnded
 from ringscope.why.facts.membership import ListChanged
+from ringscope.why.incident import WhyIncident
+from ringscope.why.key_copies import WhyKey
+from ringscope.why.listing import WhyListed
 from ringscope.why.other_run import conf_without
-from ringscope.why.queries import WhyIncident, WhyKey, WhyListed, WhyProperty
+from ringscope.why.violation import WhyProperty
 
 HEAD = "MAX_NNB: 4\nTICKS: 120\n"
 

@@ -20,7 +20,7 @@ from ringscope.scenario.with_node import parse_with_node, scenario_of
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.story.build import build_story
-from ringscope.why.queries import WhyOperation
+from ringscope.why.operation import WhyOperation
 from ringscope.workloads.draws import Draws
 
 ABD = Path(__file__).with_name("abd.py").read_text("utf-8")

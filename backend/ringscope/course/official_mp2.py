@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from ringscope.actions.operations import OperationKind
 from ringscope.course.rubric import OfficialResult, official_result, ticks_of
 from ringscope.course.shell import (
     before_binary_data,
@@ -24,7 +25,6 @@ from ringscope.course.shell import (
     split_words,
     without_brackets,
 )
-from ringscope.events import OperationKind
 from ringscope.exports.debug_log import LogLine
 from ringscope.phrasing import pluralize
 

@@ -22,7 +22,12 @@ if TYPE_CHECKING:
     from ringscope.grader._grading_plan import GradingPlan, list_exposed_secrets
     from ringscope.grader._log_books import LogBooks, describe_unbound
     from ringscope.grader._uploaded_work import UploadedWork
-    from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
+    from ringscope.grader.assignment import (
+        AssignmentSettings,
+        CountedAttempt,
+        Language,
+        list_common_kinds,
+    )
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
     from ringscope.grader.confirming.grading import (
@@ -34,6 +39,7 @@ if TYPE_CHECKING:
     from ringscope.grader.confirming.result import Confirmation
     from ringscope.grader.file_use import FileUse
     from ringscope.grader.inventory import Inventory
+    from ringscope.grader.logs.evidence import LogSet, scenario_assignment
     from ringscope.grader.logs.grade import (
         KIND_TITLES,
         RUBRICS,
@@ -44,10 +50,8 @@ if TYPE_CHECKING:
     )
     from ringscope.grader.logs.log_sets import (
         LogClass,
-        LogSet,
         find_log_class,
         find_log_sets,
-        scenario_assignment,
         uploaded_log_class,
         uploaded_log_sets,
     )
@@ -55,9 +59,11 @@ if TYPE_CHECKING:
     from ringscope.grader.logs.replay import Replay
     from ringscope.grader.maximum import compute_maxima
     from ringscope.grader.parallel_grading import grade_at_once
+    from ringscope.grader.programs._batch_options import BatchOptions
     from ringscope.grader.programs._script_edition import find_script_edition
-    from ringscope.grader.programs.batch import Batch, BatchOptions, log_path
-    from ringscope.grader.programs.janitor import Janitor
+    from ringscope.grader.programs._submission import FoundClass, Submission
+    from ringscope.grader.programs.batch import Batch, log_path
+    from ringscope.grader.programs.janitor import Janitor, remove
     from ringscope.grader.programs.machine_failures import GraderError
     from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
     from ringscope.grader.programs.program_grade import (
@@ -67,12 +73,8 @@ if TYPE_CHECKING:
         ScenarioRates,
         Spread,
     )
-    from ringscope.grader.programs.sandbox import remove
     from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1, read_staff_mp1
     from ringscope.grader.programs.submissions import (
-        FoundClass,
-        Language,
-        Submission,
         class_in,
         find_class,
         find_submissions,
@@ -83,6 +85,7 @@ if TYPE_CHECKING:
     from ringscope.grader.proposal import Proposal, propose_settings
     from ringscope.grader.reports._book_choice import UnclearBookError
     from ringscope.grader.reports._memory import GradingMemory
+    from ringscope.grader.reports._platform_columns import IMPORTERS
     from ringscope.grader.reports._remember import remember
     from ringscope.grader.reports._stored_columns import find_stored_title, is_other_column
     from ringscope.grader.reports.book_folder import BookFolder
@@ -106,14 +109,14 @@ if TYPE_CHECKING:
     )
     from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
     from ringscope.grader.reports.logs_in_book import counting_logs
-    from ringscope.grader.reports.mark_sheet import CountedWork, MarkSheet, StaffChoices
+    from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
     from ringscope.grader.reports.nearby_books import (
         NearbyBooks,
         check_same_assignment,
         preview_class,
     )
+    from ringscope.grader.reports.person_mark import CountedWork
     from ringscope.grader.reports.platform_tables import (
-        IMPORTERS,
         PlatformTable,
         check_columns,
         check_importable,
@@ -263,7 +266,8 @@ _MODULES = (
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
-    "reports.platform_tables", "reports.platforms", "reports.earlier_grading",
+    "reports.person_mark", "reports.platform_tables", "reports.platforms",
+    "reports.earlier_grading",
     "reports.nearby_books", "reports.stored_book", "programs._script_edition", "_uploaded_work",
     "reports._stored_columns", "_log_books", "autograder",
     "_command_options", "_autograder_package", "_grading_plan",

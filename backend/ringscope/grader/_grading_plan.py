@@ -24,12 +24,12 @@ from ringscope.grader._book_comparison import BookComparison, join_options
 from ringscope.grader._command_options import CommandOptions, list_assignments
 from ringscope.grader._log_books import describe_omitted
 from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.programs._batch_options import BatchOptions
 from ringscope.grader.programs._script_edition import find_script_edition
-from ringscope.grader.programs.batch import BatchOptions
+from ringscope.grader.programs._submission import FoundClass
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1
 from ringscope.grader.programs.submissions import (
-    FoundClass,
     _NoProgramError,
     find_unmatched_class,
     read_skeleton,

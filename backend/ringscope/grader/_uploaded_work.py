@@ -12,14 +12,9 @@ from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.hand_ins import HandIn
 from ringscope.grader.logs.log_sets import LogClass, _Finder
+from ringscope.grader.programs._submission import FoundClass, Skeleton, Submission
 from ringscope.grader.programs.program_grade import ProgramGrade
-from ringscope.grader.programs.submissions import (
-    BOOK_STATE,
-    FoundClass,
-    Skeleton,
-    Submission,
-    _unmatched_class_in,
-)
+from ringscope.grader.programs.submissions import BOOK_STATE, _unmatched_class_in
 from ringscope.grader.reports._kept_logs import (
     as_submission,
     describe_logs,

@@ -18,14 +18,14 @@ from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.logs.log_sets import NO_LOGS, uploaded_log_class
-from ringscope.grader.programs.submissions import (
+from ringscope.grader.programs._submission import (
     MAKEFILES,
     SOLUTION,
     FoundClass,
     Skeleton,
     Submission,
-    class_in,
 )
+from ringscope.grader.programs.submissions import class_in
 from ringscope.grader.reports.earlier_grading import EarlierGrading
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.intake import FileTree, IntakeError, Roster, ZipLimits, uploaded_tree

@@ -35,8 +35,7 @@ from ringscope.faults.peers import Forget
 from ringscope.faults.steps import StepCrash
 from ringscope.history import mark_words
 from ringscope.history.incidents import Incident, IncidentTracker
-from ringscope.history.mark_words import Lane as Lane
-from ringscope.history.mark_words import MarkKind
+from ringscope.history.mark_words import Lane, MarkKind
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.scenario import parse_scenario
 from ringscope.scenario.capabilities.declaration import PeerWords

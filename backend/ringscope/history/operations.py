@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from ringscope.events import (
     AnyEvent,
+    Hop,
     LoggedEnd,
     OperationEnded,
     OperationForwarded,
@@ -17,7 +18,6 @@ from ringscope.events import (
     ReplyTally,
     _RepliesChanged,
 )
-from ringscope.events import Hop as Hop
 
 #: The maximum number of messages that are recorded in an operation's `path`.
 MAX_PATH = 200

@@ -8,7 +8,8 @@ draws its own plots.
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-from ringscope.history.marks import Lane, Mark
+from ringscope.history.mark_words import Lane
+from ringscope.history.marks import Mark
 from ringscope.history.run_history import History
 
 PlotlyFigure = dict[str, Any]

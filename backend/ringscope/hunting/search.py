@@ -21,10 +21,7 @@ from typing import Any
 import msgspec
 
 from ringscope.course._subject import describe_subjects, subject_of
-from ringscope.hunting._search_job import GRACE_SECONDS as GRACE_SECONDS
-from ringscope.hunting._search_job import RunContext as RunContext
-from ringscope.hunting._search_job import SearchJob, call
-from ringscope.hunting._search_job import T as T
+from ringscope.hunting._search_job import RunContext, SearchJob, call
 from ringscope.hunting.arguments import (
     Names,
     _as_whole,

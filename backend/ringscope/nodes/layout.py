@@ -10,7 +10,8 @@ from typing import Protocol
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.values import describe_error, short_text
-from ringscope.protocol.ring import CACHED_KEYS, FULL_CIRCLE
+from ringscope.protocol.ranges import FULL_CIRCLE
+from ringscope.protocol.ring import CACHED_KEYS
 
 
 @dataclass(frozen=True, kw_only=True)

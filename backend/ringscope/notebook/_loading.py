@@ -6,11 +6,12 @@ from collections.abc import Mapping
 from os import PathLike
 from typing import Any
 
-from ringscope.notebook.errors import brief, check_types, wrong_type
+from ringscope.notebook.errors import check_types, wrong_type
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import normalize_text, with_final_newline
 from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.testcases import Named
+from ringscope.tracebacks import brief
 
 #: Matches the text of a `.conf` but not a name: the text starts with a setting or has a newline.
 _TEXT = re.compile(r"\n|^\s*\w+\s*:\s|^\s*(?i:MAX_NNB)\s*[:=]\s*\d+(?![\w./])")

@@ -4,15 +4,14 @@ import logging
 from operator import index
 from typing import NamedTuple, SupportsIndex, SupportsInt
 
-from ringscope.notebook.errors import brief, check_types
-from ringscope.why.queries import (
-    WhyDetection,
-    WhyKey,
-    WhyListed,
-    WhyMessage,
-    WhyOperation,
-    WhyProperty,
-)
+from ringscope.notebook.errors import check_types
+from ringscope.tracebacks import brief
+from ringscope.why.detection import WhyDetection
+from ringscope.why.key_copies import WhyKey
+from ringscope.why.listing import WhyListed
+from ringscope.why.message import WhyMessage
+from ringscope.why.operation import WhyOperation
+from ringscope.why.violation import WhyProperty
 
 Query = WhyDetection | WhyKey | WhyListed | WhyMessage | WhyOperation | WhyProperty
 

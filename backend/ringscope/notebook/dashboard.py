@@ -22,7 +22,6 @@ from ringscope.intake import clean_name
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import stored_text_of, write_source
 from ringscope.notebook._live_output import LiveOutput, name_still
-from ringscope.notebook.errors import brief
 from ringscope.notebook.iframe import live_iframe_html, mark_as_still
 from ringscope.notebook.progress import is_in_notebook
 from ringscope.notebook.run import Run, ScenarioSource, load
@@ -31,6 +30,7 @@ from ringscope.notebook.serving.process import ServerProcess, get_server
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import with_final_newline, with_value
 from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.tracebacks import brief
 
 #: A finished run continues for this many ticks, like `EXTRA_BRANCH_TICKS` on the page.
 _EXTRA_TICKS = 500

@@ -7,15 +7,17 @@ from contextlib import closing, nullcontext
 from typing import Any, cast
 
 from ringscope.hunting import Findings, RandomSchedules, SchedulePlan, quiet_scenario
+from ringscope.hunting._search_job import RunContext
 from ringscope.hunting.arguments import Names
 from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing
-from ringscope.hunting.search import RunContext, SearchProgress, preparing, search
-from ringscope.notebook.errors import brief, briefly, check_executor
+from ringscope.hunting.search import SearchProgress, preparing, search
+from ringscope.notebook.errors import briefly, check_executor
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import ScenarioSource, load
 from ringscope.phrasing import pluralize
 from ringscope.scenario.with_node import NodeSource
 from ringscope.simulation.run_name import refuse_empty_name
+from ringscope.tracebacks import brief
 
 
 def hunt(

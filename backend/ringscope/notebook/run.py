@@ -51,7 +51,7 @@ from ringscope.history.run_history import History
 from ringscope.intake import NotedText
 from ringscope.kernel import COMPILED, uncompiled_notice
 from ringscope.notebook._loading import load_with_notes, with_lines
-from ringscope.notebook.errors import brief, briefly, check_types
+from ringscope.notebook.errors import briefly, check_types
 from ringscope.notebook.tables import table, table_of, with_summary
 from ringscope.output import check_output
 from ringscope.phrasing import quoted
@@ -64,6 +64,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import Rerun
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
+from ringscope.tracebacks import brief
 
 if TYPE_CHECKING:
     from ringscope.notebook.ring_svg import SvgPicture

@@ -17,7 +17,7 @@ from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
 from ringscope.intake import NotedText
 from ringscope.intake.values import UnreadableError, read_choice, read_range, read_whole
-from ringscope.notebook.errors import brief, briefly, check_executor, check_types
+from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
@@ -32,6 +32,7 @@ from ringscope.scenario.settings import MAX_SEED, ScenarioSettings
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import refuse_empty_name
+from ringscope.tracebacks import brief
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")

@@ -15,8 +15,7 @@ from typing import NamedTuple, Self, TypeAlias, cast
 
 import mmh3
 
-from ringscope.protocol.ranges import FULL_CIRCLE as FULL_CIRCLE
-from ringscope.protocol.ranges import NOWHERE, Ranges
+from ringscope.protocol.ranges import FULL_CIRCLE, NOWHERE, Ranges
 
 #: The maximum number of keys whose replica sets a ring caches.
 CACHED_KEYS = 1 << 14

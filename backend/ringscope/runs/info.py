@@ -10,7 +10,7 @@ from ringscope.actions.action import Action
 from ringscope.course._subject import Subject, subject_of
 from ringscope.course.premises import Premise, list_operation_premises, list_premises
 from ringscope.faults.fault import Fault, LastingFault
-from ringscope.protocol.ring import FULL_CIRCLE
+from ringscope.protocol.ranges import FULL_CIRCLE
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.capabilities import features_under
 from ringscope.scenario.rules import NEWEST_RULES

@@ -7,9 +7,7 @@ from ringscope.events import Layer
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc
-
-__all__ = ["EventDispatcher", "EventObserver", "deferred_gc", "run"]
+from ringscope.simulation.play import EventObserver
 
 
 def run(

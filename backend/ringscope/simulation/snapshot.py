@@ -14,7 +14,8 @@ from ringscope.emulnet.emulnet import EmulNet
 from ringscope.emulnet.traffic import MessageColumns
 from ringscope.nodes.look_view import LookView
 from ringscope.protocol.membership.lists import ABSENT, DOWN
-from ringscope.protocol.ring import FULL_CIRCLE, Positions, Ring
+from ringscope.protocol.ranges import FULL_CIRCLE
+from ringscope.protocol.ring import Positions, Ring
 from ringscope.protocol.store.messages import Copy
 from ringscope.simulation.active_faults import ActiveFaults, FaultView
 from ringscope.simulation.hosts.host import Host, HostedNode

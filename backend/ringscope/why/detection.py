@@ -19,8 +19,13 @@ from ringscope.why.explanation import (
     new_explanation,
     new_step,
 )
-from ringscope.why.facts.membership import DetectionVerb as DetectionVerb
-from ringscope.why.facts.membership import LastHeartbeat, MemberDetected, MemberSilent, NoHeartbeat
+from ringscope.why.facts.membership import (
+    DetectionVerb,
+    LastHeartbeat,
+    MemberDetected,
+    MemberSilent,
+    NoHeartbeat,
+)
 from ringscope.why.found_detection import DetectionParts, FoundDetection
 from ringscope.why.heartbeats import HeartbeatHistory
 from ringscope.why.minimal_causes import Causes, minimal_causes

@@ -277,7 +277,7 @@ class Listing:
         call = self._find_call(change)
         if call is None:
             return new_step(fact)
-        from ringscope.why.nodes.story import place_of
+        from ringscope.why.nodes._story_steps import place_of
 
         place = call.places.get(self._member) or place_of(call, "members")
         fact = replace(fact, trigger=trigger_of(call).clause, place=place)

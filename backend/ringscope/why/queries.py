@@ -11,18 +11,6 @@ from ringscope.why.message import WhyMessage
 from ringscope.why.operation import WhyOperation
 from ringscope.why.violation import WhyProperty
 
-__all__ = [
-    "MessageQuery",
-    "Query",
-    "WhyDetection",
-    "WhyIncident",
-    "WhyKey",
-    "WhyListed",
-    "WhyMessage",
-    "WhyOperation",
-    "WhyProperty",
-]
-
 Query: TypeAlias = (
     MessageQuery
     | WhyDetection

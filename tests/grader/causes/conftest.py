@@ -12,7 +12,7 @@ from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LostCheck
 from ringscope.grader.causes.registry import STAGES
 from ringscope.grader.logs.course_log import CourseLog
-from ringscope.grader.logs.grade import grade_official
+from ringscope.grader.logs.official_grade import grade_official
 from ringscope.grader.strict import grade_strict
 from ringscope.scenario import Scenario
 

@@ -16,7 +16,7 @@ from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.causes.registry import STAGES
 from ringscope.grader.causes.stages import id_of
 from ringscope.grader.logs.course_log import CourseLog
-from ringscope.grader.logs.grade import grade_official
+from ringscope.grader.logs.official_grade import grade_official
 from ringscope.grader.strict import grade_strict
 from ringscope.scenario import COURSE_SCENARIOS
 

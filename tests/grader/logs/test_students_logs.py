@@ -22,11 +22,11 @@ from tests.grader.reports.examples import ANN, roster_of
 from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs import log_sets
+from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.hand_ins import HandIn, group_attempts
 from ringscope.grader.logs.log_sets import (
     NO_LOGS,
     LogClass,
-    LogSet,
     find_log_class,
     log_sets_among,
     open_log,

@@ -6,10 +6,10 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from ringscope.course.report import Check, Section
+from ringscope.grader.programs._submission import StudentFolder, Submission
 from ringscope.grader.programs.file_account import FileAccount, StarterCode
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.program_grade import ProgramResults, summarize_submission
-from ringscope.grader.programs.submissions import StudentFolder, Submission
 from ringscope.intake import Student
 
 BUILT = Build(True, "", (), 1.5)

@@ -8,7 +8,8 @@ import pytest
 from tests.grader.programs.conftest import LIMITS, MAKEFILE, PERFECT, MakeSubmission
 from tests.waiting import ENDLESS_SECONDS
 
-from ringscope.grader.programs.batch import Batch, BatchOptions, wait_for_next_second
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs.batch import Batch, wait_for_next_second
 from ringscope.grader.programs.program_grade import CountedRun, ProgramGrade
 from ringscope.grader.programs.sandbox import MEGABYTE
 from ringscope.grader.programs.submissions import find_submissions

@@ -13,7 +13,7 @@ import pytest
 
 from ringscope.grader import PLATFORMS, IntakeError, autograder_zip
 from ringscope.grader.programs import node_python
-from ringscope.grader.programs.batch import BatchOptions
+from ringscope.grader.programs._batch_options import BatchOptions
 from ringscope.grader.programs.own_tests import OwnTest, OwnTests
 from ringscope.intake import DiskFile
 

@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ringscope.course.report import Check, Section
+from ringscope.grader.programs._submission import Submission
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.program_grade import (
     CountedRun,
@@ -18,7 +19,6 @@ from ringscope.grader.programs.program_grade import (
     summarize_submission,
     worst_verdict,
 )
-from ringscope.grader.programs.submissions import Submission
 from ringscope.intake import Student
 
 ANN = Submission("ann", Path("ann"), Student("ann", "", ""), {})

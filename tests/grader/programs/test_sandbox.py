@@ -11,13 +11,13 @@ import pytest
 from tests.grader.programs.conftest import LIMITS, UNDER_BUBBLEWRAP
 from tests.waiting import ENDLESS_SECONDS, PATIENCE, wait_until
 
+from ringscope.grader.programs.janitor import remove
 from ringscope.grader.programs.sandbox import (
     KEPT_OUTPUT,
     CommandResult,
     Sandboxes,
     disk_usage,
     new_sandbox,
-    remove,
 )
 from ringscope.intake import IntakeError
 

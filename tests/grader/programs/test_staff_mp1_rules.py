@@ -23,6 +23,7 @@ from tests.intake.forms import written
 
 from ringscope.course.report import Section
 from ringscope.grader.causes import defects
+from ringscope.grader.programs._submission import StudentFolder
 from ringscope.grader.programs.program_grade import ProgramResults
 from ringscope.grader.programs.staff_mp1 import (
     account_for_mp1,
@@ -33,7 +34,6 @@ from ringscope.grader.programs.staff_mp1 import (
     read_staff_mp1,
     with_staff_mp1,
 )
-from ringscope.grader.programs.submissions import StudentFolder
 from ringscope.intake import IntakeError
 
 BLANK = STARTER["MP1Node.cpp"]

@@ -5,7 +5,7 @@ from tests.grader.reports.examples import ANN, BOB, TEAM, program_of, roster_of
 
 from ringscope.grader import FoundClass, Submission
 from ringscope.grader.file_use import FileUse
-from ringscope.grader.programs.submissions import StudentFolder
+from ringscope.grader.programs._submission import StudentFolder
 from ringscope.grader.reports._kept_work import Attempt, KeptWork
 from ringscope.grader.reports._newest_work import find_newest_work
 from ringscope.intake import DiskFile, Student

@@ -9,8 +9,8 @@ from ringscope.grader import BatchOptions, Submission, counting_logs
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_sets import NO_LOGS
+from ringscope.grader.programs._submission import StudentFolder
 from ringscope.grader.programs.own_tests import OwnTests
-from ringscope.grader.programs.submissions import StudentFolder
 from ringscope.grader.reports import logs_in_book
 from ringscope.intake import DiskFile, Student
 

@@ -11,7 +11,7 @@ from ringscope.course.report import MAX_EVIDENCE
 from ringscope.exports.debug_log import LogLine
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.logs.course_log import CourseLog
-from ringscope.grader.logs.grade import grade_official
+from ringscope.grader.logs.official_grade import grade_official
 from ringscope.grader.logs.records import (
     FailedRecord,
     JoinedRecord,

@@ -17,7 +17,9 @@ from ringscope.server.runs.exports import export, list_events, write_log
 from ringscope.server.runs.session import Session
 from ringscope.server.runs.tasks import hashes_at, snapshot_at
 from ringscope.server.runtime import ClientDisconnectedError
-from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation
+from ringscope.why.detection import WhyDetection
+from ringscope.why.message import WhyMessage
+from ringscope.why.operation import WhyOperation
 
 TEXT = """MAX_NNB: 8
 TICKS: 90

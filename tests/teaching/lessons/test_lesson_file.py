@@ -7,14 +7,9 @@ from pathlib import Path
 import pytest
 
 from ringscope.scenario import parse_scenario
+from ringscope.teaching.lessons._forms import Highlight, Lesson, button_labels
 from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import (
-    VIEWS,
-    Highlight,
-    Lesson,
-    button_labels,
-    read_lesson,
-)
+from ringscope.teaching.lessons.lesson_file import VIEWS, read_lesson
 from ringscope.teaching.lessons.resolve import resolve_lesson
 
 HEAD = '''\

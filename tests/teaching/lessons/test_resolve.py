@@ -13,17 +13,16 @@ from ringscope.protocol.store.buggy_stores import BUGGY_STORES
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.teaching.lessons import resolve
-from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import (
+from ringscope.teaching.lessons._forms import (
     ChoiceSource,
     Lesson,
     LessonSource,
     QuestionSource,
     StepSource,
     format_source,
-    parse_lesson,
-    parse_source,
 )
+from ringscope.teaching.lessons.conditions import LessonError
+from ringscope.teaching.lessons.lesson_file import parse_lesson, parse_source
 from ringscope.teaching.lessons.resolve import ORDER, get_lesson, lesson_files, lesson_infos
 
 #: Lessons with predictions: all but the one that has hunts.

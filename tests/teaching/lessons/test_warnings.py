@@ -2,15 +2,15 @@
 
 import pytest
 
-from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import (
+from ringscope.teaching.lessons._forms import (
     ChoiceSource,
     LessonSource,
     QuestionSource,
     StepSource,
     format_source,
-    parse_lesson,
 )
+from ringscope.teaching.lessons.conditions import LessonError
+from ringscope.teaching.lessons.lesson_file import parse_lesson
 from ringscope.teaching.lessons.resolve import resolve_lesson
 
 SCENARIO = "MAX_NNB: 3\nTICKS: 16\nAT 8 CREATE tea hot\nAT 14 JOIN 4\n"

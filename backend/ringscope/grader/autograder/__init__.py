@@ -18,11 +18,12 @@ from typing import NamedTuple
 import msgspec
 
 from ringscope.course.official import Assignment
-from ringscope.grader.programs.batch import MAX_STOPPED, WALL_FACTOR, BatchOptions
+from ringscope.grader.programs._batch_options import WALL_FACTOR, BatchOptions
+from ringscope.grader.programs._submission import Files, Skeleton
+from ringscope.grader.programs.batch import MAX_STOPPED
 from ringscope.grader.programs.node_python import copy_ringscope
 from ringscope.grader.programs.own_tests import OwnTests
 from ringscope.grader.programs.run_grade import program_tests
-from ringscope.grader.programs.submissions import Files, Skeleton
 from ringscope.grader.programs.workspace import files_to_copy
 from ringscope.intake import IntakeError
 

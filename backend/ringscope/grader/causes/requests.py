@@ -1,8 +1,8 @@
 """Select the client requests that may explain lost points, for the detectors of single requests.
 
-The detectors are in `_replica_replies`, `_coordinator_results` and `_answer_lines`, and this module
-exports them. Each gets the request and its `name`, which describes it in messages. A *reply* is a
-replica's log line, and a *result* is the coordinator's.
+The detectors are in `_replica_replies`, `_coordinator_results` and `_answer_lines`. Each gets the
+request and its `name`, which describes it in messages. A *reply* is a replica's log line, and a
+*result* is the coordinator's.
 
 The read and update tests have six steps, each with one request. In step 2 one replica has just
 failed. In step 3.1 two have, so that request must fail. Step 5 uses a key that does not exist. The
@@ -10,74 +10,9 @@ official grader counts the lines in a step's *window*, which lasts until the nex
 """
 
 from ringscope.course.official_mp2 import INVALID_KEY, RESULT_LINES
-from ringscope.grader.causes._answer_lines import (
-    copies_as_answers,
-    earlier_answer,
-    late_answer,
-    repeated_answers,
-    replies_after_failure,
-    slow_replica,
-    wrong_address,
-    wrong_value,
-)
-from ringscope.grader.causes._coordinator_results import (
-    no_timeout,
-    silent_coordinator,
-    success_of_invalid,
-    success_too_soon,
-    success_without_quorum,
-    wrong_coordinator,
-    wrong_failure,
-    wrong_result_of_other_key,
-)
-from ringscope.grader.causes._replica_replies import (
-    different_rings,
-    early_repair,
-    few_refusals,
-    honest_fails,
-    lacking_replicas,
-    missing_replicas,
-    other_replicas,
-    quorum_survives,
-    stale_ring,
-    success_for_nothing,
-    unanswered,
-)
 from ringscope.grader.causes.lost_check import LostCheck
 from ringscope.grader.logs.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
 from ringscope.grader.strict.mp2 import coordinator_mistake
-
-__all__ = [
-    "copies_as_answers",
-    "different_rings",
-    "earlier_answer",
-    "early_repair",
-    "few_refusals",
-    "finished",
-    "honest_fails",
-    "lacking_replicas",
-    "late_answer",
-    "missing_replicas",
-    "no_timeout",
-    "other_replicas",
-    "quorum_survives",
-    "repeated_answers",
-    "replies_after_failure",
-    "silent_coordinator",
-    "slow_replica",
-    "stale_ring",
-    "success_for_nothing",
-    "success_of_invalid",
-    "success_too_soon",
-    "success_without_quorum",
-    "unanswered",
-    "unfinished",
-    "wrong_address",
-    "wrong_coordinator",
-    "wrong_failure",
-    "wrong_result_of_other_key",
-    "wrong_value",
-]
 
 
 def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:

@@ -45,11 +45,11 @@ from ringscope.grader.confirming.official_runs import (
 )
 from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.confirming.verdict import _SAVED_MESSAGE, Evidence, decide_verdict
+from ringscope.grader.programs._submission import MAKEFILES, Files
 from ringscope.grader.programs.machine_failures import GraderError
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
-from ringscope.grader.programs.submissions import MAKEFILES, Files
 from ringscope.grader.programs.workspace import source_text
 from ringscope.grader.standing import Standing, _cause_of_error, with_named_branch, with_obstacle
 from ringscope.intake import IntakeError

@@ -22,8 +22,7 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF, FoundLog, guess_from_records
 from ringscope.grader.logs.log_sets import open_log
-from ringscope.grader.logs.official_grade import MAX_EXPLAINED as MAX_EXPLAINED
-from ringscope.grader.logs.official_grade import grade_official as grade_official
+from ringscope.grader.logs.official_grade import MAX_EXPLAINED, grade_official
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.strict import grade_strict
 from ringscope.intake import IntakeError, RestoredLog, UserFile

@@ -25,9 +25,12 @@ from ringscope.grader.attempts import drop_repeated, identify_attempts
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs._log_tree import LogTree, describe_unreadable_files, find_logs
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
-from ringscope.grader.logs.evidence import LogSet as LogSet
-from ringscope.grader.logs.evidence import collect_evidence, set_of_scenario
-from ringscope.grader.logs.evidence import scenario_assignment as scenario_assignment
+from ringscope.grader.logs.evidence import (
+    LogSet,
+    collect_evidence,
+    scenario_assignment,
+    set_of_scenario,
+)
 from ringscope.grader.logs.hand_ins import HandIn, group_attempts
 from ringscope.grader.logs.leftovers import find_source_folders, is_source
 from ringscope.grader.logs.log_file import LogExcerpt, read_log_file

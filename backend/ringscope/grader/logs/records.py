@@ -18,7 +18,7 @@ from typing import Literal, TypeVar
 
 import msgspec
 
-from ringscope.events import OperationKind
+from ringscope.actions.operations import OperationKind
 from ringscope.exports.debug_log import MAGIC, LogLine
 from ringscope.lazy import lazy_pattern
 from ringscope.phrasing import join_words, verb

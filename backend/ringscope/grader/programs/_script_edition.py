@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from ringscope.course.editions import EDITIONS, NEWEST_EDITION, Edition, EditionName
-from ringscope.grader.programs.submissions import Files, Skeleton
+from ringscope.grader.programs._submission import Files, Skeleton
 from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import head_of
 from ringscope.lazy import lazy_pattern

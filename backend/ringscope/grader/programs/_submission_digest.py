@@ -6,7 +6,7 @@ A report, a log or a compiled file beside the sources does not make it other wor
 from collections.abc import Iterator
 
 from ringscope.grader._work_digest import compute_digest
-from ringscope.grader.programs.submissions import Submission
+from ringscope.grader.programs._submission import Submission
 from ringscope.grader.programs.workspace import MAX_FILE
 from ringscope.intake import head_of
 from ringscope.lazy import lazy_pattern

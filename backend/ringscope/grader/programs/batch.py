@@ -28,19 +28,14 @@ from msgspec.structs import replace
 from ringscope.course.official import Assignment
 from ringscope.grader.causes import defects
 from ringscope.grader.programs._batch_options import (
-    BUILD_FACTOR,
-    BUILD_MEMORY,
-    BUILD_PROCESSES,
-    BUILD_SPACE,
-    RUN_SPACE,
-    WALL_FACTOR,
     BatchOptions,
 )
 from ringscope.grader.programs._result_cache import compute_cache_key, read_results, save_results
+from ringscope.grader.programs._submission import SOLUTION, Files, Submission
 from ringscope.grader.programs._supervisor import Supervisor
 from ringscope.grader.programs.crash import find_crash
 from ringscope.grader.programs.file_account import FileAccount, StarterCode
-from ringscope.grader.programs.janitor import Janitor
+from ringscope.grader.programs.janitor import Janitor, remove
 from ringscope.grader.programs.machine_failures import (
     DisturbedError,
     GraderError,
@@ -67,12 +62,7 @@ from ringscope.grader.programs.program_grade import (
     summarize_submission,
 )
 from ringscope.grader.programs.run_grade import ProgramTest, program_tests
-from ringscope.grader.programs.sandbox import (
-    Runner,
-    Sandboxes,
-    new_sandbox,
-    remove,
-)
+from ringscope.grader.programs.sandbox import Runner, Sandboxes, new_sandbox
 from ringscope.grader.programs.staff_files import check_assignment, check_staff_files
 from ringscope.grader.programs.staff_mp1 import (
     account_for_mp1,
@@ -83,13 +73,7 @@ from ringscope.grader.programs.staff_mp1 import (
     read_staff_mp1,
     with_staff_mp1,
 )
-from ringscope.grader.programs.submissions import (
-    SOLUTION,
-    Files,
-    Submission,
-    is_whole_class,
-    read_skeleton,
-)
+from ringscope.grader.programs.submissions import is_whole_class, read_skeleton
 from ringscope.grader.programs.toolchain import compiler_in, has_compiled, with_compiler
 from ringscope.grader.programs.unused_work import account_for_files, doubt_better_node
 from ringscope.grader.programs.workspace import (
@@ -104,20 +88,6 @@ from ringscope.output import writing_log
 from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import Scenario
 from ringscope.system import missing_posix
-
-__all__ = [
-    "BUILD_FACTOR",
-    "BUILD_MEMORY",
-    "BUILD_PROCESSES",
-    "BUILD_SPACE",
-    "MAX_STOPPED",
-    "RUN_SPACE",
-    "WALL_FACTOR",
-    "Batch",
-    "BatchOptions",
-    "log_path",
-    "wait_for_next_second",
-]
 
 #: After this many runs of a scenario have exceeded a limit, its remaining runs are skipped.
 MAX_STOPPED = 2

@@ -7,18 +7,13 @@ from functools import cached_property
 from posixpath import basename
 
 from ringscope.grader.file_use import FileUse
+from ringscope.grader.programs._submission import MAKEFILES, SOLUTION, Skeleton, Submission
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.source_files import SourceFile
-from ringscope.grader.programs.submissions import (
-    MAKEFILES,
-    SOLUTION,
-    SUBMITTED_FILES,
-    Skeleton,
-    Submission,
-)
 from ringscope.grader.programs.used_files import find_used_files, list_makefile_words
 from ringscope.grader.programs.workspace import MAX_FILE
 from ringscope.intake import parent_of, upwards
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, pluralize
 
 REPLACED = "changed, but replaced by the skeleton's version"

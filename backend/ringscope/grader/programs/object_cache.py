@@ -14,7 +14,8 @@ from pathlib import Path
 from threading import Lock
 from typing import NamedTuple
 
-from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox, remove
+from ringscope.grader.programs.janitor import remove
+from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox
 from ringscope.lazy import lazy_pattern
 from ringscope.nodes.cpp import cache
 

@@ -15,9 +15,9 @@ from msgspec.structs import replace
 
 from ringscope.course.official import Assignment, course_test
 from ringscope.course.report import Check, LostPoints, Section
+from ringscope.grader.assignment import Language
 from ringscope.grader.causes.summary import with_unknown_cause
 from ringscope.grader.programs.node_report import Demands, NodeReport, operation_ticks
-from ringscope.grader.programs.submissions import Language
 from ringscope.history.properties import NODE_LIVENESS, PROPERTIES
 from ringscope.intake import IntakeError, NotedText, read_file, unwrap
 from ringscope.intake.values import UnreadableError, read_choice, shown, suggest

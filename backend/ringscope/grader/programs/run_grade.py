@@ -12,8 +12,9 @@ from ringscope.course.report import Check, Section
 from ringscope.exports.debug_log import LogLine
 from ringscope.grader.causes import defects
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
-from ringscope.grader.logs.grade import grade_official, with_causes, without_points
+from ringscope.grader.logs.grade import with_causes, without_points
 from ringscope.grader.logs.log_file import read_log_file
+from ringscope.grader.logs.official_grade import grade_official
 from ringscope.grader.programs.node_report import Demands, NodeReport
 from ringscope.grader.programs.own_tests import OwnTest, OwnTests
 from ringscope.grader.strict import grade_strict

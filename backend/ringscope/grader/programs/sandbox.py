@@ -19,8 +19,7 @@ from pathlib import Path
 from threading import Lock
 from typing import NamedTuple
 
-from ringscope.grader.programs.janitor import Janitor, kill
-from ringscope.grader.programs.janitor import remove as remove
+from ringscope.grader.programs.janitor import Janitor, kill, remove
 from ringscope.grader.programs.users import Users, users_with_processes
 from ringscope.grader.programs.visible import Visible
 from ringscope.intake import IntakeError

@@ -24,13 +24,14 @@ from ringscope.grader.programs._silent_errors import (
     CheckedRun,
     read_run,
 )
+from ringscope.grader.programs._submission import Files
 from ringscope.grader.programs.crash import (
     SANITIZERS,
     CrashReport,
     _SanitizedProgram,
     find_crash,
 )
-from ringscope.grader.programs.janitor import Janitor
+from ringscope.grader.programs.janitor import Janitor, remove
 from ringscope.grader.programs.machine_failures import (
     NOT_STARTED,
     GraderError,
@@ -47,14 +48,7 @@ from ringscope.grader.programs.program import (
     run_scenario,
 )
 from ringscope.grader.programs.run_grade import ProgramTest
-from ringscope.grader.programs.sandbox import (
-    CommandResult,
-    Sandboxes,
-    SandboxLimits,
-    new_sandbox,
-    remove,
-)
-from ringscope.grader.programs.submissions import Files
+from ringscope.grader.programs.sandbox import CommandResult, Sandboxes, SandboxLimits, new_sandbox
 from ringscope.grader.programs.toolchain import with_compiler
 from ringscope.grader.programs.workspace import install_scenarios, write_files
 from ringscope.nodes.cpp import cache

@@ -9,16 +9,11 @@ from io import BytesIO
 from typing import BinaryIO, NamedTuple
 
 from ringscope.course.official import Assignment
+from ringscope.grader.programs._submission import SOLUTION, Files, Skeleton, Submission
 from ringscope.grader.programs.program import Build
-from ringscope.grader.programs.submissions import (
-    SOLUTION,
-    SUBMITTED_FILES,
-    Files,
-    Skeleton,
-    Submission,
-)
 from ringscope.grader.programs.workspace import source_text
 from ringscope.intake import IntakeError
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 
 #: A function that builds files, and runs the program once if its second argument is true. It
 #: returns the build and the last lines that the run printed.

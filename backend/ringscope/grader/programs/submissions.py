@@ -14,15 +14,11 @@ from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs._layout import Layout
 from ringscope.grader.programs._submission import (
     MAKEFILES,
-    SOLUTION,
-    Files,
     FoundClass,
     Skeleton,
     StudentFolder,
     Submission,
     assignment_of,
-    files_found,
-    unique_name,
     with_unique_names,
 )
 from ringscope.intake import (
@@ -37,29 +33,6 @@ from ringscope.intake.archives import ARCHIVE_ENDING
 from ringscope.intake.folder_names import without_extension
 from ringscope.intake.students import group_inputs, open_input
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
-
-__all__ = [
-    "BOOK_STATE",
-    "MAKEFILES",
-    "SOLUTION",
-    "SUBMITTED_FILES",
-    "Files",
-    "FoundClass",
-    "Language",
-    "Skeleton",
-    "StudentFolder",
-    "Submission",
-    "assignment_of",
-    "class_in",
-    "files_found",
-    "find_class",
-    "find_submissions",
-    "find_unmatched_class",
-    "is_whole_class",
-    "read_skeleton",
-    "submissions_in",
-    "unique_name",
-]
 
 #: The name of the subfolder that marks a folder as a grade book.
 BOOK_STATE = ".ringscope-book"

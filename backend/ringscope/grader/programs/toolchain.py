@@ -9,13 +9,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from ringscope.grader.programs.sandbox import (
-    CommandResult,
-    Runner,
-    SandboxLimits,
-    new_sandbox,
-    remove,
-)
+from ringscope.grader.programs.janitor import remove
+from ringscope.grader.programs.sandbox import CommandResult, Runner, SandboxLimits, new_sandbox
 from ringscope.nodes.cpp.compiler import DEFAULT_STANDARD, Compiler, compiler_commands
 
 #: The template of a wrapper script. It removes its own folder from PATH and runs the real compiler.

@@ -11,11 +11,11 @@ from posixpath import basename
 from msgspec.structs import replace
 
 from ringscope.grader.file_use import FileUse
+from ringscope.grader.programs._submission import MAKEFILES, SOLUTION
 from ringscope.grader.programs.file_account import REPLACED, FileAccount
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.source_files import SourceFile
-from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, SUBMITTED_FILES
-from ringscope.nodes.cpp.hand_in import is_framework_file
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES, is_framework_file
 from ringscope.phrasing import blank_unprintable, join_words, verb
 
 #: The files in which learning platforms and browsers save a link or a typed text.

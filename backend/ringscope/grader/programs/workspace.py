@@ -7,16 +7,10 @@ from pathlib import Path
 from posixpath import basename
 
 from ringscope.course.official import Assignment
-from ringscope.grader.programs.submissions import (
-    MAKEFILES,
-    SOLUTION,
-    SUBMITTED_FILES,
-    Files,
-    Skeleton,
-    files_found,
-)
+from ringscope.grader.programs._submission import MAKEFILES, SOLUTION, Files, Skeleton, files_found
 from ringscope.intake import DiskFile, FileTree, IntakeError, UserFile
 from ringscope.nodes.cpp.folder import included
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, join_words
 from ringscope.scenario import Scenario
 

@@ -12,7 +12,7 @@ from functools import cached_property
 from pathlib import Path
 
 from ringscope.course.official import Assignment
-from ringscope.grader.programs.submissions import FoundClass
+from ringscope.grader.programs._submission import FoundClass
 from ringscope.grader.reports._kept_work import Attempt, KeptWork
 from ringscope.grader.reports._newest_work import group_attempts
 from ringscope.grader.reports._stored_columns import is_other_column

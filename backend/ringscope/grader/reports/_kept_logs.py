@@ -18,7 +18,7 @@ from ringscope.grader.logs.log_scenarios import (
     UnreadableLog,
     identify_folder_logs,
 )
-from ringscope.grader.programs.submissions import StudentFolder, Submission
+from ringscope.grader.programs._submission import StudentFolder, Submission
 from ringscope.grader.programs.workspace import MAX_FILE
 from ringscope.grader.reports._kept_work import Attempt
 from ringscope.intake import UserFile, head_of

@@ -18,9 +18,9 @@ import msgspec
 from ringscope.course.official import Assignment
 from ringscope.grader._work_digest import combine_digests
 from ringscope.grader.assignment import Language
+from ringscope.grader.programs._submission import StudentFolder, Submission
 from ringscope.grader.programs._submission_digest import is_source_name
 from ringscope.grader.programs.program_grade import ProgramGrade
-from ringscope.grader.programs.submissions import StudentFolder, Submission
 from ringscope.grader.programs.workspace import MAX_FILE
 from ringscope.grader.reports.platforms import folder_name
 from ringscope.intake import DiskFile, IntakeError, Student, UserFile, ZipLimits, is_of_the_machine

@@ -15,8 +15,8 @@ from typing import NamedTuple
 from ringscope.course.official import Assignment
 from ringscope.grader.assignment import CountedAttempt
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.programs._submission import FoundClass, Submission, unique_name
 from ringscope.grader.programs._submission_digest import get_digest
-from ringscope.grader.programs.submissions import FoundClass, Submission, unique_name
 from ringscope.grader.reports._kept_work import Attempt, KeptWork
 from ringscope.intake import label_of
 from ringscope.intake.students import group_inputs

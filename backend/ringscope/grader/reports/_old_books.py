@@ -9,9 +9,9 @@ from typing import get_args
 from ringscope.course.editions import EDITIONS
 from ringscope.grader.programs.program_grade import CountedRun
 from ringscope.grader.reports._memory import GradingMemory
+from ringscope.grader.reports._platform_columns import name_column
 from ringscope.grader.reports._sent_grade import SentGrade
 from ringscope.grader.reports.earlier_grading import EarlierGrading
-from ringscope.grader.reports.platform_tables import name_column
 
 _RULES = re.compile(
     r'<p class="faint">The grade is based on the (\w+) of .*? are from edition ([\w-]+)'

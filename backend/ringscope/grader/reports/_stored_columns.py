@@ -5,9 +5,15 @@ from contextlib import suppress
 
 from ringscope.course.official import Assignment
 from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports._platform_columns import _extract_id, find_chosen_column, roster_of
+from ringscope.grader.reports._platform_columns import (
+    NEW_COLUMN,
+    _extract_id,
+    find_chosen_column,
+    find_same_column,
+    roster_of,
+)
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grader.reports.platform_tables import NEW_COLUMN, check_columns, find_same_column
+from ringscope.grader.reports.platform_tables import check_columns
 from ringscope.grader.reports.stored_book import ASSIGNMENT_FILE, ROSTER_COPY, StoredBook
 from ringscope.intake import IntakeError, Roster, read_roster
 

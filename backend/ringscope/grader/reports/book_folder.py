@@ -10,7 +10,9 @@ from io import StringIO
 from pathlib import Path
 from typing import TextIO
 
-from ringscope.grader.programs.submissions import BOOK_STATE, unique_name
+from ringscope.grader.programs._submission import unique_name
+from ringscope.grader.programs.submissions import BOOK_STATE
+from ringscope.grader.reports._platform_columns import IMPORTERS
 from ringscope.grader.reports.corrections import CORRECTIONS_FILE, NO_CORRECTIONS
 from ringscope.grader.reports.grade_book import (
     BOOK_FORMATS,
@@ -18,7 +20,7 @@ from ringscope.grader.reports.grade_book import (
     write_book_page,
     write_files_table,
 )
-from ringscope.grader.reports.platform_tables import IMPORTERS, platform_tables
+from ringscope.grader.reports.platform_tables import platform_tables
 from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
 from ringscope.grader.reports.stored_book import RECORD_FILE, ROSTER_COPY
 from ringscope.intake import IntakeError

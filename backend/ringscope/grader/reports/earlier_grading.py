@@ -16,7 +16,8 @@ from ringscope.course.official import Assignment
 from ringscope.grader._work_digest import NO_WORK, UNKNOWN_WORK, name_result
 from ringscope.grader.reports._memory import GradingMemory, SeenWork, name_work
 from ringscope.grader.reports.corrections import Correction
-from ringscope.grader.reports.mark_sheet import MarkSheet, PersonMark
+from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.reports.person_mark import PersonMark
 from ringscope.intake import label_of
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 

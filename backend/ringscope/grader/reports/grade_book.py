@@ -17,8 +17,15 @@ from ringscope.grader.causes.defects import _HIDDEN_TEST
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs._submission import (
+    SOLUTION,
+    Files,
+    FoundClass,
+    Submission,
+    unique_name,
+)
 from ringscope.grader.programs._submission_digest import get_digest
-from ringscope.grader.programs.batch import BatchOptions
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.program import Build
 from ringscope.grader.programs.program_grade import (
@@ -28,14 +35,7 @@ from ringscope.grader.programs.program_grade import (
     summarize_submission,
 )
 from ringscope.grader.programs.similarity import SimilarPair, fingerprint, similar_pairs
-from ringscope.grader.programs.submissions import (
-    SOLUTION,
-    Files,
-    FoundClass,
-    Submission,
-    read_skeleton,
-    unique_name,
-)
+from ringscope.grader.programs.submissions import read_skeleton
 from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import (

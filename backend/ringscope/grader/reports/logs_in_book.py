@@ -8,11 +8,14 @@ from posixpath import basename
 from msgspec.structs import replace
 
 from ringscope.grader.file_use import FileUse
+from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.grade import grade_log_set
-from ringscope.grader.logs.log_sets import NO_LOGS, LogSet, log_sets_among
-from ringscope.grader.programs.batch import BatchOptions, log_path
+from ringscope.grader.logs.log_sets import NO_LOGS, log_sets_among
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs._submission import MAKEFILES, SOLUTION, Submission
+from ringscope.grader.programs.batch import log_path
 from ringscope.grader.programs.program_grade import ProgramGrade, Spread
-from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission, is_whole_class
+from ringscope.grader.programs.submissions import is_whole_class
 from ringscope.intake import Student, UserFile
 
 _BY_LOGS = "The grade is based on the submitted logs. No program was run."

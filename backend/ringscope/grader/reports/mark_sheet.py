@@ -27,8 +27,7 @@ from ringscope.grader.reports._memory import GradingMemory, name_work
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.counted_attempt import with_uncounted_files
 from ringscope.grader.reports.final_grade import FinalGrade
-from ringscope.grader.reports.person_mark import CountedWork as CountedWork
-from ringscope.grader.reports.person_mark import PersonMark as PersonMark
+from ringscope.grader.reports.person_mark import PersonMark
 from ringscope.grader.reports.remarks import (
     describe_missed_deadline,
     describe_routine,

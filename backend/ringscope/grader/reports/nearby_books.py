@@ -30,13 +30,9 @@ from msgspec.structs import replace
 from ringscope.course.official import Assignment
 from ringscope.grader.assignment import list_common_kinds
 from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.programs._submission import FoundClass, Submission, assignment_of
 from ringscope.grader.programs.node_files import guess_node_kind
-from ringscope.grader.programs.submissions import (
-    BOOK_STATE,
-    FoundClass,
-    Submission,
-    assignment_of,
-)
+from ringscope.grader.programs.submissions import BOOK_STATE
 from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports.corrections import Correction, read_corrections
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices

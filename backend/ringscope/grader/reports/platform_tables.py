@@ -14,19 +14,14 @@ import msgspec
 
 from ringscope.course.official import Assignment
 from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports._platform_columns import IMPORTERS as IMPORTERS
-from ringscope.grader.reports._platform_columns import NEW_COLUMN as NEW_COLUMN
 from ringscope.grader.reports._platform_columns import (
+    IMPORTERS,
     Column,
     check_worksheet,
     find_chosen_column,
     roster_of,
 )
-from ringscope.grader.reports._platform_columns import find_same_column as find_same_column
-from ringscope.grader.reports._platform_columns import name_column as name_column
-from ringscope.grader.reports._platform_rows import EXCUSED as EXCUSED
-from ringscope.grader.reports._platform_rows import Export
-from ringscope.grader.reports._platform_rows import can_import as can_import
+from ringscope.grader.reports._platform_rows import Export, can_import
 from ringscope.grader.reports._sent_grade import is_excused, is_same_grade
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.intake import IntakeError, Member, Roster, label_of

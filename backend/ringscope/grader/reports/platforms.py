@@ -12,8 +12,8 @@ import msgspec
 
 from ringscope.course.report import Check, Section, check_details
 from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.programs._submission import unique_name
 from ringscope.grader.programs.own_tests import HIDDEN
-from ringscope.grader.programs.submissions import unique_name
 from ringscope.grader.reports.formats import kind_title, round_points
 from ringscope.output import check_output
 from ringscope.phrasing import escape_unprintable

@@ -21,7 +21,8 @@ from typing import Any, get_args
 import cloudpickle
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.events import Caller, OperationKind
+from ringscope.actions.operations import OperationKind
+from ringscope.events import Caller
 from ringscope.nodes.assumptions import assumptions_of
 from ringscope.nodes.claims import Claims, claims_of, find_ignored_conditions, recovery_of
 from ringscope.nodes.constants import NodeConstants

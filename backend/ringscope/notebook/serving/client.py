@@ -7,8 +7,9 @@ from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
 from typing import Any
 
-from ringscope.notebook.errors import brief, briefly
+from ringscope.notebook.errors import briefly
 from ringscope.scenario import ScenarioError
+from ringscope.tracebacks import brief
 
 
 class RefusedError(ScenarioError):

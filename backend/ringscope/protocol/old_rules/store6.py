@@ -20,7 +20,8 @@ from ringscope.protocol.old_rules.store7 import KeyValueNode7
 from ringscope.protocol.old_rules.store8 import Coordinator8
 from ringscope.protocol.old_rules.store9 import Stabiliser9
 from ringscope.protocol.old_rules.store10 import Replica10
-from ringscope.protocol.ring import FULL_CIRCLE, ReplicaSet, Ring, key_position, peer_positions
+from ringscope.protocol.ranges import FULL_CIRCLE
+from ringscope.protocol.ring import ReplicaSet, Ring, key_position, peer_positions
 from ringscope.protocol.store.coordinator import NEVER, PendingOperation, StoreConfig
 from ringscope.protocol.store.messages import (
     NO_VERSION,

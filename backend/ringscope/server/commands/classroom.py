@@ -13,7 +13,7 @@ from ringscope.server.lectures import Ballot, Lecture
 from ringscope.server.problems import invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.lecture_storage import StoredPoll
-from ringscope.teaching.lessons.lesson_file import Lesson, QuizQuestion
+from ringscope.teaching.lessons._forms import Lesson, QuizQuestion
 
 ShortCode = Annotated[str, Meta(description="code at the end of the short address")]
 LectureTitle = Annotated[str, Meta(max_length=1000)]

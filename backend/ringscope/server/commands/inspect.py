@@ -31,17 +31,15 @@ from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import is_replay
 from ringscope.server.wire.runs import StateHash
 from ringscope.simulation.snapshot import Snapshot
+from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import Explanation
-from ringscope.why.queries import (
-    Query,
-    WhyDetection,
-    WhyIncident,
-    WhyKey,
-    WhyListed,
-    WhyMessage,
-    WhyOperation,
-    WhyProperty,
-)
+from ringscope.why.incident import WhyIncident
+from ringscope.why.key_copies import WhyKey
+from ringscope.why.listing import WhyListed
+from ringscope.why.message import WhyMessage
+from ringscope.why.operation import WhyOperation
+from ringscope.why.queries import Query
+from ringscope.why.violation import WhyProperty
 
 #: The default and the maximum number of messages in one response.
 DEFAULT_MESSAGES = 5_000

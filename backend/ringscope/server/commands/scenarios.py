@@ -36,16 +36,15 @@ from ringscope.server.jobs.custom_lessons import invalid_lesson
 from ringscope.server.problems import ProblemError, bad_request, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.wire.scenarios import CheckedConf, ConfProblem, RecognizedFile, ScenarioInfo
-from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import (
-    MAX_LESSON_BYTES,
+from ringscope.teaching.lessons._forms import (
     EditedLesson,
     Lesson,
     LessonInfo,
     LessonSource,
     format_source,
-    parse_source,
 )
+from ringscope.teaching.lessons.conditions import LessonError
+from ringscope.teaching.lessons.lesson_file import MAX_LESSON_BYTES, parse_source
 from ringscope.teaching.lessons.resolve import get_lesson, lesson_files, lesson_infos
 from ringscope.yielding import yielding
 

@@ -5,7 +5,7 @@ from collections import Counter
 import msgspec
 
 from ringscope.server.storage.database import Database
-from ringscope.teaching.lessons.lesson_file import QuizQuestion
+from ringscope.teaching.lessons._forms import QuizQuestion
 
 
 class StoredPoll(msgspec.Struct):

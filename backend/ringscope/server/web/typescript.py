@@ -12,10 +12,10 @@ import msgspec
 import msgspec.inspect as schema
 
 from ringscope.actions.action import Action
-from ringscope.actions.operations import OPERATIONS
+from ringscope.actions.operations import OPERATIONS, OperationKind
 from ringscope.actions.param_types import FieldKind
 from ringscope.emulnet.effect import FaultImpact
-from ringscope.events import OperationKind, Outcome, _ClientEvent
+from ringscope.events import Outcome, _ClientEvent
 from ringscope.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
 from ringscope.history.mark_words import Lane, MarkKind
 from ringscope.history.operations import MAX_PATH

@@ -10,8 +10,9 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from ringscope.scenario import ScenarioError
+from ringscope.teaching.lessons._forms import Lesson
 from ringscope.teaching.lessons.conditions import LessonError, parse_condition
-from ringscope.teaching.lessons.lesson_file import Lesson, ParsedLesson, ParsedStep
+from ringscope.teaching.lessons.lesson_file import ParsedLesson, ParsedStep
 from ringscope.teaching.lessons.old_rules import NOTE_PREFIX, depends_on_verdicts
 from ringscope.teaching.lessons.resolve import _NeverTrueError, resolve_lesson
 

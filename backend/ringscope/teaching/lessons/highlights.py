@@ -18,7 +18,7 @@ reported with `say` in that tick.
 from collections.abc import Container, Iterator, Sequence
 from typing import NamedTuple
 
-from ringscope.teaching.lessons.lesson_file import Highlight, LessonForm
+from ringscope.teaching.lessons._forms import Highlight, LessonForm
 
 #: The kinds of highlights that each view can mark. `observer` is the ring as one peer sees it.
 _MARKED_BY_VIEW = {

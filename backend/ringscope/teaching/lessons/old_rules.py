@@ -14,8 +14,9 @@ from ringscope.events import AnyEvent, CopyStored, OperationEnded, TickEnded
 from ringscope.history.copies import CopyState, CopyTracker
 from ringscope.history.properties import PropertyChange, PropertyStatus
 from ringscope.protocol.ring import Placement
+from ringscope.teaching.lessons._forms import LessonStep
 from ringscope.teaching.lessons.conditions import PROPERTY_NAMES, ConditionState
-from ringscope.teaching.lessons.lesson_file import LessonStep, ParsedLesson, ParsedStep
+from ringscope.teaching.lessons.lesson_file import ParsedLesson, ParsedStep
 
 #: The first sentence of every note that is added to a step's text.
 NOTE_PREFIX = "This step relies on a verdict of an earlier release of Ringscope."

@@ -19,8 +19,8 @@ from ringscope.why.nodes._selection import Selection
 from ringscope.why.nodes.code_lines import CodeLine, LineMentions
 from ringscope.why.nodes.handler_calls import HandlerCall
 from ringscope.why.nodes.handler_steps import call_fact, group_step
-from ringscope.why.nodes.state import is_alias, show
-from ringscope.why.nodes.suspects import compaction, losses, stem, unusual
+from ringscope.why.nodes.state import is_alias, show, stem
+from ringscope.why.nodes.suspects import compaction, losses, unusual
 
 #: The most variables that are shown with a call, and the most characters in the value of each.
 _SHOWN_VARIABLES = 4
