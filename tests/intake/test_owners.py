@@ -6,13 +6,7 @@ from posixpath import basename
 import pytest
 
 from ringscope.intake import DiskFile, Enrolled, FileTree, Roster, RosterIndex, Student, parent_of
-from ringscope.intake.owners import (
-    Owners,
-    count_names,
-    name_owner,
-    reconcile_inputs,
-    separate_namesakes,
-)
+from ringscope.intake.owners import Owners, count_names, name_owner, separate_namesakes
 
 STUDENTS = [
     Enrolled("ann", group="red"),
@@ -185,13 +179,6 @@ def test_name_without_an_id_may_be_two_people_if_both_submit_one_assignment():
         ann = Student("ann", student_id, "")
         renamed = separate_namesakes([(Path("a"), ann, "mp1"), (Path("b/ann"), ann, second_kind)])
         assert [student.name for student in renamed.values()] == names
-
-
-def test_release_0_12_drops_earlier_attempts_at_the_same_task():
-    attempts = [("", "x"), ("1", "x"), ("2", "x"), ("1", "y")]
-    students = [Student("Ann", "1", "Canvas", attempt=time, task=task) for time, task in attempts]
-    kept = reconcile_inputs([(Path("a"), student, "mp1") for student in students])
-    assert list(kept.values()) == [students[0], *students[2:]]
 
 
 def test_name_that_fits_two_students_does_not_claim_a_folder():

@@ -266,20 +266,6 @@ def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
     return name
 
 
-def reconcile_inputs(
-    found: Sequence[tuple[Path, Student, object]],
-) -> dict[tuple[Path, Student], Student]:
-    """Return `separate_namesakes(found)` without earlier attempts. Kept for release 0.12."""
-    attempts = defaultdict(set)
-    for _, student, _ in found:
-        attempts[student.key, student.task].add(student.attempt)
-    return {
-        (origin, student): renamed
-        for (origin, student), renamed in separate_namesakes(found).items()
-        if student.attempt in ("", max(attempts[student.key, student.task]))
-    }
-
-
 def separate_namesakes(
     found: Sequence[tuple[Path, Student, object]],
 ) -> dict[tuple[Path, Student], Student]:
