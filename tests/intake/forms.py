@@ -73,7 +73,7 @@ LOG_COPIES: dict[str, Copy] = COPIES | {
     "cat -n in 80 columns": lambda log: folded(80)(COPIES["cat -n"](log).expandtabs()),
     "wrapped mail": lambda log: COPIES["mail"](each_line(textwrap.fill)(log)),
 }
-ENCODINGS = ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32")
+ENCODINGS = ("utf-8", "utf-8-sig", "utf-16", "utf-32")
 
 
 def _bytes(content: str | bytes) -> bytes:

@@ -1,12 +1,17 @@
 """A text is the same in any encoding and in any copy, and its content tells what it is."""
 
 import random
+import sys
 from contextlib import suppress
+from pathlib import Path
 
 import pytest
 from tests.intake.forms import COPIES, ENCODINGS, golden, zipped
 
-from ringscope.intake import IntakeError, clean_name, decode, kind_of, unwrap
+from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_lines, unwrap
+from ringscope.intake.decoding import decode_leniently
+from ringscope.intake.tables import decode_table
+from ringscope.nodes.loading.files import read_source
 from ringscope.testcases import TESTCASES_DIR
 
 CONF = 'MAX_NNB: 10\n\nAT 60 CREATE café "5 €"'
@@ -20,10 +25,60 @@ def test_unicode_is_read_without_a_note(encoding: str) -> None:
         assert decode(text.encode(encoding)) == (text, ())
 
 
-def test_non_utf_8_lines_are_read_as_windows_1252_unless_an_encoding_is_given() -> None:
-    text, notes = decode(f"{CONF}\n".encode() + CONF.encode("cp1252"))
-    assert (text, notes) == (f"{CONF}\n{CONF}", ("is not UTF-8 and was read as Windows-1252",))
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
+def test_utf_16_and_utf_32_need_a_byte_order_mark(encoding: str) -> None:
+    assert decode(f"\ufeff{CONF}".encode(encoding)) == (CONF, ())
+    with pytest.raises(IntakeError, match="no byte order mark; save it as UTF-8"):
+        decode(CONF.encode(encoding))
+
+
+@pytest.mark.parametrize(
+    "text", ["", "é", "🎉", "张伟", "Ayşe Işık", "# ╔══╗\nMAX_NNB: 3", "# coding: cp1252 ░▒▓█"]
+)
+def test_short_or_unusual_utf_8_is_read_without_the_library(
+    text: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setitem(sys.modules, "charset_normalizer", None)
+    assert decode(text.encode()) == (text, ())
+
+
+@pytest.mark.parametrize(
+    "text", [CONF, "é", "Zoë\n", "# ½ × n²", "MAX_NNB: 10\r\n# 5 € ± 2°", "# coding: utf-16 é"]
+)
+def test_windows_1252_is_read_with_a_note(text: str) -> None:
+    assert decode(text.encode("cp1252")) == (text, ("is not UTF-8 and was read as Windows-1252",))
+
+
+def test_declared_encoding_takes_the_place_of_windows_1252() -> None:
     assert decode("чай".encode("cp1251"), "windows-1251") == ("чай", ())
+    assert decode("é".encode("cp1252"), "ISO-8859-1") == ("é", ())
+    with pytest.raises(IntakeError, match="not valid utf-8"):
+        decode("é".encode("cp1252"), "utf-8")
+
+
+@pytest.mark.parametrize("data", [b"131\n caf\xe9", b"131\n \x9d\0\0\0", "131\n 計".encode()[:-1]])
+def test_lenient_decoding_keeps_the_bytes_of_a_log(data: bytes) -> None:
+    assert decode_leniently(data).encode(errors="surrogateescape") == data
+
+
+@pytest.mark.parametrize("encoding", [*ENCODINGS, "cp1252"])
+def test_lines_are_read_in_any_encoding(encoding: str, tmp_path: Path) -> None:
+    path = tmp_path / "events.jsonl"
+    path.write_text(CONF, encoding, newline="\r\n")
+    assert list(read_lines(path)) == CONF.splitlines(keepends=True)
+
+
+def test_table_with_rows_that_a_grade_book_appended_in_utf_8_is_read_whole() -> None:
+    content = "student\r\nZoë\r\n".encode("cp1252") + "Ángel\r\n张伟\r\n".encode()
+    text, [note] = decode_table(content)
+    assert text == "student\r\nZoë\r\nÁngel\r\n张伟\r\n"
+    assert note.endswith("Windows-1252")
+
+
+def test_node_may_declare_any_encoding_as_in_python(tmp_path: Path) -> None:
+    source = "# coding: shift_jis\n# 削除、\n"
+    (tmp_path / "node.py").write_bytes(source.encode("shift_jis"))
+    assert read_source(tmp_path / "node.py") == source
 
 
 @pytest.mark.parametrize(
@@ -34,7 +89,8 @@ def test_non_utf_8_lines_are_read_as_windows_1252_unless_an_encoding_is_given() 
         (b"\n<!DOCTYPE html>", "a web page"),
         (zipped({"[Content_Types].xml": ""}), "an office document"),
         (b"MAX_NNB: 10\n" + "SEED: 1".encode("utf-16-le"), "line 2 has NUL bytes"),
-        (CONF.encode("utf-16")[:-1], "only a part of the file is encoded as UTF-16"),
+        (CONF.encode("utf-16")[:-1], "UTF-16 that is damaged"),
+        ("# 削除、".encode("shift_jis"), "not valid UTF-8, UTF-16, UTF-32 or Windows-1252"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )

@@ -5,8 +5,12 @@ import gzip
 import lzma
 import pickle
 import random
+import struct
+import zipfile
+import zlib
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from io import BytesIO
 from pathlib import Path
 
 import pytest
@@ -109,20 +113,37 @@ def test_link_in_a_tar_is_followed_only_within_the_archive(opened: Opened, tmp_p
     assert contents(tree) == {"d/a": b"a", "d/b": b"a"}
 
 
+def zip_without_flag(name: bytes, extra: bytes = b"") -> bytes:
+    """Return a zip with one file, whose name is not marked as UTF-8."""
+    entry = zipfile.ZipInfo("X" * len(name))
+    entry.extra = extra
+    content = BytesIO()
+    with zipfile.ZipFile(content, "w") as archive:
+        archive.writestr(entry, "a")
+    return content.getvalue().replace(b"X" * len(name), name)
+
+
 @pytest.mark.parametrize(
-    ("name", "encoding"),
-    [
-        ("Müller", "CP850"), ("Müller", "Windows-1252"), ("José", "Windows-1252"),
-        ("計算", "Shift-JIS"), ("张伟", "GBK"), ("김민준", "EUC-KR"), ("Иванов", "CP866"),
-    ],
-)  # fmt: skip
-def test_names_in_a_code_page_are_read_with_a_note(
+    ("name", "encoding"), [("José Müller", "cp437"), ("Iñaki", "cp437"), ("Søren João", "cp850")]
+)
+def test_names_from_windows_explorer_are_read_with_a_note(
     name: str, encoding: str, opened: Opened
 ) -> None:
-    raw = name.encode(encoding)
-    tree = opened(zipped({"X" * len(raw) + "/a": ""}).replace(b"X" * len(raw), raw))
-    assert list(tree.files) == [f"{name}/a"]
-    assert tree.notes_on(name)[0].endswith(f"read as {encoding}")
+    tree = opened(zip_without_flag(f"{name}/a".encode(encoding)))
+    assert contents(tree) == {f"{name}/a": b"a"}
+    assert tree.notes_on(name)[0].endswith("read as CP850")
+
+
+def test_names_from_the_finder_are_read_as_utf_8(opened: Opened) -> None:
+    tree = opened(zip_without_flag("Zoe\u0308 张伟/a".encode()))
+    assert (contents(tree), tree.notes) == ({"Zoë 张伟/a": b"a"}, {})
+
+
+def test_unicode_name_in_an_extra_field_is_used(opened: Opened) -> None:
+    name = "张伟/a".encode("gbk")
+    field = struct.pack("<BL", 1, zlib.crc32(name)) + "张伟/a".encode()
+    tree = opened(zip_without_flag(name, struct.pack("<HH", 0x7075, len(field)) + field))
+    assert (contents(tree), tree.notes) == ({"张伟/a": b"a"}, {})
 
 
 def test_canvas_download_separates_equal_student_names_and_restores_file_names(

@@ -12,7 +12,6 @@ import posixpath
 import re
 import shutil
 import stat
-import struct
 import tarfile
 import tempfile
 import unicodedata
@@ -25,7 +24,7 @@ from functools import lru_cache
 from io import SEEK_CUR, SEEK_SET, BufferedReader, BytesIO, RawIOBase
 from typing import IO, Any, BinaryIO, NamedTuple
 
-from ringscope.intake.decoding import encoding_of_names
+from ringscope.intake.decoding import find_encoding
 from ringscope.intake.files import (
     ARCHIVE_FORMATS,
     DiskFile,
@@ -49,7 +48,9 @@ _UNSUPPORTED_FORMATS = ("a rar", "a 7z", "a zstd")
 _METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
 _ENCRYPTED = 0x1
 _UTF8_NAME = 0x800
-_UNICODE_PATH = 0x7075
+#: The encoding of names that are not UTF-8. Windows writes it in Western Europe. It also has all
+#: accented letters of CP437, which Windows writes in the USA, and which `zipfile` would assume.
+_WINDOWS_NAMES = "CP850"
 #: The member name that is given to the content of a compressed file, such as `dbg.log.gz`.
 _CONTENT = "."
 _BLOCK_BYTES = 1 << 16
@@ -173,11 +174,13 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
     modified = file.path.stat().st_mtime_ns if isinstance(file, DiskFile) else 0
     archive = _Archive(file, (modified, file.size), allowance.limits)
     with _report_damage_as(f"this file cannot be read as {format_name} file"):
-        entries = _as_zip(archive).filelist
+        opened = _as_zip(archive)
+        entries = opened.filelist
         allowance.take(len(entries), sum(entry.file_size for entry in entries))
-        names, encoding = _decode_names(entries)
     members = []
-    for index, (entry, name) in enumerate(zip(entries, names, strict=True)):
+    for index, entry in enumerate(entries):
+        # `zipfile` cuts a name at a NUL, which must be refused instead.
+        name = entry.orig_filename if "\0" in entry.orig_filename else entry.filename
         if escapes_folder(name):
             raise IntakeError(f"the path {_quote(name)} in the archive points outside the archive")
         path = clean_path(name)
@@ -193,8 +196,11 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
     for name, times in Counter(member.path for member in members).items():
         if times > 1:
             raise IntakeError(f"it has {times} entries called {_quote(name)}")
-    guess = f"does not state the encoding of its file names, so they were read as {encoding}"
-    return members, [] if encoding == "UTF-8" else [guess]
+    if opened.metadata_encoding == _WINDOWS_NAMES and any(map(_has_guessed_name, entries)):
+        return members, [
+            f"does not state the encoding of its file names, so they were read as {_WINDOWS_NAMES}"
+        ]
+    return members, []
 
 
 def _is_link(entry: zipfile.ZipInfo) -> bool:
@@ -242,23 +248,10 @@ def is_hidden(path: str) -> bool:
     return any(part.startswith(".") or part == "__MACOSX" for part in path.split("/"))
 
 
-def _decode_names(entries: list[zipfile.ZipInfo]) -> tuple[list[str], str]:
-    """Return the decoded names of the entries, and the encoding guessed for non-Unicode names."""
-    names = [_stated_name(entry) or entry.orig_filename.encode("cp437") for entry in entries]
-    encoding = encoding_of_names([name for name in names if isinstance(name, bytes)])
-    return [name if isinstance(name, str) else name.decode(encoding) for name in names], encoding
-
-
-def _stated_name(entry: zipfile.ZipInfo) -> str | None:
-    if entry.flag_bits & _UTF8_NAME:
-        return entry.orig_filename
-    start = 0
-    while start + 4 <= len(entry.extra):
-        field, size = struct.unpack_from("<HH", entry.extra, start)
-        if field == _UNICODE_PATH:  # The name follows a version and a checksum.
-            return entry.extra[start + 9 : start + 4 + size].decode()
-        start += 4 + size
-    return None
+def _has_guessed_name(entry: zipfile.ZipInfo) -> bool:
+    # The two names differ if `zipfile` has found the name in Unicode in an extra field.
+    is_stated = entry.flag_bits & _UTF8_NAME or entry.filename != entry.orig_filename
+    return not is_stated and not entry.filename.isascii()
 
 
 def _check_entry(entry: zipfile.ZipInfo, name: str) -> None:
@@ -366,7 +359,11 @@ def _as_zip(archive: _Archive) -> zipfile.ZipFile:
                     shutil.copyfileobj(stream, seekable)
                 else:
                     _repack(stream, _COMPRESSIONS.get(str(format_name)), seekable, archive)
-        opened = zipfile.ZipFile(seekable)
+        try:
+            # The Finder of macOS writes names in UTF-8, but does not set the flag that says so.
+            opened = zipfile.ZipFile(seekable, metadata_encoding="UTF-8")
+        except UnicodeDecodeError:
+            opened = zipfile.ZipFile(seekable, metadata_encoding=_WINDOWS_NAMES)
         weakref.finalize(opened, files.pop_all().close)
     return opened
 
@@ -410,7 +407,7 @@ def _tar_entries(
             allowance.take(1, 0)
             members[posixpath.normpath(member.name)] = member
         names = [name.encode(errors="surrogateescape") for name in members]
-        encoding = encoding_of_names(names)
+        encoding = "utf_8" if find_encoding(b"/".join(names)) == "utf_8" else _WINDOWS_NAMES
         for name, member in zip(names, members.values(), strict=True):
             base = posixpath.dirname(member.name) if member.issym() else ""
             linked = posixpath.normpath(posixpath.join(base, member.linkname))

@@ -6,7 +6,7 @@ from io import BytesIO
 from itertools import pairwise
 from typing import BinaryIO, NamedTuple
 
-from ringscope.intake.decoding import NotedText, decode_leniently, wide_encoding
+from ringscope.intake.decoding import WIDE_ENCODINGS, NotedText, decode_leniently, find_encoding
 from ringscope.intake.files import IntakeError, UserFile, head_of, require_text
 from ringscope.intake.log_copies import restore_log
 
@@ -85,8 +85,9 @@ def _restore(data: bytes) -> NotedText:
         _refuse_copy(data[:_SAMPLE_BYTES], f"{MAX_RESTORED_LINES:,} lines")
         return NotedText(decode_leniently(data))
     text, notes = restore_log(decode_leniently(data))
-    wide = wide_encoding(data)
-    return NotedText(text, (f"was read as {wide[:6]}", *notes) if wide else notes)
+    if (encoding := find_encoding(data)) in WIDE_ENCODINGS:
+        notes = (f"was read as {WIDE_ENCODINGS[encoding]}", *notes)
+    return NotedText(text, notes)
 
 
 def _refuse_copy(head: bytes, limit: str) -> None:

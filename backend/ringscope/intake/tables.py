@@ -9,7 +9,7 @@ from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
 
-from ringscope.intake.decoding import read_file
+from ringscope.intake.decoding import NotedText, decode, find_encoding, read_bytes
 from ringscope.intake.unwrapping import unwrap
 
 #: The largest table, in bytes.
@@ -33,8 +33,21 @@ def plain_key(text: str) -> str:
 
 def table_text(path: Path) -> str:
     """Read a table file as text, logging any guessed encoding. May raise `IntakeError`."""
-    text = read_file(path, MAX_TABLE).log_notes(path.name)
+    text = decode_table(read_bytes(path, MAX_TABLE)).log_notes(path.name)
     return text if '"' in text else unwrap(text).text
+
+
+def decode_table(content: bytes) -> NotedText:
+    """Decode a table whose rows may differ in their encoding. May raise `IntakeError`.
+
+    Grade books have such tables: they append corrections in UTF-8, even if a spreadsheet has saved
+    the earlier rows in Windows-1252.
+    """
+    if find_encoding(content) not in ("cp1252", None) or b"\0" in content:
+        return decode(content)
+    rows = [decode(line) for line in content.splitlines(keepends=True)]
+    notes = {note for row in rows for note in row.notes}
+    return NotedText("".join(row.text for row in rows), tuple(notes))
 
 
 def rows_of(text: str, headings: Collection[str]) -> list[Row]:

@@ -24,7 +24,8 @@ _FRONTEND = _PACKAGE.parents[1] / "frontend"
 #: Pure Python packages that are copied from this environment, so that the site has the same
 #: versions as the server. If the server's commands get a new dependency, add it in this file too.
 _PURE_PACKAGES = (
-    "blinker", "click", "cloudpickle", "flask", "itsdangerous", "jinja2", "markupsafe", "werkzeug",
+    "blinker", "charset_normalizer", "click", "cloudpickle", "flask", "itsdangerous", "jinja2",
+    "markupsafe", "werkzeug",
 )  # fmt: skip
 _PLATFORM = ("--python-version=3.14", "--platform=pyemscripten_2026_0_wasm32")
 _UNUSED_OF_NUMPY = {"tests", "testing", "f2py", "fft", "random", "include", "_pyinstaller"}

@@ -28,7 +28,10 @@ from ringscope.grader.programs.workspace import files_to_copy
 from ringscope.intake import IntakeError
 
 #: The third-party packages that `grade-program` needs.
-REQUIREMENTS = ("click", "cloudpickle", "jinja2", "loky", "mmh3", "msgspec", "numpy", "rich")
+REQUIREMENTS = (
+    "charset-normalizer", "click", "cloudpickle", "jinja2", "loky", "mmh3", "msgspec", "numpy",
+    "rich",
+)  # fmt: skip
 #: The archive comment that identifies a zip as generated, so that Ringscope may overwrite it.
 _ZIP_COMMENT = b"ringscope autograder"
 

@@ -31,8 +31,9 @@ from ringscope.grader.reports.corrections import (
 )
 from ringscope.grader.reports.mark_sheet import MarkSheet
 from ringscope.grader.reports.stored_book import StoredBook, _name_row
-from ringscope.intake import IntakeError, decode, read_file
-from ringscope.intake.tables import MAX_TABLE
+from ringscope.intake import IntakeError
+from ringscope.intake.decoding import read_bytes
+from ringscope.intake.tables import MAX_TABLE, decode_table
 from ringscope.output import replace_file
 
 _UTF_16 = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
@@ -57,7 +58,8 @@ def list_new_rows(table: Path, book: StoredBook, own: Sequence[Correction]) -> l
 def _is_stamped(path: Path) -> bool:
     """Return whether the file at `path` is a table that a grade book has written."""
     with suppress(IntakeError, OSError):
-        return path.is_file() and bool(_SEEN_CELL.search(read_file(path, MAX_TABLE).text))
+        if path.is_file():
+            return bool(_SEEN_CELL.search(decode_table(read_bytes(path, MAX_TABLE)).text))
     return False
 
 
@@ -89,7 +91,7 @@ class _Table:
         # Latin-1 preserves the bytes of all other encodings, even if our guess of it is wrong.
         self.encoding = _UTF_16.get(content[:2], "latin-1")
         self.lines = StringIO(content.decode(self.encoding), newline="").readlines()
-        self.rows = _parse_table(decode(content).text, "")
+        self.rows = _parse_table(decode_table(content).text, "")
         if not self.rows or any("\0" in line for line in self.lines):
             raise IntakeError("the table is empty, or has an unusual encoding")
         self.heading = self.rows[0]

@@ -17,7 +17,7 @@ from werkzeug.exceptions import RequestEntityTooLarge
 from werkzeug.formparser import FormDataParser, MultiPartParser
 from werkzeug.sansio import multipart
 
-from ringscope.intake.decoding import encoding_of_names
+from ringscope.intake.decoding import find_encoding
 from ringscope.server.problems import ProblemError, bad_request
 
 MULTIPART = "multipart/form-data"
@@ -70,7 +70,7 @@ class _Decoder(multipart.MultipartDecoder):
         super().__init__(
             boundary.encode(), parser.max_form_memory_size, max_parts=parser.max_form_parts
         )
-        self.guessed_encodings: set[str] = set()
+        self.has_guessed_name = False
 
     def events_in(self, stream: IO[bytes]) -> Iterator[multipart.Event]:
         """Yield the parser events of a multipart body. Raises `ProblemError` if it is damaged."""
@@ -84,9 +84,11 @@ class _Decoder(multipart.MultipartDecoder):
                 yield event
 
     def _parse_headers(self, data: bytes | bytearray) -> Headers:
-        encoding = encoding_of_names([bytes(data)])
-        if encoding != "UTF-8":
-            self.guessed_encodings.add(encoding)
+        encoding = find_encoding(bytes(data))
+        if encoding is None:
+            raise bad_request("a file name is not UTF-8; send it as UTF-8, or rename the file")
+        if encoding == "cp1252":
+            self.has_guessed_name = True
         return super()._parse_headers(data.decode(encoding).encode())
 
     def _next_event(self) -> multipart.Event:
@@ -158,8 +160,8 @@ class _StrictParser(FormDataParser):
                         charset = MultiPartParser().get_part_charset(part.headers)
                         texts.add(part.name, content.read().decode(charset, "replace"))
             open_files.pop_all()  # The request closes them when it ends.
-        for encoding in sorted(decoder.guessed_encodings):
-            add_note(f"a file name is not UTF-8 and was read as {encoding}")
+        if decoder.has_guessed_name:
+            add_note("a file name is not UTF-8 and was read as Windows-1252")
         return texts, files
 
 
