@@ -4,7 +4,6 @@ docs_dir: !ENV MANUAL_SOURCES
 # The package needs neither the theme's source maps nor its search for other languages.
 exclude_docs: |
   requirements.txt
-  redirects.txt
   /docs/**/*.py
   /assets/**/*.map
   /assets/javascripts/lunr/
@@ -21,7 +20,6 @@ theme:
       scheme: slate
       primary: teal
       toggle: { icon: material/brightness-4, name: Light }
-hooks: [docs/tools/redirects.py]
 validation: { anchors: warn }
 extra_css: [docs/site.css]
 markdown_extensions: [admonition, tables, toc, pymdownx.highlight, pymdownx.superfences]

@@ -10,9 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tests.compatibility.releases import RELEASES
 from tests.test_architecture import LAYERS
-from tests.upgrade.examples import extract_release
 
 import ringscope as rs
 from ringscope.cli.group import COMMANDS, MANUAL_PAGES
@@ -153,29 +151,6 @@ def test_every_page_is_in_the_index_and_in_the_navigation_of_the_site() -> None:
     assert [page for page in pages if f"]({page})" not in index] == ["README.md"]
     assert [page for page in pages if f"- docs/{page}" not in site] == []
     assert "](docs/README.md)" in TEXTS[Path("README.md")]
-
-
-def test_redirects_of_the_manual_have_existing_targets() -> None:
-    for old, places in runpy.run_path(str(DOCS / "tools/redirects.py"))["read_redirects"]().items():
-        assert (DOCS / old).exists() != ("" in places), f"{old} either exists or has moved"
-        for page, _, anchor in (place.partition("#") for place in places.values()):
-            notebook = (DOCS / page).with_suffix(".ipynb")  # the site has it as a page
-            found = anchors(notebook if notebook.exists() else DOCS / page)
-            assert anchor in {"", *found}, f"{page}#{anchor}"
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("release", RELEASES[2:], ids=lambda release: release.name)
-def test_every_section_of_a_released_manual_keeps_its_address(release, tmp_path):
-    redirects = runpy.run_path(str(DOCS / "tools/redirects.py"))["read_redirects"]()
-    old = extract_release(release, tmp_path, ["README.md", "docs/"]) / "docs"
-    lost = []
-    for page in "../README.md", *(path.relative_to(old).as_posix() for path in old.rglob("*.md")):
-        moved = redirects.get(page, {})
-        if "" not in moved:
-            missing = anchors(old / page) - anchors(DOCS / page) - moved.keys()
-            lost += [f"{page}#{anchor}" for anchor in sorted(missing)]
-    assert lost == [], "Add these addresses to docs/redirects.txt."
 
 
 def test_help_and_sources_name_pages_that_exist() -> None:

@@ -79,12 +79,6 @@ def test_error_about_an_unrepeated_violation_keeps_its_fields_when_pickled():
     assert (error.run, error.caveat) == ("run", "caveat")
 
 
-def test_try_change_still_accepts_settings_under_the_keyword_rules():
-    state = ShrinkState(load(), 1, SEEN, always_fails)
-    assert state.try_change(rules={"ticks": 35})
-    assert state.scenario.ticks == 35
-
-
 @pytest.mark.parametrize(("name", "value"), [("PATIENCE", 9), ("FANOUT", 3), ("FANOUT", 5)])
 def test_shrinking_keeps_the_constants_that_the_scenario_sets_for_a_node(name, value):
     scenario = load(f"{name}: {value}", "AT 20 FAIL 1", node=Patient)
