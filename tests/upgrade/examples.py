@@ -1,12 +1,12 @@
 """Find the examples of a release in its commit, so that nobody has to choose what to test.
 
-An example is a page of the manual with commands or Python, or a shipped scenario, node or lesson.
+An example is a page of the manual with commands or Python, a notebook, or a shipped scenario, node
+or lesson.
 """
 
 import io
 import subprocess
 import tarfile
-from collections.abc import Sequence
 from pathlib import Path
 
 from tests.compatibility.releases import Release
@@ -16,18 +16,14 @@ from tests.upgrade.results import Results
 ROOT = Path(__file__).parents[2]
 #: The results that the last release got from its own examples.
 RECORD = Path(__file__).with_name("examples.json")
+PAGE_SUFFIXES = (".md", ".ipynb")
 #: The pages copy some folders of C++ from the tests.
-_PARTS = ("README.md", "docs/", "testcases/", "tests/cpp/", "tests/golden/")
+_PARTS = ("README.md", "docs/", "testcases/", "tests/cpp/")
 
 
-def extract_release(release: Release, folder: Path, parts: Sequence[str] = _PARTS) -> Path:
-    """Write `parts` of a release into `folder`, and return that folder.
-
-    The default is the manual and the examples.
-    """
-    listed = _git("ls-tree", "-r", "--name-only", release.commit).decode().splitlines()
-    parts = [part for part in parts if any(name.startswith(part) for name in listed)]
-    with tarfile.open(fileobj=io.BytesIO(_git("archive", release.commit, *parts))) as archive:
+def extract_release(release: Release, folder: Path) -> Path:
+    """Write the manual and the examples of a release into `folder`, and return that folder."""
+    with tarfile.open(fileobj=io.BytesIO(_git("archive", release.commit, *_PARTS))) as archive:
         for member in archive:
             if content := archive.extractfile(member):
                 (folder / member.name).parent.mkdir(parents=True, exist_ok=True)
@@ -57,13 +53,13 @@ def _git(*arguments: str) -> bytes:
 
 def list_examples(source: Path) -> list[str]:
     """Return the paths of all examples, relative to the extracted release in `source`."""
-    manual = [source / "README.md", *source.glob("docs/**/*.md")]
+    manual = [source / "README.md", *source.glob("docs/**/*.md"), *source.glob("docs/**/*.ipynb")]
     paths = [page for page in manual if pages.read_steps(page, source)] + files.list_files(source)
     return sorted(path.relative_to(source).as_posix() for path in paths)
 
 
 def run_example(release: Release, source: Path, example: str, folder: Path) -> Results:
     """Run an example in an empty folder, with the `ringscope` that Python imports."""
-    if example.endswith(".md"):
+    if example.endswith(PAGE_SUFFIXES):
         return pages.run_page(source / example, source, folder)
     return files.run_file(source / example, release.rules, folder)

@@ -9,7 +9,6 @@ import json
 import re
 import shutil
 from contextlib import chdir
-from functools import cache
 from hashlib import sha256
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,7 +17,6 @@ from typing import Any
 from click.testing import CliRunner
 from tests.upgrade.results import Results
 
-import ringscope
 from ringscope.cli import main
 
 _PATTERNS = ("**/*.conf", "nodes/**/*.py", "lessons/*.toml")
@@ -27,7 +25,7 @@ _PATTERNS = ("**/*.conf", "nodes/**/*.py", "lessons/*.toml")
 def list_files(source: Path) -> list[Path]:
     """Return the shipped files of a release.
 
-    A node with "@" in its name is a copy from an earlier release, and is tested with that one.
+    A node with "@" in its name is a copy from an earlier release, for stored runs.
     """
     found = (path for pattern in _PATTERNS for path in (source / "testcases").glob(pattern))
     return [path for path in found if "@" not in path.name]
@@ -44,9 +42,7 @@ def run_file(path: Path, rules: int, folder: Path) -> Results:
     if path.suffix == ".py":
         shutil.copy(path, folder / name)
         scenario, options = _get_scenario(text), ["--node", name]
-    # Release 0.6 itself has no such line, since it knows only one set of rules.
-    line = "" if ringscope.__version__ == "0.6.0" else f"RULES: {rules}"
-    (folder / "old.conf").write_text(f"{scenario}\n{line}\n", "utf-8")
+    (folder / "old.conf").write_text(f"{scenario}\nRULES: {rules}\n", "utf-8")
     with chdir(folder):
         code, output = _ringscope("run", "old.conf", *options, "--properties", "--json")
     step = _describe_run(code, output)
@@ -56,8 +52,6 @@ def run_file(path: Path, rules: int, folder: Path) -> Results:
     return results | {"run with its rules": step}
 
 
-# Most files are the same in several releases, so we run them only once.
-@cache
 def _run_as_written(name: str, text: str) -> Results:
     with TemporaryDirectory() as folder, chdir(folder):
         Path(name).write_text(text, "utf-8")

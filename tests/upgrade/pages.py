@@ -1,14 +1,13 @@
 """Follow a page of a release's manual as its reader would: first the commands, then the Python.
 
-`docs/tools/examples.py` describes the blocks of a page. Releases before 0.9 showed commands in
-`sh` blocks and without their output, so those blocks run here, too.
+`docs/tools/examples.py` describes the blocks of a page. The commands in `sh` blocks, which are
+shown without their output, run here too. A notebook is a page whose cells are blocks of Python.
 """
 
 import json
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -31,24 +30,31 @@ _COMMANDS = {
 }
 #: These steps never end, need a terminal or another machine, or measure speed.
 _CANNOT_RUN = re.compile(
-    r"ringscope (serve|debug|bench)|\.serve\(|dask|://(?!127\.0\.0\.1:5000)", re.IGNORECASE
+    r"ringscope (serve|debug|bench)|dask|://(?!127\.0\.0\.1:5000)", re.IGNORECASE
 )
 #: A few seeds or schedules use the same options and code as thousands.
 _SHORTENINGS = {
     r"(seeds[ =]1-)\d\d+": r"\g<1>2",
     r"(seeds=range\()\d\d+": r"\g<1>2",
+    r"(SEEDS = range\()\d\d+": r"\g<1>2",
     r"(--runs )\d\d+": r"\g<1>2",
     r"(--schedules )\d\d\d+": r"\g<1>30",
     r"(ringscope hunt)(?![^|#\n]*--schedules)": r"\1 --schedules 30",
     r"(ringscope sweep)(?![\s\S]*--seeds)": r"\1 --seeds 1-2",
-    r"(rs\.sweep\()(?![^\n]*seeds)([^\n]+)\)": r"\1\2, seeds=range(2))",
+    r"(rs\.sweep\()(?![^\n]*(?:seed|\*\*))([^\n]+)\)": r"\1\2, seeds=range(2))",
     # Without this, the answer would depend on how soon the grading ends.
     r"(/grade\?seed=\d+)": r"\1&wait=600",
+}
+#: For each page, the files that it expects its reader to have, and their paths in the release.
+_READERS_FILES = {
+    "docs/reference/cli.md": {"node.py": "testcases/nodes/store.py"},
+    "docs/reference/cpp.md": {"my-mp2": "tests/cpp/solution"},
+    "docs/reference/nodes.md": {"store.py": "testcases/nodes/store.py"},
 }
 #: These functions record what a pipe or a redirection would hide.
 _SHELL_FUNCTIONS = """
 ringscope() {
-    "$PYTHON" -m ringscope.cli "$@" > "$STEP.latest" 2>> "$STEP.output"
+    "$PYTHON" -m ringscope "$@" > "$STEP.latest" 2>> "$STEP.output"
     local code=$?
     echo $code >> "$STEP.codes"
     tee -a "$STEP.output" < "$STEP.latest"
@@ -95,6 +101,11 @@ class Step(NamedTuple):
 
 def read_steps(page: Path, source: Path) -> list[Step]:
     """Return the steps of a page of the release in `source`, or [] if it has nothing to run."""
+    if page.suffix == ".ipynb":
+        cells = json.loads(page.read_text("utf-8"))["cells"]
+        sources = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
+        return [Step("python", code) for code in sources]
+
     steps = []
     for block in _BLOCK.finditer(page.read_text("utf-8")):
         if block["note"]:
@@ -123,8 +134,8 @@ def run_page(page: Path, source: Path, folder: Path) -> Results:
     """Return the results of each step of a page. What the steps print stays in `folder`."""
     steps, work = read_steps(page, source), folder / "work"
     work.mkdir()
-    if "```console" not in page.read_text("utf-8"):
-        _add_readers_files(work, source)
+    for name, shipped in _READERS_FILES.get(page.relative_to(source).as_posix(), {}).items():
+        (source / shipped).copy(work / name)
     files_before = {path.relative_to(work).as_posix() for path in work.rglob("*")}
     with ExitStack() as stack:
         needs_server = any(SERVER in step.code for step in steps)
@@ -144,29 +155,10 @@ def run_page(page: Path, source: Path, folder: Path) -> Results:
     return results
 
 
-def _add_readers_files(work: Path, source: Path) -> None:
-    """Add the files that pages without outputs expect their reader to have."""
-    shutil.copytree(source / "testcases", work / "testcases")
-    for name, shipped in {
-        "mine.conf": "testcases/create.conf",
-        "read.conf": "testcases/read.conf",
-        "my-lesson.toml": "testcases/lessons/quorum.toml",
-        "dbg.log": "tests/golden/read.log",
-        "create.log": "tests/golden/create.log",
-        "read.log": "tests/golden/read.log",
-        "submission/read.log": "tests/golden/read.log",
-        "solution/read.log": "tests/golden/read.log",
-        "submissions/ann/read.log": "tests/golden/read.log",
-    }.items():
-        (work / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(source / shipped, work / name)
-    shutil.make_archive(str(work / "class"), "zip", work / "submissions")
-
-
 @contextmanager
 def _serving(folder: Path) -> Iterator[str]:
-    """Start a server, and yield its address. This works with every release."""
-    command = [sys.executable, "-u", "-m", "ringscope.cli", "serve", "--port=0", "--instance=data"]
+    """Start a server, and yield its address."""
+    command = [sys.executable, "-u", "-m", "ringscope", "serve", "--port=0", "--instance=data"]
     options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
     with subprocess.Popen(command, cwd=folder, stdin=subprocess.DEVNULL, **options) as server:
         try:

@@ -9,7 +9,13 @@ import shutil
 
 import pytest
 from tests.compatibility.releases import RELEASES
-from tests.upgrade.examples import RECORD, extract_release, list_examples, run_example
+from tests.upgrade.examples import (
+    PAGE_SUFFIXES,
+    RECORD,
+    extract_release,
+    list_examples,
+    run_example,
+)
 from tests.upgrade.pages import run_page
 from tests.upgrade.results import list_differences
 
@@ -26,13 +32,15 @@ def source(tmp_path_factory):
     return extract_release(RELEASE, tmp_path_factory.mktemp("release"))
 
 
-@pytest.mark.parametrize(
-    "example",
-    [pytest.param(name, marks=[NEEDS_BASH] if name.endswith(".md") else []) for name in RECORDED],
-)
+def as_parameter(example: str):
+    return pytest.param(example, marks=[NEEDS_BASH] if example.endswith(PAGE_SUFFIXES) else [])
+
+
+@pytest.mark.parametrize("example", [as_parameter(example) for example in RECORDED])
 def test_an_example_gives_the_results_of_its_release(example, source, tmp_path):
     has_compiler = any(map(shutil.which, ("g++", "clang++")))
-    if "<!-- folder " in (source / example).read_text("utf-8") and not has_compiler:
+    text = (source / example).read_text("utf-8")
+    if ("<!-- folder " in text or "my-mp2/" in text) and not has_compiler:
         pytest.skip("needs a C++ compiler")
     today = run_example(RELEASE, source, example, tmp_path)
     for output in sorted(tmp_path.glob("*.output")):
@@ -46,7 +54,7 @@ def test_every_example_of_the_release_is_recorded(source):
 
 
 @NEEDS_BASH
-def test_a_new_refusal_is_noticed_behind_a_pipe_and_in_python(source, tmp_path):
+def test_a_new_refusal_is_noticed_behind_a_pipe_and_in_python(tmp_path):
     page = tmp_path / "page.md"
     page.write_text(
         "```console\n$ ringscope grade create --gone | cat\n$ ringscope run create --out new\n```\n"
@@ -57,7 +65,7 @@ def test_a_new_refusal_is_noticed_behind_a_pipe_and_in_python(source, tmp_path):
         "ringscope run create --out new": {"files": ["new/create/dbg.log", "new/create/old.log"]},
         "rs.gone": {"exit code": "0"},
     }
-    assert list_differences(then, run_page(page, source, tmp_path)) == [
+    assert list_differences(then, run_page(page, tmp_path, tmp_path)) == [
         "ringscope grade create --gone | cat -> exit code: was 0, is 2",
         "ringscope grade create --gone | cat -> points: lacks 3/3",
         "ringscope run create --out new -> files: lacks new/create/old.log",
