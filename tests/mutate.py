@@ -41,7 +41,7 @@ PARTS = {
     ),
     "ring": ("protocol/ring protocol/ranges", "protocol/test_[!g]*"),
     # The store's planted bugs and the model of gossip are left out.
-    "store": ("protocol/store/[!b]*", "protocol/test_[!g]* compatibility/test_golden_runs"),
+    "store": ("protocol/store/[!b]*", "protocol/test_[!g]* stored/test_golden_runs"),
     "course": ("course/*", "course/test_* runs/test_counted_grade"),
     "tolerance": (
         "tolerance/* tolerance/excuses/*",

@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 from tests.cli.conftest import invoke as invoke
-from tests.compatibility.releases import RELEASES
-from tests.compatibility.store import write_class
-from tests.compatibility.test_stored_server import seen
 from tests.cpp.conftest import SOLUTION
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
+from tests.stored.releases import RELEASES
+from tests.stored.store import write_class
+from tests.stored.test_stored_server import seen
 
 from ringscope.server.web.factory import Config
 

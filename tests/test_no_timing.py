@@ -23,7 +23,7 @@ EXCEPTIONS = {
     ("waiting.py", SLEEP): "It pauses between two checks of a condition.",
     ("waiting.py", CLOCK): "It is the shared guard against hanging.",
     ("browser/test_messages.py", CLOCK): "It limits requests per second; slowness only helps.",
-    ("compatibility/store_site.py", TIMEOUT): "It is a guard of minutes in a recording script.",
+    ("stored/store_site.py", TIMEOUT): "It is a guard of minutes in a recording script.",
     ("fuzz/parsers.py", CLOCK): "It measures the machine in order to scale its limit.",
     ("grader/test_grade.py", SLEEP): "It shows that waiting does not count as processor time.",
     ("programs/", SLEEP): "These are users' programs, which run in simulated time.",

@@ -5,7 +5,7 @@ import json
 
 import pytest
 from playwright.sync_api import expect
-from tests.compatibility.test_stored import since_0_8
+from tests.stored.test_stored import since_0_8
 
 from ringscope.benchmarks.site import READY, ask_engine, static_host
 

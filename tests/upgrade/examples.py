@@ -9,7 +9,7 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from tests.compatibility.releases import Release
+from tests.stored.releases import Release
 from tests.upgrade import files, pages
 from tests.upgrade.results import Results
 

@@ -12,7 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from tests.compatibility.releases import RELEASES
+from tests.stored.releases import RELEASES
 from tests.upgrade.examples import RECORD, ROOT, extract_release, list_examples, run_example
 
 import ringscope

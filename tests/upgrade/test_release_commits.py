@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from tests.compatibility.releases import RELEASES
+from tests.stored.releases import RELEASES
 
 ROOT = Path(__file__).parents[2]
 

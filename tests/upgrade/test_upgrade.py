@@ -8,7 +8,7 @@ import json
 import shutil
 
 import pytest
-from tests.compatibility.releases import RELEASES
+from tests.stored.releases import RELEASES
 from tests.upgrade.examples import (
     PAGE_SUFFIXES,
     RECORD,

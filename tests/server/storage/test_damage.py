@@ -12,10 +12,10 @@ from unittest.mock import Mock
 
 import pytest
 from flask.testing import FlaskClient
-from tests.compatibility.releases import RELEASES
-from tests.compatibility.test_stored_server import change
 from tests.server.commands.test_classes import CORRECTION, exists, listed, upload
 from tests.server.conftest import PATIENCE, VirtualTime, application, full_disk, stored
+from tests.stored.releases import RELEASES
+from tests.stored.test_stored_server import change
 
 from ringscope.server.limits import ServerLimits
 from ringscope.server.services import create_services

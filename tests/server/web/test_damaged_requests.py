@@ -12,7 +12,6 @@ from urllib.parse import urlencode
 
 import msgspec
 import pytest
-from tests.compatibility.store import PHONES
 from tests.server.web.test_every_route import (
     CONF,
     DOCUMENT,
@@ -22,6 +21,7 @@ from tests.server.web.test_every_route import (
     shape_of,
     valid_requests,
 )
+from tests.stored.store import PHONES
 
 from ringscope.server.commands import EVENTS
 

@@ -14,9 +14,9 @@ from typing import NamedTuple
 import pytest
 import schemathesis
 from schemathesis.specs.openapi import checks
-from tests.compatibility.store import OWN, PHONES, QUESTION, ROOT
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import PATIENCE, application
+from tests.stored.store import OWN, PHONES, QUESTION, ROOT
 
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config

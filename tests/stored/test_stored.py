@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from tests.compatibility.releases import RELEASES, Release
+from tests.stored.releases import RELEASES, Release
 
 import ringscope as rs
 from ringscope.teaching.lessons.lesson_file import parse_lesson

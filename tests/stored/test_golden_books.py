@@ -1,8 +1,8 @@
 """No grade changes by accident. `golden_books.py` says how to renew the records."""
 
 import pytest
-from tests.compatibility.golden_books import BOOKS, RECORDS, describe_book
 from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.stored.golden_books import BOOKS, RECORDS, describe_book
 
 
 def with_marks(name):

@@ -1,8 +1,8 @@
 """Under each released rules number, a run is the same as in the release that introduced it."""
 
 import pytest
-from tests.compatibility.golden_runs import LONG_SEEDS, PARTS, SHORT_SEEDS, digest_run, make_conf
-from tests.compatibility.releases import RELEASES
+from tests.stored.golden_runs import LONG_SEEDS, PARTS, SHORT_SEEDS, digest_run, make_conf
+from tests.stored.releases import RELEASES
 
 from ringscope.scenario.rules import NEWEST_RULES, RULES
 

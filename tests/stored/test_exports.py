@@ -3,7 +3,7 @@
 from collections import defaultdict
 
 import pytest
-from tests.compatibility.releases import RELEASES
+from tests.stored.releases import RELEASES
 from tests.upgrade.examples import read_testcases
 from tests.upgrade.files import _get_scenario
 

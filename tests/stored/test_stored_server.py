@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 from flask.testing import FlaskClient
-from tests.compatibility.releases import RELEASES
 from tests.server.conftest import KILL, application
+from tests.stored.releases import RELEASES
 
 from ringscope.scenario.rules import RULES
 from ringscope.server.storage.open_database import CannotOpenError, open_database

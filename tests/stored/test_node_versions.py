@@ -5,7 +5,7 @@ from dataclasses import make_dataclass
 from hashlib import sha256
 
 import pytest
-from tests.compatibility.releases import RELEASES
+from tests.stored.releases import RELEASES
 from tests.upgrade.examples import read_testcases
 
 import ringscope as rs

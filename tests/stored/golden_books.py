@@ -1,6 +1,6 @@
 """Record the grade books of some classes, and of one class through a term.
 
-    python -m tests.compatibility.golden_books
+    python -m tests.stored.golden_books
 
 This renews `tests/golden/books`. Commit a new record only if you can explain every changed line.
 The record shows that a grade has changed, not that it is right.

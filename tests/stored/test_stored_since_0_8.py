@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from tests.compatibility.releases import RELEASES
-from tests.compatibility.store import PHONES, write_class
-from tests.compatibility.test_stored import since_0_8, since_0_9
-from tests.compatibility.test_stored_server import as_then, check_all, seen
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
+from tests.stored.releases import RELEASES
+from tests.stored.store import PHONES, write_class
+from tests.stored.test_stored import since_0_8, since_0_9
+from tests.stored.test_stored_server import as_then, check_all, seen
 
 from ringscope.cli import main
 from ringscope.server.limits import ServerLimits

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from tests.compatibility.golden_verdicts import QUICK_RUNS, SLOW_RUNS, describe_verdict
+from tests.stored.golden_verdicts import QUICK_RUNS, SLOW_RUNS, describe_verdict
 
 RECORD = Path(__file__).parents[1] / "golden" / "verdicts.txt"
 RUNS = [*QUICK_RUNS, *(pytest.param(run, marks=pytest.mark.slow) for run in SLOW_RUNS)]

@@ -1,6 +1,6 @@
 """Record the verdicts on the golden runs, and on shipped scenarios with an added fault.
 
-    python -m tests.compatibility.golden_verdicts > tests/golden/verdicts.txt
+    python -m tests.stored.golden_verdicts > tests/golden/verdicts.txt
 
 Unlike a released run, a verdict may be corrected. Renew the record then, and commit it only if you
 can explain every changed line. The record shows that a verdict has changed, not that it is right.
@@ -9,7 +9,7 @@ can explain every changed line. The record shows that a verdict has changed, not
 from typing import NamedTuple
 
 import msgspec
-from tests.compatibility.golden_runs import LONG_SEEDS, SHORT_SEEDS, make_conf
+from tests.stored.golden_runs import LONG_SEEDS, SHORT_SEEDS, make_conf
 
 from ringscope.course.run_verdict import RunJudge
 from ringscope.scenario import parse_scenario
