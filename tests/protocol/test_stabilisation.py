@@ -4,7 +4,6 @@ from msgspec.structs import replace
 
 from ringscope.protocol.old_rules.store6 import Stabiliser6
 from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.legacy.rules6 import Stabiliser6
 from ringscope.protocol.store.messages import (
     Copy,
     Digest,
