@@ -196,10 +196,10 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
     for name, times in Counter(member.path for member in members).items():
         if times > 1:
             raise IntakeError(f"it has {times} entries called {_quote(name)}")
-    if opened.metadata_encoding == _WINDOWS_NAMES and any(map(_has_guessed_name, entries)):
-        return members, [
-            f"does not state the encoding of its file names, so they were read as {_WINDOWS_NAMES}"
-        ]
+    encoding = opened.metadata_encoding  # type: ignore[attr-defined]  # The stubs lack it.
+    if encoding == _WINDOWS_NAMES and any(map(_has_guessed_name, entries)):
+        guess = f"does not state the encoding of its file names, so they were read as {encoding}"
+        return members, [guess]
     return members, []
 
 
