@@ -18,7 +18,7 @@ from typing import Any
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 #: Those of the project's dependencies that `ringscope.precompile` imports.
-_FOR_KERNELS = ("cloudpickle", "mmh3", "msgspec", "numba", "numpy", "setuptools")
+_FOR_KERNELS = ("cloudpickle", "filelock", "mmh3", "msgspec", "numba", "numpy", "setuptools")
 #: The packages that decide how the manual looks. The versions of MkDocs's other dependencies are
 #: left to the installer, because Hatchling needs some of them too.
 _FOR_MANUAL = ("markdown", "mkdocs", "pygments", "pymdown")

@@ -31,7 +31,7 @@ from zipfile import ZipFile
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from contextlib import AbstractContextManager
-    from typing import NoReturn
+    from typing import BinaryIO, NoReturn
 
 # We avoid `resolve`, which turns a mapped drive into a network path, where npm cannot run scripts.
 ROOT = Path(__file__).absolute().parent
@@ -66,6 +66,8 @@ MAX_WORKERS = 8
 SERVER_START_SECONDS = 2
 #: The main thread is given this long to handle a signal that may have ended a command.
 SIGNAL_HANDLING_SECONDS = 1
+#: The time between two attempts to take a lock that another command holds.
+LOCK_POLL_SECONDS = 0.1
 #: The minor version of the oldest Python 3 that can run Ringscope.
 OLDEST_MINOR = 14
 #: For each platform, the minor versions of Python 3 for which the pinned packages have wheels. With
@@ -158,17 +160,41 @@ def together(*steps: "Callable[[], None]", at_once: int = 2) -> None:
         future.result()
 
 
+def try_lock(file: "BinaryIO") -> bool:
+    """Lock `file` until it is closed, and return whether the caller may go on.
+
+    The result is False if another process has the lock, and True on a file system without locks.
+    We lock before any package is installed, so we cannot use `filelock` as the server does. But we
+    make the same system calls, so that the server sees our locks.
+    """
+    try:
+        if sys.platform == "win32":
+            import msvcrt
+
+            msvcrt.locking(file.fileno(), msvcrt.LK_NBLCK, 1)
+        else:
+            import fcntl
+
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except (BlockingIOError, PermissionError):
+        return False
+    except OSError:
+        pass
+    return True
+
+
 @contextmanager
 def locked(folder: Path, work: str) -> "Iterator[None]":
     """Lock `folder` during the `with` block, so that two commands never do `work` at once."""
-    from ringscope.system.files import holding_lock  # This needs the Python of `check_python`.
-
-    def sleep(seconds: float) -> None:
-        if stopping.wait(seconds):
-            sys.exit(130)
-
     folder.mkdir(parents=True, exist_ok=True)
-    with holding_lock(folder, f"Waiting for another command, which is {work} ...", sleep):
+    with open(os.open(folder / ".lock", os.O_RDONLY | os.O_CREAT, 0o666), "rb") as file:
+        failures = 0
+        while not try_lock(file):
+            failures += 1
+            if failures == 2:  # The first attempt may only have met the server's check of the lock.
+                print(f"Waiting for another command, which is {work} ...", file=sys.stderr)
+            if stopping.wait(LOCK_POLL_SECONDS):
+                sys.exit(130)
         yield
 
 
@@ -720,7 +746,6 @@ def main(words: "list[str]") -> None:
             known = [*TARGETS, *(f"{setting}=..." for setting in SETTINGS)]
             refuse(f"make.py does not know {word}. Choose from {', '.join(known)}.")
     os.chdir(ROOT)
-    sys.path.insert(0, str(ROOT / "backend"))
     os.environ["PATH"] = os.pathsep.join([str(folder_of(VENV, "scripts")), *os.get_exec_path()])
     # Many containers set this, which would make every test process compile all modules again.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)

@@ -7,7 +7,7 @@ export default defineConfig({
   publicDir: false,
   build: {
     outDir: "../backend/ringscope/server/static/offline",
-    emptyOutDir: false, // On Windows, the folder contains the lock of make.py.
+    emptyOutDir: false, // The folder contains the lock of make.py.
     reportCompressedSize: false,
     target: "es2022",
     modulePreload: false,

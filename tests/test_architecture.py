@@ -213,9 +213,10 @@ def test_only_the_system_package_checks_the_operating_system() -> None:
     assert {*map(layer, asking)} == {"system"}, asking
 
 
-def test_system_package_imports_only_the_standard_library() -> None:
+def test_system_package_imports_only_the_standard_library_and_filelock() -> None:
     others = {name for module in MODULES if layer(module) == "system" for name in imported(module)}
-    assert {name.split(".")[0] for name in others} - sys.stdlib_module_names == {"ringscope"}
+    packages = {name.split(".")[0] for name in others} - sys.stdlib_module_names
+    assert packages == {"filelock", "ringscope"}
 
 
 def test_only_one_server_module_imports_eventlet() -> None:

@@ -60,7 +60,6 @@ class Checkout:
             self.write(name, "")
         shutil.copy(ROOT / "pyproject.toml", folder)
         self.write("backend/ringscope/__init__.py", '__version__ = "1.2"')
-        shutil.copytree(ROOT / "backend/ringscope/system", folder / "backend/ringscope/system")
         for name in "installed", "tools-installed":
             self.write(f"frontend/node_modules/.{name}", "")
         self.add_package(".venv", "pip")

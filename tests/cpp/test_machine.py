@@ -103,9 +103,9 @@ def test_folder_of_a_killed_build_is_removed_by_the_next_build(tmp_path: Path, m
     with ScratchFolder() as in_use:
         (in_use / "a.cpp").touch()
         subprocess.run([sys.executable, "-c", script], env=os.environ | {"TMPDIR": str(tmp_path)})
-        assert len([*tmp_path.glob("ringscope-build-*")]) == 2
+        assert len([*tmp_path.glob("ringscope-scratch-*")]) == 2
         with ScratchFolder() as new:
-            assert {*tmp_path.glob("ringscope-build-*")} == {in_use, new}
+            assert {*tmp_path.glob("ringscope-scratch-*")} == {in_use, new}
 
 
 def test_a_kill_from_outside_is_no_crash_of_the_code() -> None:

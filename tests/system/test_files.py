@@ -1,11 +1,13 @@
 """Files that others hold, locks on folders, and the user's cache."""
 
-import os
+import runpy
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from tests.waiting import wait_until
 
 from ringscope import system
 from ringscope.nodes.scratch import ScratchFolder
@@ -36,13 +38,12 @@ def test_a_file_that_stays_open_is_kept_and_named(tmp_path, monkeypatch):
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == {"grades.csv": b"old"}
 
 
-def test_a_folder_has_one_lock_at_a_time(tmp_path):
-    lock = files.lock_folder(tmp_path)
-    with pytest.raises(BlockingIOError):
-        files.lock_folder(tmp_path)
-    os.close(lock)
-    os.close(files.lock_folder(tmp_path))
-    assert [*tmp_path.iterdir()] == []
+def test_a_file_has_one_lock_at_a_time(tmp_path):
+    lock = files.lock_file(tmp_path / "lock")
+    with pytest.raises(TimeoutError):
+        files.lock_file(tmp_path / "lock")
+    lock.release()
+    files.lock_file(tmp_path / "lock").release()
 
 
 def test_can_create_in_leaves_no_file_behind(tmp_path):
@@ -84,21 +85,36 @@ def test_the_cache_is_where_the_system_keeps_caches(is_windows, tmp_path, monkey
     assert files.user_cache() == tmp_path / "moved"
 
 
+@pytest.mark.slow
 def test_a_second_holder_of_a_lock_waits_for_the_first_and_says_so(tmp_path, capsys):
-    first, sleeps = files.lock_folder(tmp_path), []
+    def hold():
+        with files.holding_lock(tmp_path, "notice"):
+            return files.is_locked(tmp_path)
 
-    def sleep(seconds):
-        sleeps.append(seconds)
-        if len(sleeps) == 3:
-            os.close(first)
-
-    with files.holding_lock(tmp_path, "notice", sleep):
-        assert (files.is_locked(tmp_path), len(sleeps)) == (True, 3)
-    assert capsys.readouterr().err == "notice\n"
+    with ThreadPoolExecutor() as pool, files.holding_lock(tmp_path, "no notice"):
+        second = pool.submit(hold)
+        wait_until(lambda: capsys.readouterr().err.startswith("notice"), "the second holder waits")
+        assert not second.done()
+    assert second.result()
     assert not files.is_locked(tmp_path)
 
 
 def test_a_lock_file_without_an_owner_and_a_missing_folder_are_not_locked(tmp_path):
     (tmp_path / ".lock").touch()
     assert (files.is_locked(tmp_path), files.is_locked(tmp_path / "missing")) == (False, False)
-    os.close(files.lock_folder(tmp_path))
+    files.lock_file(tmp_path / ".lock").release()
+
+
+def test_checking_for_a_lock_leaves_no_file_behind(tmp_path):
+    assert not files.is_locked(tmp_path)
+    assert [*tmp_path.iterdir()] == []
+
+
+@pytest.mark.slow
+def test_the_lock_of_make_py_and_the_lock_of_the_package_exclude_each_other(tmp_path):
+    make = runpy.run_path(str(Path(__file__).parents[2] / "make.py"))
+    with make["locked"](tmp_path, "working"):
+        assert files.is_locked(tmp_path)
+    assert not files.is_locked(tmp_path)
+    with files.holding_lock(tmp_path, ""), (tmp_path / files.LOCK_FILE).open("rb") as file:
+        assert not make["try_lock"](file)

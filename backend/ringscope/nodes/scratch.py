@@ -7,10 +7,14 @@ from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from tempfile import gettempdir, mkdtemp
+from typing import TYPE_CHECKING
 
-from ringscope.system.files import lock_folder
+from ringscope.system.files import LOCK_FILE, lock_file
 
-_SCRATCH = "ringscope-build-"
+if TYPE_CHECKING:
+    from filelock import BaseFileLock
+
+_SCRATCH = "ringscope-scratch-"
 
 
 class ScratchFolder:
@@ -22,13 +26,15 @@ class ScratchFolder:
     def __init__(self) -> None:
         for other in Path(gettempdir()).glob(f"{_SCRATCH}*"):
             with suppress(OSError):  # The folder is locked, or belongs to another user.
-                if any(other.iterdir()):  # An empty folder may be about to be locked.
-                    _remove(other, lock_folder(other), os.getpid())
+                # A folder without contents may be about to be locked.
+                has_contents = any(path.name != LOCK_FILE for path in other.iterdir())
+                if has_contents and not other.is_symlink():
+                    _remove(other, lock_file(other / LOCK_FILE), os.getpid())
         self.path = Path(mkdtemp(prefix=_SCRATCH))
         lock = None
         # On a file system without locks, only this process can remove the folder.
         with suppress(OSError):
-            lock = lock_folder(self.path)
+            lock = lock_file(self.path / LOCK_FILE)
         self.close = weakref.finalize(self, _remove, self.path, lock, os.getpid())
 
     def __enter__(self) -> Path:
@@ -43,11 +49,12 @@ def spare_root() -> Path:
     return _spare().path
 
 
-def _remove(folder: Path, lock: int | None, owner: int) -> None:
+def _remove(folder: Path, lock: "BaseFileLock | None", owner: int) -> None:
+    if os.getpid() != owner:  # A forked child must not remove its parent's folder.
+        return
     if lock is not None:
-        os.close(lock)  # Close first, because Windows cannot remove a folder that is in use.
-    if os.getpid() == owner:  # A forked child must not remove its parent's folder.
-        shutil.rmtree(folder, ignore_errors=True)
+        lock.release()  # Release first, because Windows cannot remove a folder that is in use.
+    shutil.rmtree(folder, ignore_errors=True)
 
 
 @cache

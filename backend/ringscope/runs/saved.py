@@ -35,7 +35,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.simulation.snapshot import KeyViewCache, Snapshot
-from ringscope.system.files import is_locked, wait_until_unlocked
+from ringscope.system.files import holding_lock, is_locked
 from ringscope.teaching.lessons._forms import Lesson
 from ringscope.teaching.story.build import build_story
 from ringscope.why.explanation import Explanation
@@ -349,7 +349,9 @@ def whole_page(inputs: RunInputs, static: Path = STATIC_DIR) -> str:
     Raises `ExportTooLargeError` if the run is too large, and `SaveError` if a tick fails or the
     frontend has not been built.
     """
-    wait_until_unlocked(static / "offline", "Waiting until the page for saved runs is built ...")
+    if is_locked(static / "offline"):
+        with holding_lock(static / "offline", "Waiting until the page for saved runs is built ..."):
+            pass
     info = run_info(inputs, inputs.run_id, inputs.ticks, "finished")
     with deferred_gc():
         return saved_page(save_run(inputs, info), static)

@@ -1,6 +1,5 @@
 """A server without machine code answers at once, and its runs do not change when that arrives."""
 
-import os
 import shutil
 import signal
 from concurrent.futures import ThreadPoolExecutor
@@ -18,7 +17,7 @@ from tests.waiting import PATIENCE, wait_until
 import ringscope
 from ringscope.kernel import extension
 from ringscope.notebook.serving.process import _report_compilation
-from ringscope.system.files import lock_folder
+from ringscope.system.files import holding_lock
 from ringscope.testcases import TESTCASES_DIR
 
 pytestmark = [
@@ -38,7 +37,7 @@ def new_server(tmp_path, monkeypatch):
     (tmp_path / "testcases").symlink_to(TESTCASES_DIR)
     monkeypatch.setenv("PYTHONPATH", str(package.parent))
     with ExitStack() as lock:
-        lock.callback(os.close, lock_folder(package / "kernel"))
+        lock.enter_context(holding_lock(package / "kernel", ""))
         with serving(tmp_path / "instance") as server:
             server.let_compile = lock.close
             wait_until(lambda: "Waiting" in server.log.read_text(), "the compiler has started")

@@ -29,8 +29,8 @@ from ringscope.intake import IntakeError
 
 #: The third-party packages that `grade-program` needs.
 REQUIREMENTS = (
-    "charset-normalizer", "click", "cloudpickle", "jinja2", "loky", "mmh3", "msgspec", "numpy",
-    "rich",
+    "charset-normalizer", "click", "cloudpickle", "filelock", "jinja2", "loky", "mmh3", "msgspec",
+    "numpy", "rich",
 )  # fmt: skip
 #: The archive comment that identifies a zip as generated, so that Ringscope may overwrite it.
 _ZIP_COMMENT = b"ringscope autograder"

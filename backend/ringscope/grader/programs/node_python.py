@@ -18,7 +18,10 @@ from ringscope.testcases import COURSE_SCENARIOS, shipped
 
 #: The packages that are copied. Numba is omitted, because every sandbox would have to compile the
 #: kernels again. Kernels that were built ahead of time are part of Ringscope's package.
-_PACKAGES = ("charset_normalizer", "cloudpickle", "mmh3", "msgspec", "numpy", "typing_extensions")
+_PACKAGES = (
+    "charset_normalizer", "cloudpickle", "filelock", "mmh3", "msgspec", "numpy",
+    "typing_extensions",
+)  # fmt: skip
 _UNUSED = shutil.ignore_patterns(
     "site-packages", "test", "tests", "config-*", "idlelib", "ensurepip", "*.opt-?.pyc", "*.a"
 )

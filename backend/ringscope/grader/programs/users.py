@@ -7,11 +7,12 @@ Without bubblewrap, all processes of the user are also killed when a program end
 import os
 import stat
 import weakref
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from threading import Lock
 
 from ringscope.grader.programs.machine_failures import GraderError
+from ringscope.system.files import lock_file
 
 #: The user ids to choose from. They are unused according to systemd's list of user ids.
 USERS = range(60600, 61112)
@@ -29,9 +30,9 @@ class Users:
 
     def __init__(self) -> None:
         self._by_slot: dict[int, int] = {}
-        self._locks: list[int] = []
+        self._locks = ExitStack()
         self._choosing = Lock()
-        self.close = weakref.finalize(self, _close, self._locks)
+        self.close = weakref.finalize(self, self._locks.close)
 
     def of(self, slot: int) -> int | None:
         """Return the Unix user id under which worker number `slot` runs students' programs.
@@ -46,18 +47,11 @@ class Users:
             return self._by_slot[slot]
 
     def _reserve(self) -> int:
-        import fcntl  # Windows has no fcntl, but must be able to import the grader for logs.
-
         folder = _lock_folder()
         taken = {*self._by_slot.values(), *users_with_processes()}
         for user in (user for user in USERS if user not in taken):
-            lock = os.open(folder / str(user), os.O_RDONLY | os.O_CREAT, 0o600)
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
-                os.close(lock)
-            else:
-                self._locks.append(lock)
+            with suppress(TimeoutError):  # Another grader has reserved this user.
+                self._locks.callback(lock_file(folder / str(user)).release)
                 return user
         raise GraderError(
             f"all {len(USERS)} user ids for running programs are in use by graders; lower --jobs"
@@ -86,8 +80,3 @@ def _lock_folder() -> Path:
         f"cannot create lock files in any of these folders: {', '.join(_LOCK_PARENTS)}; graders "
         "that run at the same time need these files"
     )
-
-
-def _close(locks: list[int]) -> None:
-    for lock in locks:
-        os.close(lock)

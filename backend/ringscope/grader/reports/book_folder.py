@@ -1,7 +1,6 @@
 """Save a grade book in a folder, with tables for staff and a page for each student."""
 
 import hashlib
-import os
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
@@ -25,7 +24,7 @@ from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
 from ringscope.grader.reports.stored_book import RECORD_FILE, ROSTER_COPY
 from ringscope.intake import IntakeError
 from ringscope.output import replace_file
-from ringscope.system.files import lock_folder
+from ringscope.system.files import LOCK_FILE, lock_file
 
 _INDEX = "index.html"
 _PAGE = "students/{}.html"
@@ -64,8 +63,8 @@ class BookFolder:
         lock = ExitStack()
         self.close = weakref.finalize(self, lock.close)
         try:
-            lock.callback(os.close, lock_folder(self.results))
-        except BlockingIOError:
+            lock.callback(lock_file(self.results / LOCK_FILE).release)
+        except TimeoutError:
             raise IntakeError(
                 f"{folder}: another grader is writing this grade book; wait until it finishes, or "
                 "choose another folder with --book"
@@ -75,8 +74,9 @@ class BookFolder:
 
     def forget(self) -> None:
         """Delete the cached results, so that all submissions are graded again."""
+        kept = self._journal.name, LOCK_FILE, RECORD_FILE, ROSTER_COPY
         for path in self.results.iterdir():
-            if path.is_file() and path.name not in (self._journal.name, RECORD_FILE, ROSTER_COPY):
+            if path.is_file() and path.name not in kept:
                 path.unlink()
 
     def write(self, book: GradeBook) -> None:
