@@ -26,7 +26,9 @@ quick: test
 
 # The TypeScript form of the types that travel between server and page.
 types: .venv/installed
-	@$(BIN)/python -m ringscope.server.web.typescript > frontend/src/wire.ts
+	@$(PYTHON) make.py npm-tools-installed
+	@$(BIN)/python -m ringscope.server.web.typescript > .venv/wire.ts
+	@mv .venv/wire.ts frontend/src/wire.ts
 
 # The manual's generated tables and the outputs of its examples, in all pages or in PAGES.
 manual:

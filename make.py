@@ -496,6 +496,12 @@ def install_npm_packages(*, with_tools: bool) -> None:
             stamp.touch()
 
 
+def npm_tools_installed() -> None:
+    """Install the dashboard's packages and tools, without building anything."""
+    with locked(LOCKS / "dashboard", "building the dashboard"), locked_saved_page():
+        install_npm_packages(with_tools=True)
+
+
 def build_with_npm(script: str, made: Path) -> bool:
     """Run the script in package.json that builds the file `made`, and return whether it succeeded.
 
@@ -726,7 +732,8 @@ TARGETS = {
     step.__name__.replace("_", "-"): step
     for step in (
         run, notebook, setup, test, test_slow, test_all, release, coverage, test_types, test_page,
-        installed, test_installed, notebook_installed, docs_installed, compiled,
+        installed, test_installed, notebook_installed, docs_installed, npm_tools_installed,
+        compiled,
     )
 }  # fmt: skip
 

@@ -19,7 +19,7 @@ const settle = () => vi.advanceTimersByTimeAsync(MOMENT_MS);
  */
 async function open(over: Partial<RunInfo> = {}, { offline = false } = {}) {
   const server = {
-    info: info({ tick: 50, state: "paused", speed: 20, ...over }),
+    info: info({ tick: 50, state: "paused", speed: 20, ...over }) as { -readonly [K in keyof RunInfo]: RunInfo[K] },
     refusal: null as Problem | null,
     delayMs: 0,
     /** The grade, which exists from its own snapshot on. */

@@ -3,7 +3,8 @@ import type { AssignmentSettings, Proposal } from "../wire";
 import type { FileWithPath } from "./files";
 
 /** The values of the settings form. An empty string leaves an option as the class has it, or at its default. */
-export interface Settings extends Pick<AssignmentSettings, "work"> {
+export interface Settings {
+  work: AssignmentSettings["work"];
   /** The id of the class to continue, "" for a new class, or null until staff have chosen. */
   continued: string | null;
   language: "" | AssignmentSettings["language"];

@@ -40,7 +40,7 @@ and explains [the three results](../manual/docs/reference/fault-tolerance.html).
 To generate a client, use [openapi.json](openapi.json)."""
 
 
-def _action_schema(kind: type) -> dict[str, Any]:
+def action_schema(kind: type) -> dict[str, Any]:
     """Return the JSON schema of an `Action`, which is sent as a string in scenario syntax."""
     assert issubclass(kind, Action)
     return {"type": "string"}
@@ -49,7 +49,7 @@ def _action_schema(kind: type) -> dict[str, Any]:
 def _schemas(kinds: Iterable[Any]) -> tuple[list[dict[str, Any]], dict[str, Any]]:
     """Return the JSON schema of each type in `kinds`, and a dict of the schemas they refer to."""
     schemas, components = msgspec.json.schema_components(
-        kinds, schema_hook=_action_schema, ref_template=_SCHEMAS + "{name}"
+        kinds, schema_hook=action_schema, ref_template=_SCHEMAS + "{name}"
     )
     return list(schemas), components
 

@@ -1,17 +1,18 @@
 """Generate TypeScript types for the messages that the server and the dashboard exchange.
 
 `make types` saves them as `frontend/src/wire.ts`. A test checks that this file is up to date.
+msgspec describes the types as a JSON schema, which the npm package `json-schema-to-typescript`
+translates. A schema has no constants and no functions, so those are written here.
 """
 
-import inspect
 import json
-from collections.abc import Iterator, Sequence
-from typing import Any, get_args
+import subprocess
+from pathlib import Path
+from typing import Any
 
 import msgspec
-import msgspec.inspect as schema
+from msgspec.inspect import Field, StructType, Type, multi_type_info
 
-from ringscope.actions.action import Action
 from ringscope.actions.operations import OPERATIONS, OperationKind
 from ringscope.actions.param_types import FieldKind
 from ringscope.emulnet.effect import FaultImpact
@@ -32,6 +33,7 @@ from ringscope.nodes.look_view import MAX_CELLS, MAX_DETAILED
 from ringscope.runs.info import RunOrigin, RunState
 from ringscope.server.commands import EVENTS, ROUTES, Route
 from ringscope.server.runs.pacer import MAX_PACE, USUAL_QUIET_TICKS
+from ringscope.server.web.openapi import action_schema
 from ringscope.server.wire.common import GradingState, Problem
 from ringscope.server.wire.runs import SERVER_EVENTS
 from ringscope.server.wire.scenarios import ScenarioGroup
@@ -53,27 +55,92 @@ _ALIASES = {
     "FaultImpact": FaultImpact,
     "FieldKind": FieldKind,
 }
-_NAMED = {frozenset(get_args(alias)): name for name, alias in _ALIASES.items()}
-_PLAIN: dict[type[schema.Type], str] = {
-    schema.IntType: "number",
-    schema.FloatType: "number",
-    schema.StrType: "string",
-    schema.BoolType: "boolean",
-    schema.NoneType: "null",
-    schema.BytesType: "string",  # base64
-}
+_JSON2TS = Path(__file__).parents[4] / "frontend/node_modules/json-schema-to-typescript"
+_JSON2TS_OPTIONS = (
+    "--bannerComment=",
+    "--ignoreMinAndMaxItems",
+    "--no-additionalProperties",
+    "--readonly",
+    "--unreachableDefinitions",
+)
 
 
 def typescript() -> str:
-    """Return the source code of `wire.ts`."""
+    """Return the source code of `wire.ts`. This needs Node and the dashboard's tools."""
+    types = subprocess.check_output(
+        ["node", _JSON2TS / "dist/src/cli.js", *_JSON2TS_OPTIONS],
+        input=json.dumps(_json_schema()),
+        encoding="utf-8",
+    )
+    return "\n\n".join([*_constants(), types.strip(), _socket_events()]) + "\n"
+
+
+def _json_schema() -> dict[str, Any]:
+    """Return a JSON schema that defines every type of `wire.ts`. Its root is `AnyEvent`."""
     requests = [command.arguments for command in EVENTS.values()]
     commands = [*EVENTS.values(), *(route.command for route in ROUTES)]
-    answers = [schema.type_info(command.return_type) for command in commands]
-    roots: list[type[msgspec.Struct]] = [*requests, *SERVER_EVENTS.values(), Problem]
-    roots += [struct for answer in answers for struct in _structs_in(answer)]
-    events = get_args(_ClientEvent)
-    structs = list(_reachable([*roots, *events]))
-    parts = [
+    answers = [command.return_type for command in commands]
+    bodies = [_body(route) for route in ROUTES if _takes_json(route)]
+    kinds = [_ClientEvent, *requests, *answers, *bodies, *SERVER_EVENTS.values(), Problem]
+    schemas, definitions = msgspec.json.schema_components(kinds, schema_hook=action_schema)
+
+    # msgspec describes what it accepts. But the server also sends the fields that have defaults.
+    for name, struct in _structs_in(multi_type_info(kinds), {}).items():
+        omits_defaults = struct.cls.__struct_config__.omit_defaults
+        if not omits_defaults and struct.cls not in [*requests, *bodies]:
+            for field in filter(_has_default, struct.fields):
+                definitions[name]["required"].append(field.encode_name)
+                definitions[name]["properties"][field.encode_name].pop("default", None)
+
+    for name, alias in _ALIASES.items():
+        definitions[name] = msgspec.json.schema(alias)
+    return {
+        "title": "AnyEvent",
+        "description": "The events of a run that a client can receive.",
+        "anyOf": schemas[0]["anyOf"],
+        "$defs": definitions,
+    }
+
+
+def _structs_in(part: object, found: dict[str, StructType]) -> dict[str, StructType]:
+    """Add the structs in `part`, which is from `msgspec.inspect`, to `found`, and return that."""
+    if isinstance(part, StructType):
+        if part.cls.__name__ in found:
+            return found
+        found[part.cls.__name__] = part
+    if isinstance(part, Type | Field):
+        part = msgspec.structs.astuple(part)
+    if isinstance(part, tuple):
+        for child in part:
+            _structs_in(child, found)
+    return found
+
+
+def _has_default(field: Field) -> bool:
+    return field.default is not msgspec.NODEFAULT or field.default_factory is not msgspec.NODEFAULT
+
+
+def _takes_json(route: Route) -> bool:
+    """Return whether a route needs a TypeScript type for its JSON request body."""
+    if upload := route.upload:
+        return not upload.many and "application/json" in upload.media
+    return bool(route.in_body)
+
+
+def _body(route: Route) -> type[msgspec.Struct]:
+    """Return a struct for the JSON body of a route, which lacks the arguments in its path."""
+    arguments = route.command.arguments
+    fields = [
+        (field.encode_name, field.type, msgspec.NODEFAULT if field.required else msgspec.UNSET)
+        for field in msgspec.structs.fields(arguments)
+        if field.encode_name not in route.in_path
+    ]
+    namespace = {"__doc__": arguments.__doc__}
+    return msgspec.defstruct(f"{arguments.__name__}Body", fields, kw_only=True, namespace=namespace)
+
+
+def _constants() -> list[str]:
+    return [
         "// Made from the types of the server by `make types`. Do not edit.",
         "/** In `Snapshot.ages`: the observer does not list the member. */\n"
         f"export const NOT_LISTED = {NOT_LISTED};",
@@ -100,15 +167,7 @@ def typescript() -> str:
         "export const NODE_LIVENESS: readonly (readonly [string, string])[] = "
         f"{json.dumps([[prop.name, prop.rule] for prop in NODE_LIVENESS])};",
         _operations(),
-        *(_alias(name, get_args(alias)) for name, alias in _ALIASES.items()),
-        *map(_interface, structs),
-        *map(_body, [route for route in ROUTES if _takes_json(route)]),
-        "/** The events of a run that a client can receive. */\nexport type AnyEvent =\n"
-        + "\n".join(f"  | {event.__name__}" for event in events)
-        + ";",
-        _socket_events(),
     ]
-    return "\n\n".join(parts) + "\n"
 
 
 def _operations() -> str:
@@ -127,117 +186,6 @@ def _operations() -> str:
             "};",
         ]
     )
-
-
-def _alias(name: str, values: Sequence[str]) -> str:
-    return f"export type {name} = " + " | ".join(f'"{value}"' for value in values) + ";"
-
-
-def _reachable(structs: Sequence[type[msgspec.Struct]]) -> Iterator[type[msgspec.Struct]]:
-    """Yield `structs` and all structs nested in their fields, once each, in breadth-first order."""
-    seen: set[type[msgspec.Struct]] = set()
-    todo = list(structs)
-    while todo:
-        struct = todo.pop(0)
-        if struct in seen:
-            continue
-        seen.add(struct)
-        yield struct
-        info = schema.type_info(struct)
-        assert isinstance(info, schema.StructType)
-        todo.extend(found for field in info.fields for found in _structs_in(field.type))
-
-
-def _structs_in(kind: schema.Type) -> Iterator[type[msgspec.Struct]]:
-    if isinstance(kind, schema.StructType):
-        yield kind.cls
-    for part in _parts(kind):
-        yield from _structs_in(part)
-
-
-def _parts(kind: schema.Type) -> Sequence[schema.Type]:
-    if isinstance(kind, schema.UnionType):
-        return kind.types
-    if isinstance(kind, schema.DictType):
-        return [kind.value_type]
-    if isinstance(kind, schema.TupleType):
-        return kind.item_types
-    if isinstance(kind, schema.CollectionType):
-        return [kind.item_type]
-    return []
-
-
-def _interface(struct: type[msgspec.Struct]) -> str:
-    is_request = struct in [command.arguments for command in EVENTS.values()]
-    return _fields(struct, _name(struct), is_request, set())
-
-
-def _takes_json(route: Route) -> bool:
-    """Return whether a route needs a TypeScript type for its JSON request body."""
-    if upload := route.upload:
-        return not upload.many and "application/json" in upload.media
-    return bool(route.in_body)
-
-
-def _body(route: Route) -> str:
-    """Return a TypeScript interface for the JSON body of a route."""
-    arguments = route.command.arguments
-    return _fields(arguments, f"{arguments.__name__}Body", is_request=True, without=route.in_path)
-
-
-def _fields(struct: type[msgspec.Struct], name: str, is_request: bool, without: set[str]) -> str:
-    """Return a TypeScript interface called `name` for `struct`, without the fields in `without`.
-
-    Fields that the sender may omit are optional. If clients send the struct (`is_request`), this
-    includes every field with a default.
-    """
-    info = schema.type_info(struct)
-    assert isinstance(info, schema.StructType)
-    lines = [_comment(inspect.getdoc(struct) or ""), f"export interface {name} {{"]
-    if info.tag is not None:
-        lines.append(f'  {info.tag_field}: "{info.tag}";')
-    omits_defaults = is_request or struct.__struct_config__.omit_defaults
-    for field in info.fields:
-        if field.encode_name not in without:
-            is_unset = field.default is field.default_factory is msgspec.NODEFAULT
-            optional = "?" if (omits_defaults or is_unset) and not field.required else ""
-            lines.append(f"  {field.encode_name}{optional}: {_type(field.type)};")
-    return "\n".join([*lines, "}"])
-
-
-def _name(struct: type[msgspec.Struct]) -> str:
-    return struct.__name__
-
-
-def _comment(text: str) -> str:
-    lines = text.replace("``", "`").splitlines()
-    if len(lines) == 1:
-        return f"/** {lines[0]} */"
-    return "\n".join(["/**", *(f" * {line}".rstrip() for line in lines), " */"])
-
-
-def _type(kind: schema.Type) -> str:
-    if type(kind) in _PLAIN:
-        return _PLAIN[type(kind)]
-    if isinstance(kind, schema.Metadata):
-        return _type(kind.type)
-    if isinstance(kind, schema.StructType):
-        return _name(kind.cls)
-    if isinstance(kind, schema.LiteralType):
-        values: Any = kind.values
-        return _NAMED.get(frozenset(values)) or " | ".join(f'"{value}"' for value in values)
-    if isinstance(kind, schema.UnionType):
-        return " | ".join(dict.fromkeys(map(_type, kind.types)))
-    if isinstance(kind, schema.TupleType):
-        return "readonly [" + ", ".join(map(_type, kind.item_types)) + "]"
-    if isinstance(kind, schema.DictType):
-        return f"Readonly<Record<string, {_type(kind.value_type)}>>"
-    if isinstance(kind, schema.CollectionType):
-        item = _type(kind.item_type)
-        return f"readonly ({item})[]" if " " in item else f"readonly {item}[]"
-    if isinstance(kind, schema.CustomType) and issubclass(kind.cls, Action):
-        return "string"  # An action is sent as its scenario line.
-    raise TypeError(f"no TypeScript for {kind}")
 
 
 def _key(name: str) -> str:
