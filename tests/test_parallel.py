@@ -167,6 +167,31 @@ def test_dead_worker_fails_the_tasks_with_its_cause_of_death():
                 future.result()
 
 
+#: Kills a worker in the middle of a result, as the system does when memory runs out.
+KILLED_WHILE_SENDING = """
+import os, signal
+from ringscope.parallel.pool import ProcessPool
+
+def work():
+    def die_after_first_write(frame, event, function):
+        if event == "c_return" and function.__name__ == "write":
+            if frame.f_code.co_name == "send":
+                frame.f_locals["pipe"].flush()
+                os.kill(os.getpid(), signal.SIGKILL)
+    sys.setprofile(die_after_first_write)
+
+with ProcessPool(2) as pool:
+    print(type(pool.submit(work).exception()).__name__)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.posix("a signal that kills")
+def test_worker_that_dies_while_it_sends_a_result_does_not_hang_the_pool(tmp_path):
+    script = start(tmp_path, KILLED_WHILE_SENDING)
+    assert script.communicate(timeout=PATIENCE) == ("once\nBrokenExecutor\n", "")
+
+
 @pytest.mark.slow
 def test_every_python_is_started_without_the_working_folder_on_its_path():
     starts = r'sys\.executable, "-[mc]"|(import|from) multiprocessing|ProcessPoolExecutor'

@@ -1,9 +1,9 @@
 """The process pool that the command line and the library use.
 
 Each worker process has its own pair of pipes and a thread that serves it. So killing the process
-always unblocks that thread, even in the middle of a large task or result. The standard library's
-pool shares its pipes, and can hang forever once its processes are killed. It also starts them with
-the working folder on their import path.
+always unblocks that thread, even in the middle of a large task or result. The pools of the
+standard library and of loky share their pipes, and hang forever if a process is killed while it
+sends a result. They also start Python with the working folder on its import path.
 """
 
 import pickle
