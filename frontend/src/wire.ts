@@ -5094,13 +5094,11 @@ export interface Answering {
  *     field: For "stale" (an outdated message), the message field that is lower than the peer's
  *         variable of the same name, such as `term`.
  *     place: For "lowers" (a version went down), the dict entry that holds the version.
- *     since: Always 0. It is kept for clients of release 0.10.
  */
 export interface Unusual {
   readonly reasons: readonly ("copy" | "forgets" | "lowers" | "restart" | "stale")[];
   readonly field: string;
   readonly place: string;
-  readonly since: number;
 }
 /**
  * A placeholder for `count` steps, from `tick` to `until`, that are not shown.

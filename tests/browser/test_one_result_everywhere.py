@@ -25,7 +25,7 @@ from tests.tolerance.stores import store_variant
 
 import ringscope as rs
 from ringscope.cli import main
-from ringscope.scenario.run_id import parse_injected
+from shortcuts import parse_injected
 
 pytestmark = pytest.mark.slow
 

@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from ringscope.course._result import Result
+from ringscope.course._result_text import describe_result, list_notes, summary_of
 from ringscope.course.expected_failures import with_expected_failures
 from ringscope.course.junit import Suite, grading_as_junit, junit
 from ringscope.course.report import (
@@ -20,8 +21,6 @@ from ringscope.course.report import (
 from ringscope.course.rubric import RULES, official_result, ticks_of
 from ringscope.course.verdict import (
     deciding_check,
-    headline_of,
-    summary_of,
     unexercised_invariants,
     verdict_of,
     worst_of,
@@ -29,6 +28,11 @@ from ringscope.course.verdict import (
 from ringscope.events import OperationStarted
 from ringscope.exports.debug_log import LogLine
 from ringscope.tolerance.report import ToleranceReport
+
+
+def headline_of(reports):
+    notes = list_notes(reports, Result.of(reports))
+    return " ".join([f"{describe_result(reports).headline}.", *notes])
 
 
 def check(name, passed=True, points=0, maximum=0):

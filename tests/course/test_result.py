@@ -5,7 +5,7 @@ from tests.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
 from tests.tolerance.stores import Mirror, store_variant
 
 import ringscope as rs
-from ringscope.cli.run import judge_seed
+from shortcuts import judge_seed
 
 #: The key is on peers 4, 5 and 2.
 TEA = "MAX_NNB: 6\nTICKS: 300\nAT 40 CREATE tea green\n"

@@ -5,9 +5,10 @@ from xml.etree import ElementTree
 import pytest
 
 import ringscope as rs
+from ringscope.course._result_text import summary_of
 from ringscope.course.campaign import grade_seed
 from ringscope.course.junit import grading_as_junit
-from ringscope.course.verdict import summary_of, verdict_of
+from ringscope.course.verdict import verdict_of
 
 
 class KeepsNothing(rs.Node):

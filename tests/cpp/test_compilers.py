@@ -15,8 +15,8 @@ from tests.grader.programs.conftest import GOLDEN
 from ringscope.events import NodeFailed, OperationEnded
 from ringscope.grader.programs._batch_options import BatchOptions
 from ringscope.grader.programs.batch import Batch
-from ringscope.grader.programs.submissions import find_submissions
 from ringscope.nodes.cpp.compiler import Compiler, find_compiler
+from shortcuts import find_submissions
 
 NUMBERED = [f"g++-{number}" for number in range(7, 30) if shutil.which(f"g++-{number}")]
 NAMED = [*filter(None, os.environ.get("RINGSCOPE_TEST_COMPILERS", "").split(os.pathsep))]

@@ -94,12 +94,12 @@ def test_unusual_types_and_names_cost_no_feature(tmp_path: Path) -> None:
 def test_build_falls_back_to_cpp11_only_if_the_makefile_names_no_standard(tmp_path: Path) -> None:
     folder = rewritten(tmp_path / "mine", {" -std=c++11": ""})
     assert "-std=gnu++17" in node_code(folder).describe_build()
-    assert not node_code(folder).make_error()
+    assert not node_code(folder).review.errors
 
     edited(folder, old="const int TIMEOUT", new="void old() throw(int);\nconst int TIMEOUT")
     assert outcomes(folder, CLIENTS) == ["success", "success"]
     assert "-std=c++11" in node_code(folder).describe_build()
-    assert "MP2Node.cpp:3" in node_code(folder).make_error()
+    assert "MP2Node.cpp:3" in str(node_code(folder).review.errors[0])
 
     edited(folder, "Makefile", "-Wall", "-Wall -std=c++17")
     with pytest.raises(ScenarioError, match=r"MP2Node\.cpp:3"):

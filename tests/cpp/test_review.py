@@ -15,9 +15,11 @@ RANDOM = READ.replace("{", "{ mt19937 chance;")
 
 
 def test_review_of_the_sample_solution_finds_only_a_missing_return() -> None:
-    review = node_code(SOLUTION).review
+    code = node_code(SOLUTION)
+    review = code.review
     line = line_of(SOLUTION, "finishUpThisNode", "MP1Node.h")
-    assert [warning[:3] for warning in review.warnings] == [("MP1Node.h", line, "return-type")]
+    warnings = code.built().warnings
+    assert [warning[:3] for warning in warnings] == [("MP1Node.h", line, "return-type")]
     assert not review.errors
     assert not review.hand_in
 

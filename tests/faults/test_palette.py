@@ -5,6 +5,7 @@ import pytest
 from ringscope.faults.palette import FaultForm, palette, timeline_words
 from ringscope.faults.registry import all_faults, parse_action
 from ringscope.scenario import load_scenario, shipped
+from shortcuts import fill_form
 
 FAULTS = palette()
 every_fault = pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: fault.name)
@@ -12,13 +13,15 @@ every_fault = pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: fault.n
 
 @every_fault
 def test_line_composed_from_a_fault_form_parses(fault: FaultForm) -> None:
-    line = fault.line()
+    line = fill_form(fault)
     assert str(parse_action(line, 100, peers=10)) == f"AT 100 {line}"
 
 
 @every_fault
 def test_optional_fields_may_be_left_empty(fault: FaultForm) -> None:
-    line = fault.line({field.name: field.example for field in fault.fields if not field.optional})
+    line = fill_form(
+        fault, {field.name: field.example for field in fault.fields if not field.optional}
+    )
     assert str(parse_action(line, 100, peers=10)) == f"AT 100 {line}"
     assert all(line.count(word) <= 1 for word in ("FROM", "TO", "UNTIL", "KEEP"))
 

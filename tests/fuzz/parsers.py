@@ -23,7 +23,7 @@ import ringscope as rs
 from ringscope import intake
 from ringscope.exports.run_folder import write_run
 from ringscope.faults.registry import VERBS, parse_action, parse_line
-from ringscope.grader import find_log_sets, grade_log_set
+from ringscope.grader import find_log_class, grade_log_set
 from ringscope.intake import values
 from ringscope.scenario import Scenario, ScenarioError, shipped
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
@@ -114,7 +114,7 @@ def archive(path: Path) -> None:
 
 
 def log(path: Path) -> None:
-    for log_set in find_log_sets(path):
+    for log_set in find_log_class(path).sets:
         problem = grade_log_set(log_set, "both").problem
         assert not re.search(r"[a-z]Error|a bug in", problem or ""), problem
 

@@ -7,6 +7,7 @@ from tests.intake.forms import golden, written, zipped
 
 from ringscope import grader
 from ringscope.grader import AssignmentSettings
+from shortcuts import find_matched_class
 
 pytestmark = pytest.mark.slow
 
@@ -129,7 +130,7 @@ def test_programs_follow_the_same_rule_for_attempts(tmp_path, platform, last):
         work = Work("ann", "mp2", tuple((test, test in passed) for test in STORE), "")
         files = download(platform, day, files_of(work, "programs"))
         paths.append(written(tmp_path / f"d{day}", files))
-    submissions = grader.find_class(paths, None).submissions
+    submissions = find_matched_class(paths, None).submissions
     assert sorted(work.student.name for work in submissions) == ["ann", "ann", "bob"]
     options = grader.BatchOptions.of(None, 1, None, None)
     grades = [*grader.Batch(submissions, options, 1).grades()]

@@ -51,7 +51,7 @@ def test_leftover_or_rival_log_gives_no_certain_grade(tmp_path, files, points):
 def test_log_among_sources_is_graded_for_a_single_student_but_not_for_several(tmp_path):
     files = SOURCES | {"dbg.log": golden("delete")}
     paths = [written(tmp_path / name, files) for name in ("ann", "bob")]
-    [alone] = grader.find_log_sets(paths[0])
+    [alone] = grader.find_log_class(paths[0]).sets
     assert grader.grade_log_set(alone).section.total == 7
     assert [bool(log_set.problem) for log_set in grader.find_log_class(paths).sets] == [True, True]
 

@@ -11,11 +11,11 @@ from tests.intake.forms import tarred, written, zipped
 
 from ringscope.grader import Correction, MarkSheet, StaffChoices
 from ringscope.grader.inventory import Inventory
-from ringscope.grader.programs.submissions import find_class
 from ringscope.grader.reports.person_mark import CountedWork, PersonMark
 from ringscope.intake import Enrolled, IntakeError, Roster, Student, call_roll, read_roster
 from ringscope.intake.archives import ZipLimits
 from ringscope.intake.trees import open_tree
+from shortcuts import find_matched_class
 
 Pack = Callable[[Mapping[str, str], Mapping[str, str]], bytes]
 PROJECT = {"Makefile": "all:", "MP2Node.cpp": "// source", "MP2Node.h": "// header"}
@@ -51,7 +51,7 @@ def test_copies_made_by_links_count_towards_the_size_limit(tmp_path: Path) -> No
 def test_a_link_in_place_of_the_solution_is_a_doubt(tmp_path: Path, pack: Pack, link: str) -> None:
     files = {name: text for name, text in PROJECT.items() if link not in (name, "work")}
     written(tmp_path, {"ann.zip": pack(files, {link: "/gone"}), "bob.zip": zipped(PROJECT)})
-    ann, bob = find_class([tmp_path], None).submissions
+    ann, bob = find_matched_class([tmp_path], None).submissions
     assert (bool(ann.doubt), bob.doubt) == (not link.startswith("venv"), "")
 
 
@@ -59,8 +59,11 @@ def test_a_link_in_place_of_the_solution_is_a_doubt(tmp_path: Path, pack: Pack, 
 def test_a_solution_that_links_out_of_the_class_folder_is_a_doubt(tmp_path: Path) -> None:
     written(tmp_path / "bob", PROJECT)
     (written(tmp_path / "ann", {"Makefile": "all:"}) / "MP2Node.cpp").symlink_to("/gone")
-    assert [bool(work.doubt) for work in find_class([tmp_path], None).submissions] == [True, False]
-    assert not find_class([tmp_path / "ann"], None).submissions[0].doubt
+    assert [bool(work.doubt) for work in find_matched_class([tmp_path], None).submissions] == [
+        True,
+        False,
+    ]
+    assert not find_matched_class([tmp_path / "ann"], None).submissions[0].doubt
 
 
 @pytest.mark.parametrize("link", ["create.log", "dbg.log", "store.py"])

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ringscope.grader.logs.evidence import LogSet
-from ringscope.grader.logs.log_sets import NO_LOGS, find_log_sets, uploaded_log_sets
+from ringscope.grader.logs.log_sets import NO_LOGS, find_log_class, uploaded_log_class
 from ringscope.intake import IntakeError, UserFile, ZipLimits
 from ringscope.scenario import load_scenario, parse_scenario, shipped
 
@@ -40,7 +40,7 @@ def found(path: Path, conf: str | None = None) -> list[tuple[str, str | None, li
             log_set.kind,
             [log_set.problem] if log_set.problem else list(log_set.logs),
         )
-        for log_set in find_log_sets(path, scenario)
+        for log_set in find_log_class(path, scenario).sets
     ]
 
 
@@ -74,7 +74,7 @@ def test_a_folder_of_both_assignments_is_two_sets(tmp_path: Path) -> None:
 
 
 def test_log_set_with_a_missing_log_still_expects_all_scenarios(tmp_path: Path) -> None:
-    [log_set] = find_log_sets(fill(tmp_path, "read.log"))
+    [log_set] = find_log_class(fill(tmp_path, "read.log")).sets
     assert (list(log_set.logs), (*log_set.evidence,)) == (["read"], MP2)
 
 
@@ -102,7 +102,7 @@ def test_numbered_log_names_of_earlier_years_are_recognised(
 
 def test_log_named_after_its_scenario_is_preferred(tmp_path: Path) -> None:
     fill(tmp_path, "create.log", "create/dbg.log", "dbg.0.log", content=STORE_LOG)
-    [log_set] = find_log_sets(tmp_path)
+    [log_set] = find_log_class(tmp_path).sets
     assert set(log_set.notes) == {
         "create.log is graded instead of create/dbg.log",
         "create.log is graded instead of dbg.0.log",
@@ -146,7 +146,7 @@ def test_zips_in_a_folder_are_submissions(tmp_path: Path) -> None:
 def test_a_folder_without_logs_is_a_set_with_a_problem(
     names: list[str], problem: str, tmp_path: Path
 ) -> None:
-    [log_set] = find_log_sets(fill(tmp_path, *names))
+    [log_set] = find_log_class(fill(tmp_path, *names)).sets
     assert log_set.problem
     assert problem in log_set.problem
 
@@ -158,7 +158,7 @@ def test_a_link_out_of_the_folder_is_not_opened(tmp_path: Path) -> None:
     (tmp_path / "set" / "delete.log").symlink_to("read.log")
     (tmp_path / "set" / "update.log").mkdir()
     (tmp_path / "set" / "singlefailure.log").symlink_to("singlefailure.log")
-    looping, log_set = find_log_sets(tmp_path / "set")
+    looping, log_set = find_log_class(tmp_path / "set").sets
     with pytest.raises(OSError, match="symbolic links"):
         looping.logs["singlefailure"].open()
     with pytest.raises(IntakeError, match="link to a file outside the folder"):
@@ -175,7 +175,7 @@ def test_the_user_can_name_the_scenario_of_a_log(tmp_path: Path) -> None:
     fill(tmp_path, "dbg.log")
     assert found(tmp_path / "dbg.log", "read") == [("", "mp2", ["read"])]
     assert found(tmp_path, "multifailure") == [("", "mp1", ["multifailure"])]
-    [log_set] = find_log_sets(tmp_path / "dbg.log")
+    [log_set] = find_log_class(tmp_path / "dbg.log").sets
     assert log_set.problem
     assert (
         "for example with --conf read (it has no line in the format of the course's program)"
@@ -200,13 +200,13 @@ def test_an_unnamed_log_is_graded_as_its_likeliest_scenario(
 ) -> None:
     fill(tmp_path, "dbg.log", content=log)
     for path in (tmp_path, tmp_path / "dbg.log"):
-        [log_set] = find_log_sets(path)
+        [log_set] = find_log_class(path).sets
         assert hint in log_set.notes[0]
 
 
 def test_the_name_of_a_file_can_be_its_scenario(tmp_path: Path) -> None:
     fill(tmp_path, "update.log")
-    [log_set] = find_log_sets(tmp_path / "update.log")
+    [log_set] = find_log_class(tmp_path / "update.log").sets
     assert [*log_set.evidence] == ["update"]
 
 
@@ -217,7 +217,7 @@ def test_the_named_scenario_applies_to_every_dbg_log_of_a_class(tmp_path: Path) 
 
 def test_a_scenario_that_no_rule_covers_cannot_be_graded(tmp_path: Path) -> None:
     fill(tmp_path, "dbg.log")
-    [log_set] = find_log_sets(tmp_path / "dbg.log", parse_scenario("MAX_NNB: 10", "own"))
+    [log_set] = find_log_class(tmp_path / "dbg.log", parse_scenario("MAX_NNB: 10", "own")).sets
     assert log_set.problem
     assert "neither SINGLE_FAILURE nor CRUD_TEST" in log_set.problem
 
@@ -242,7 +242,7 @@ def test_a_file_without_permission_to_read_is_a_problem(tmp_path: Path) -> None:
 def in_zip(tmp_path: Path) -> InZip:
     def in_zip(data: bytes, limits: ZipLimits | None = None) -> list[LogSet]:
         (tmp_path / "class.zip").write_bytes(data)
-        return uploaded_log_sets({"class.zip": tmp_path / "class.zip"}, limits=limits)
+        return uploaded_log_class({"class.zip": tmp_path / "class.zip"}, limits=limits).sets
 
     return in_zip
 
@@ -270,7 +270,7 @@ def test_a_zip_is_read_like_a_folder(in_zip: InZip) -> None:
 
 def test_zip_is_read_without_being_unpacked(tmp_path: Path) -> None:
     fill(tmp_path, "a.zip", content=zipped(**{"create.log": b"one"}))
-    [log_set] = find_log_sets(tmp_path / "a.zip")
+    [log_set] = find_log_class(tmp_path / "a.zip").sets
     assert content(log_set.logs["create"]) == b"one"
 
 

@@ -97,7 +97,6 @@ def test_search_reports_the_number_of_exempt_runs_and_the_reasons():
     coverage = tried.coverage
     assert 0 < coverage.excused <= 4
     assert coverage.excuses == {"lost-replicas": coverage.excused}
-    assert EXCUSES["lost-replicas"].reason in coverage.caveat
     assert EXCUSES["lost-replicas"].reason in str(coverage)
 
 

@@ -5,15 +5,14 @@ from click.testing import CliRunner
 
 import ringscope as rs
 from ringscope.cli import main
-from ringscope.cli.run import judge_seed
 from ringscope.course.official import EMPTY
 from ringscope.course.run_verdict import RunJudge, RunVerdict
 from ringscope.history.node_errors import NodeErrors
 from ringscope.hunting import ExhaustiveSchedules, RandomSchedules
 from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.shrink import shrink
 from ringscope.nodes.loading.code import from_source
 from ringscope.simulation.inputs import RunInputs
+from shortcuts import judge_seed, shrink
 
 pytestmark = pytest.mark.slow
 

@@ -7,7 +7,8 @@ import pytest
 import ringscope as rs
 from ringscope.hunting import Violation
 from ringscope.hunting._examination import _NotRepeatedError
-from ringscope.hunting.shrink import ENOUGH_RUNS, MOST_RUNS, ShrinkState, _cut_links, shrink
+from ringscope.hunting.shrink import ENOUGH_RUNS, MOST_RUNS, ShrinkState, _cut_links
+from shortcuts import shrink
 
 SEEN = Violation("consistency", 30, "A stub reports this.")
 

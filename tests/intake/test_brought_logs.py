@@ -21,7 +21,7 @@ from tests.intake.forms import (
 )
 
 from ringscope.course.official import TESTS
-from ringscope.grader import GradedLogSet, find_log_sets, grade_log_set, uploaded_log_sets
+from ringscope.grader import GradedLogSet, find_log_class, grade_log_set, uploaded_log_class
 from ringscope.intake import is_log, log_runs
 from ringscope.intake.log_copies import restore_log
 from ringscope.scenario import load_scenario, shipped
@@ -41,8 +41,8 @@ def graded(folder: Path, files: Files, conf: str | None = None) -> list[GradedLo
     scenario = load_scenario(shipped()[conf]) if conf else None
     paths = {name: folder / name for name in files}
     written(folder, files)
-    on_disk = find_log_sets(folder if len(files) > 1 else folder.joinpath(*files), scenario)
-    uploaded = uploaded_log_sets(paths, scenario)
+    on_disk = find_log_class(folder if len(files) > 1 else folder.joinpath(*files), scenario).sets
+    uploaded = uploaded_log_class(paths, scenario).sets
     for local, other in zip(on_disk, uploaded, strict=True):
         assert (local.logs, [*local.evidence], local.notes) == (
             other.logs,

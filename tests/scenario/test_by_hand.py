@@ -5,7 +5,7 @@ import pytest
 from ringscope.actions.action import Action
 from ringscope.faults.peers import Fail, Join, Leave
 from ringscope.scenario import ScenarioError, parse_scenario
-from ringscope.scenario.run_id import parse_injected
+from shortcuts import parse_injected
 
 HEAD = "MAX_NNB: 10\nTICKS: 300\n"
 

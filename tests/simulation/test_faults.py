@@ -29,6 +29,7 @@ from ringscope.faults.registry import VERBS, parse_line
 from ringscope.faults.steps import StepCrash
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.snapshot import Snapshot
+from shortcuts import fill_form
 
 PEERS = range(1, 11)
 BEGIN, END = 60, 80
@@ -129,7 +130,7 @@ def needed(fault: FaultForm) -> list[str]:
 def line_of(fault: FaultForm, until: int | None = None) -> str:
     entries = {field.name: field.example for field in fault.fields}
     entries["until"] = "" if until is None else str(until)
-    return f"AT {BEGIN} {fault.line(entries)}"
+    return f"AT {BEGIN} {fill_form(fault, entries)}"
 
 
 @pytest.mark.slow

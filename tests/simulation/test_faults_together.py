@@ -23,6 +23,7 @@ from ringscope.events import (
 from ringscope.faults.palette import FaultForm, palette
 from ringscope.faults.registry import parse_action
 from ringscope.simulation.cluster import Cluster
+from shortcuts import fill_form
 
 SIZE, TICKS = 6, 60
 ARRIVES, LOST, CUT, HELD = range(4)
@@ -71,7 +72,7 @@ def timelines(draw: st.DrawFn) -> list[Action]:
     for tick in draw(st.lists(ticks, min_size=1, max_size=8)):
         fault: FaultForm = draw(st.sampled_from(palette()))
         entries = {field.name: draw(values(field, tick)) for field in fault.fields}
-        lines.append((tick, fault.line(entries)))
+        lines.append((tick, fill_form(fault, entries)))
     for tick in draw(st.lists(ticks, max_size=6)):
         lines.append((tick, draw(store)))
     return [parse_action(line, tick, SIZE) for tick, line in sorted(lines)]

@@ -9,7 +9,6 @@ from base64 import b64encode
 
 import pytest
 
-from ringscope.exports.recording import RecordingError, read_recording
 from ringscope.parallel.start import python_command
 from ringscope.system import shell
 
@@ -83,9 +82,3 @@ def test_closing_the_output_pipe_early_prints_no_error():
         export.stdout.close()
         assert b"rror" not in export.stderr.read()
     assert export.returncode == 1
-
-
-def test_a_recording_that_powershell_has_recoded_is_refused_with_the_cause(tmp_path):
-    (file := tmp_path / "read.jsonl").write_text('\ufeff{"event":"RunStarted"}\n', "utf-16-le")
-    with pytest.raises(RecordingError, match=r"UTF-16.*--out"):
-        next(read_recording(file))

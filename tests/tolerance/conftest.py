@@ -1,7 +1,7 @@
 """Shortcuts to the answer on a run's fault tolerance."""
 
 import ringscope as rs
-from ringscope.cli.run import judge_seed
+from shortcuts import judge_seed
 
 COURSE = [
     "singlefailure", "multifailure", "msgdropsinglefailure", "create", "delete", "read", "update",

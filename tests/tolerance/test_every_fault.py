@@ -11,6 +11,7 @@ from ringscope.faults.palette import palette
 from ringscope.hunting import RandomSchedules, quiet_scenario
 from ringscope.runs.engine import RunEngine
 from ringscope.simulation.inputs import RunInputs
+from shortcuts import fill_form
 
 pytestmark = pytest.mark.slow
 
@@ -31,7 +32,7 @@ def timeline_of(form, tick, key, random):
     peer = "11" if form.words == "JOIN" else str(random.randint(1, 10))
     until = random.choice([str(tick + 8), str(tick + 30), str(tick + 90), ""])
     entries = {field.name: field.example for field in form.fields}
-    line = form.line(entries | {"peer": peer, "sources": peer, "until": until, "key": key})
+    line = fill_form(form, entries | {"peer": peer, "sources": peer, "until": until, "key": key})
     if before := PREPARATIONS.get(form.words):
         return f"AT {tick} {before.format(peer=peer)}\nAT {tick + random.randint(1, 60)} {line}"
     return f"AT {tick} {line}"

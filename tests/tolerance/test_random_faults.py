@@ -14,9 +14,9 @@ from tests.tolerance.stores import NO_REPAIR, WRONG_VALUE, Mirror, OneCopy, edit
 
 import ringscope as rs
 from ringscope.course.run_verdict import RunJudge
-from ringscope.scenario.run_id import parse_injected
 from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import shipped
+from shortcuts import parse_injected
 
 pytestmark = pytest.mark.slow
 needs_cpp = pytest.mark.posix("C++ and programs with sockets")

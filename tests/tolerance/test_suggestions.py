@@ -8,7 +8,7 @@ import pytest
 from tests.tolerance.conftest import report_on
 
 import ringscope as rs
-from ringscope.cli.run import judge_seed
+from shortcuts import judge_seed
 
 pytestmark = pytest.mark.slow
 

@@ -2,6 +2,7 @@
 
 # ruff: noqa: E501  (a case of a table reads best on one line)
 
+import json
 import pickle
 from pathlib import Path
 
@@ -10,18 +11,17 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 import ringscope as rs
-from ringscope.events import ActionApplied, OperationStarted
-from ringscope.exports.recording import EventRecorder, read_recording
+from ringscope.exports.recording import EventRecorder
 from ringscope.nodes.loading.code import from_source
 from ringscope.nodes.loading.files import find_node
 from ringscope.runs.engine import RunEngine
-from ringscope.scenario.run_id import parse_injected
 from ringscope.scenario.with_node import parse_with_node, scenario_of
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.story.build import build_story
 from ringscope.why.operation import WhyOperation
 from ringscope.workloads.draws import Draws
+from shortcuts import parse_injected
 
 ABD = Path(__file__).with_name("abd.py").read_text("utf-8")
 #: Every peer has a lock of its own.
@@ -284,10 +284,9 @@ def test_workload_lines_survive_formatting_pickling_and_recording(tmp_path):
     assert RunInputs(inputs.name, inputs.text, inputs.seed, inputs.lines).run_id == inputs.run_id
     with (tmp_path / "events").open("wb") as file:
         inputs.play([EventRecorder(file)])
-    applied = [
-        event for event in read_recording(tmp_path / "events") if type(event) is ActionApplied
-    ]
-    assert [str(event.action) for event in applied] == ['AT 20 WRITE x "a b"']
+    events = map(json.loads, (tmp_path / "events").read_bytes().splitlines())
+    applied = [event["line"] for event in events if event["event"] == "ActionApplied"]
+    assert applied == ['AT 20 WRITE x "a b"']
 
 
 def test_history_why_and_story_use_the_operation_names_of_the_workload():
@@ -427,8 +426,8 @@ def test_operation_named_kill_shadows_the_kill_fault(tmp_path):
         recorder = EventRecorder(file)
         for event in (event for _ in range(20) for event in cluster.step()):
             recorder.on_event(event)
-    events = [*read_recording(tmp_path / "events.jsonl")]
-    asked = [event.request for event in events if isinstance(event, OperationStarted)]
+    events = map(json.loads, (tmp_path / "events.jsonl").read_bytes().splitlines())
+    asked = [event["request"] for event in events if event["event"] == "OperationStarted"]
     assert asked == ["kill node1", "kill 3"]
     assert cluster.live_members() == [1, 2, 3]
     with pytest.raises(

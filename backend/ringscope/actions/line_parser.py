@@ -72,8 +72,6 @@ class ScenarioError(ValueError):
         place = source if line is None else f"{source}, line {line}"
         return ScenarioError(self.reason, place, line, keys=self.keys, raised_at=self.raised_at)
 
-    at = with_location  # This was its name in release 0.6.
-
     def _render_traceback_(self) -> list[str]:
         """Return the lines that IPython shows instead of a traceback."""
         from ringscope.tracebacks import render_briefly

@@ -21,7 +21,6 @@ if TYPE_CHECKING:
 
     from ringscope.grader import Standing
     from ringscope.scenario import Scenario
-    from ringscope.simulation.run_name import RunName
 
 #: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more
 #: reasons would be repetitive.
@@ -67,17 +66,6 @@ def confirmation_progress(
                 advance = bars.enter_context(progress("official runs", total, done=step.done))
 
         yield show
-
-
-def print_advice(standing: "Standing | None", runs: "Sequence[RunName]") -> None:
-    """Print what the student should fix in the code that `runs` use.
-
-    Compiler warnings come first, because they name exact lines. Then come the likely causes of lost
-    points, from the code's current grade `standing`. Kept for compatibility with release 0.13.
-    """
-    from ringscope.cli._advice import AdvicePrinter
-
-    AdvicePrinter(runs).print_final(standing, runs[0])
 
 
 def print_scenarios(
@@ -200,10 +188,10 @@ def _print_result(text: str) -> None:
         print_lines(rest)
 
 
-def print_lines(text: str, *, indent: str = "", is_bold: bool = False) -> None:
+def print_lines(text: str, *, is_bold: bool = False) -> None:
     """Print the lines of `text`, which may quote a user's keys and values."""
     for line in text.split("\n"):
-        click.secho(indent + escape_unprintable(line), bold=is_bold or None)
+        click.secho(escape_unprintable(line), bold=is_bold or None)
 
 
 # --- the full tables ------------------------------------------------------------------------------

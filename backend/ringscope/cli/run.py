@@ -355,26 +355,6 @@ def _judge_and_report(scenario: "Scenario", seed: int) -> tuple[JudgedRun, Repor
     return _judge_with_all_properties(inputs, judge, judge.play())
 
 
-def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
-    """Run `scenario` with `seed`, and return the verdict and the status of each property.
-
-    This is the usual verdict. That of `run --properties` also requires every property.
-    """
-    from ringscope.course.run_verdict import RunJudge
-    from ringscope.simulation.inputs import RunInputs
-
-    inputs = RunInputs.of(scenario, seed)
-    judge = RunJudge(inputs)
-    found = judge.play()
-    return JudgedRun(scenario.name, seed, inputs.run_id, found, judge.verdict(found))
-
-
-def violated(run: JudgedRun) -> "list[PropertySummary]":
-    """Return the properties that are violated at the end of `run`, earliest violation first."""
-    found = [prop for prop in run.properties if not prop.kept]
-    return sorted(found, key=lambda prop: prop.violated_at or 0)
-
-
 def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
     """Print a table of how many runs satisfied each property."""
     from rich.markup import escape

@@ -140,14 +140,9 @@ def list_answers(reports: Sequence[Report]) -> list[ResultLine]:
 def summary_of(reports: Sequence[Report]) -> str:
     """Return the result of `reports` in one line, with the first word that programs expect."""
     line = describe_result(reports)
-    headline = with_released_word(line.headline, Result.of(reports))
+    word = "Not confirmed" if Result.of(reports).cause == "unconfirmed" else "Undecided"
+    headline = line.headline.replace(WORDS["undecided"], word, 1)
     return " ".join(filter(None, [f"{headline}.", line.detail, line.advice, *line.parts]))
-
-
-def with_released_word(headline: str, result: Result) -> str:
-    """Replace "Not decided" at the start of `headline` with the word that `summary` always had."""
-    word = "Not confirmed" if result.cause == "unconfirmed" else "Undecided"
-    return headline.replace(WORDS["undecided"], word, 1)
 
 
 def has_only_course_tests(report: Report) -> bool:

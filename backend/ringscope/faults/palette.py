@@ -1,7 +1,7 @@
 """Build the fault palette: the list of all faults, as the dashboard, editors and manual show it."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from inspect import getdoc
 from typing import Literal, cast
 
@@ -46,20 +46,6 @@ class FaultForm(msgspec.Struct, frozen=True):
     ends: str = ""
     last_words: str = ""
     summary: str = ""
-
-    def line(self, entries: Mapping[str, str] | None = None) -> str:
-        """Return the scenario line for the filled-in form, without its tick.
-
-        `entries` maps field names to values, and a field without a value is left out. If `entries`
-        is None, each field's example is used.
-        """
-        if entries is None:
-            entries = {field.name: field.example for field in self.fields}
-        parts = [self.words]
-        for field in self.fields:
-            if value := entries.get(field.name):
-                parts += [field.before, value]
-        return " ".join(filter(None, [*parts, self.last_words]))
 
 
 def palette() -> list[FaultForm]:

@@ -31,7 +31,6 @@ if TYPE_CHECKING:
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
     from ringscope.grader.confirming.grading import (
-        comparison_of,
         confirm_standing,
         decide_grading,
         folders_of,
@@ -51,9 +50,7 @@ if TYPE_CHECKING:
     from ringscope.grader.logs.log_sets import (
         LogClass,
         find_log_class,
-        find_log_sets,
         uploaded_log_class,
-        uploaded_log_sets,
     )
     from ringscope.grader.logs.logged_run import LoggedRun, logged_run
     from ringscope.grader.logs.replay import Replay
@@ -77,9 +74,7 @@ if TYPE_CHECKING:
     from ringscope.grader.programs.submissions import (
         class_in,
         find_class,
-        find_submissions,
         read_skeleton,
-        submissions_in,
     )
     from ringscope.grader.programs.visible import is_readable_by_programs
     from ringscope.grader.proposal import Proposal, propose_settings
@@ -198,7 +193,6 @@ __all__ = [
     "check_importable",
     "check_same_assignment",
     "class_in",
-    "comparison_of",
     "compute_maxima",
     "confirm_standing",
     "counting_logs",
@@ -208,10 +202,8 @@ __all__ = [
     "describe_unbound",
     "find_class",
     "find_log_class",
-    "find_log_sets",
     "find_script_edition",
     "find_stored_title",
-    "find_submissions",
     "folders_of",
     "for_excel",
     "grade_at_once",
@@ -240,10 +232,8 @@ __all__ = [
     "scenario_assignment",
     "standing_in",
     "standing_of",
-    "submissions_in",
     "summarize_class",
     "uploaded_log_class",
-    "uploaded_log_sets",
     "what_to_mend",
     "write_csv",
     "write_gradescope",

@@ -31,7 +31,7 @@ from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1
 from ringscope.grader.programs.submissions import (
     _NoProgramError,
-    find_unmatched_class,
+    find_class,
     read_skeleton,
 )
 from ringscope.grader.programs.visible import is_readable_by_programs
@@ -179,7 +179,7 @@ class GradingPlan:
         )
         arguments = (skeleton, command.student, language, command.roster)
         if arguments != self._read_with:
-            self._unmatched = find_unmatched_class(self._folders, *arguments)
+            self._unmatched = find_class(self._folders, *arguments)
             self.found = self._unmatched.with_roster(self._unmatched.roster)
             self._read_with = arguments
 

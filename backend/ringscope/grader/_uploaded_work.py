@@ -14,7 +14,7 @@ from ringscope.grader.logs.hand_ins import HandIn
 from ringscope.grader.logs.log_sets import LogClass, _Finder
 from ringscope.grader.programs._submission import FoundClass, Skeleton, Submission
 from ringscope.grader.programs.program_grade import ProgramGrade
-from ringscope.grader.programs.submissions import BOOK_STATE, _unmatched_class_in
+from ringscope.grader.programs.submissions import BOOK_STATE, class_in
 from ringscope.grader.reports._kept_logs import (
     as_submission,
     describe_logs,
@@ -71,7 +71,7 @@ class UploadedWork:
         settings: AssignmentSettings,
     ) -> FoundClass:
         """Return the class with the programs in `tree`. See `class_in`."""
-        unmatched = _unmatched_class_in(tree, origin, skeleton, student, settings.language, roster)
+        unmatched = class_in(tree, origin, skeleton, student, settings.language, roster)
         self.given = unmatched
         works = [
             work._replace(folder=work.folder.relative_to(origin)) for work in unmatched.submissions

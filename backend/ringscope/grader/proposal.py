@@ -112,7 +112,8 @@ def _find_classes(tree: FileTree, roster: Roster | None) -> Iterator[FoundClass]
     """Yield the submissions that are found without a skeleton, and then those found with one."""
     for skeleton in {}, _EMPTY_SKELETON:
         with suppress(IntakeError):  # There is no program.
-            yield class_in(tree, Path("upload"), skeleton, None, "any", roster)
+            found = class_in(tree, Path("upload"), skeleton, None, "any", roster)
+            yield found.with_roster(roster)
 
 
 def _count_students_with_program(found: FoundClass) -> int:

@@ -246,14 +246,6 @@ def _default_settings(replicas: int) -> dict[str, object]:
     return {**defaults, "read_quorum": majority, "write_quorum": majority}
 
 
-def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolation) -> ShrinkState:
-    """Simplify `scenario` step by step, for as long as it keeps the same kind of violation."""
-    state = ShrinkState(scenario, seed, broken, judge)
-    while state.steps:
-        state.take_step()
-    return state
-
-
 # --- the order of the steps -----------------------------------------------------------------------
 
 

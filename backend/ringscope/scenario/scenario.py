@@ -354,12 +354,6 @@ class Scenario(ScenarioSettings):
         if missing := self.capabilities.missing_code:
             raise ScenarioError(missing)
 
-    # These names from release 0.6 are kept for compatibility.
-    extended = with_actions
-    expected = validator
-    delay = schedule_delay
-    has_schedule = has_course_schedule
-
 
 def _unknown_setting(name: str, known: Collection[str]) -> TypeError:
     from ringscope.tracebacks import brief

@@ -60,7 +60,6 @@ from ringscope.simulation.snapshot import KeyView, KeyViewCache, PeerState, Snap
 from ringscope.time_limit import check_time
 
 if TYPE_CHECKING:
-    from ringscope.simulation.hosts.node_host import NodeHost
     from ringscope.simulation.replies import ReplyWatcher
 
 _RUNNING_STATES: dict[int, PeerState] = {JOINING: "joining", MEMBER: "member", LEAVING: "leaving"}
@@ -740,13 +739,6 @@ class Cluster:
     def hosting(self) -> Host[Any]:
         """The `Host` object that runs the code of the peers."""
         return self._host
-
-    @property
-    def host(self) -> "NodeHost | None":
-        """The old name of `hosting`, from release 0.8. It is None unless the peers run Python."""
-        from ringscope.simulation.hosts.node_host import NodeHost
-
-        return self._host if isinstance(self._host, NodeHost) else None
 
     def store_node(self, peer: int) -> KeyValueNode:
         """Return the node of a peer that runs the built-in store."""

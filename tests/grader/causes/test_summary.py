@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from ringscope.course.report import Cause, Check, LostPoints
-from ringscope.grader import GradedLogSet, ToMend, find_log_sets, grade_log_set, write_html
+from ringscope.grader import GradedLogSet, ToMend, find_log_class, grade_log_set, write_html
 from ringscope.grader.causes import defects, wording
 from ringscope.grader.causes.summary import what_to_mend, with_crash
 
@@ -16,7 +16,7 @@ LOGS = Path(__file__).parent / "logs"
 
 
 def graded(name: str) -> GradedLogSet:
-    [log_set] = find_log_sets(next((LOGS / name).iterdir()))
+    [log_set] = find_log_class(next((LOGS / name).iterdir())).sets
     return grade_log_set(log_set)
 
 

@@ -3,7 +3,6 @@
 import dataclasses
 
 import pytest
-from msgspec.structs import replace
 from tests.grader.logs.examples import (
     CREATE,
     DELETE,
@@ -28,7 +27,6 @@ from tests.grader.logs.examples import (
 
 from ringscope.grader.logs.evidence import (
     IDENTICAL_LOGS,
-    LogSet,
     collect_evidence,
     fits_scenario,
     set_of_scenario,
@@ -74,7 +72,7 @@ def test_all_scenarios_are_graded_except_for_a_single_unnamed_file():
     ]
     for files, is_whole, tests in cases:
         [log_set] = collect(files, is_whole=is_whole)
-        assert list(log_set.wanted) == tests
+        assert list(log_set.evidence) == tests
 
 
 def test_more_exact_name_wins_in_its_folder_and_below():
@@ -217,7 +215,7 @@ def test_requested_scenario_only_identifies_a_log_if_all_scenarios_are_graded(sc
         {"a.log": STOPPED, "b.log": UPDATE}, scenario=scenarios["read"], is_whole=True
     )
     assert candidates_of(log_set) == {"read": ["a.log"], "update": ["b.log"]}
-    assert (list(log_set.wanted), log_set.scenario) == (MP2, None)
+    assert (list(log_set.evidence), log_set.scenario) == (MP2, None)
     assert count_notes(log_set, "not as read") == count_notes(log_set, "b.log", "not as read") == 1
 
 
@@ -229,7 +227,9 @@ def test_requested_scenario_does_not_apply_beside_named_logs(scenarios):
 
 def test_custom_scenario_needs_an_unnamed_log_if_all_scenarios_are_graded(scenarios):
     custom = dataclasses.replace(scenarios["read"], name="mine")
-    assert collect({"dbg.log": READ}, scenario=custom, is_whole=True)[0].wanted == ("mine",)
+    assert tuple(collect({"dbg.log": READ}, scenario=custom, is_whole=True)[0].evidence) == (
+        "mine",
+    )
     assert "mine" in collect({"read.log": READ}, scenario=custom, is_whole=True)[0].problem
     assert collect({"read.log": READ}, scenario=custom)[0].problem is None
 
@@ -246,15 +246,6 @@ def test_any_log_fits_a_scenario_with_a_timeline(scenarios):
     assert fits_scenario(
         log, parse_scenario("MAX_NNB: 10\nCRUD_TEST: READ\nAT 9 DROP 0.2\n", "mine")
     )
-
-
-def test_log_set_accepts_the_fields_of_earlier_releases():
-    log_set = LogSet("ann", "mp2", logs={"read": READ}, wanted=("create", "read"))
-    assert states_of(log_set) == ["missing", "present"]
-    assert replace(log_set, wanted=("read",)).logs == {"read": READ}
-    changed = replace(log_set, logs={"create": CREATE})
-    assert states_of(changed) == ["present", "missing"]
-    assert LogSet("ann", "mp2", logs={"read": READ}).wanted == ("read",)
 
 
 def test_source_folders_directly_contain_a_source_file():

@@ -24,7 +24,7 @@ from tests.grader.reports.examples import check_of, graded
 from ringscope.course.report import Section
 from ringscope.grader.causes import defects
 from ringscope.grader.logs import grade as grade_module
-from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.evidence import Evidence, LogSet
 from ringscope.grader.logs.grade import (
     Bin,
     ClassSummary,
@@ -46,7 +46,8 @@ DETECTED = log_of(failure(), *REMOVALS)
 def grade(files, *, owner="", tests=("singlefailure",), **options):
     """Grade only `tests`, because each further scenario takes time."""
     [log_set] = log_sets_among(files, owner)
-    return grade_log_set(replace(log_set, wanted=tests), **options)
+    evidence = {test: log_set.evidence.get(test, Evidence()) for test in tests}
+    return grade_log_set(replace(log_set, evidence=evidence), **options)
 
 
 def uses_of(result):
@@ -115,8 +116,8 @@ def test_log_with_one_failure_is_not_misnamed_if_the_other_such_test_has_no_log(
 
 def test_log_with_full_marks_is_not_misnamed():
     log_set = LogSet(
-        "ann", "mp2", logs={"create": DETECTED}, wanted=("create", "singlefailure"), owner="ann"
-    )
+        "ann", "mp2", dict.fromkeys(("create", "singlefailure"), Evidence()), owner="ann"
+    ).with_logs({"create": DETECTED})
     assert grade_log_set(log_set).problem is None
 
 
@@ -173,12 +174,15 @@ def test_strict_rubric_decides_if_it_is_the_only_rubric():
 
 
 def test_custom_scenario_is_the_whole_assignment(scenarios):
-    log_set = LogSet(
-        "ann", "mp1", logs={"singlefailure": EMPTY}, scenario=scenarios["singlefailure"]
+    log_set = LogSet("ann", "mp1", scenario=scenarios["singlefailure"]).with_logs(
+        {"singlefailure": EMPTY}
     )
     assert grade_log_set(log_set).maximum == 90
     custom = dataclasses.replace(scenarios["singlefailure"], name="mine")
-    assert grade_log_set(LogSet("ann", "mp1", logs={"mine": EMPTY}, scenario=custom)).maximum == 30
+    assert (
+        grade_log_set(LogSet("ann", "mp1", scenario=custom).with_logs({"mine": EMPTY})).maximum
+        == 30
+    )
 
 
 def test_repair_of_a_log_is_noted_with_the_points_of_the_unchanged_file():
@@ -204,13 +208,13 @@ def test_log_is_explained_up_to_the_limit_of_lines(monkeypatch):
 
 
 def test_unexpected_error_is_raised_only_if_a_traceback_is_requested(monkeypatch):
-    broken = LogSet("ann", "mp2", logs={"read": FailingFile(KeyError("x"))})
+    broken = LogSet("ann", "mp2").with_logs({"read": FailingFile(KeyError("x"))})
     monkeypatch.delenv("RINGSCOPE_TRACEBACK", raising=False)
     assert "KeyError" in grade_log_set(broken).problem
     monkeypatch.setenv("RINGSCOPE_TRACEBACK", "1")
     with pytest.raises(KeyError):
         grade_log_set(broken)
-    too_large = LogSet("ann", "mp2", logs={"read": FailingFile(MemoryError())})
+    too_large = LogSet("ann", "mp2").with_logs({"read": FailingFile(MemoryError())})
     assert "memory" in grade_log_set(too_large).problem
 
 
@@ -267,7 +271,7 @@ def test_histogram_has_nine_bins_and_a_bin_for_full_marks_or_more():
     assert summary.bins[:2] == [Bin(0, 9, 2), Bin(10, 19, 1)]
     assert summary.bins[8:] == [Bin(80, 89, 1), Bin(90, 95, 2)]
     assert summary._replace(totals=[0]).bins[-1] == Bin(90, 90, 0)
-    assert summary.figures.startswith("6 log sets, 2 with full marks")
+    assert summary.statistics.startswith("6 log sets, 2 with full marks")
 
 
 def test_rival_logs_are_compared_by_the_rubric_that_decides():

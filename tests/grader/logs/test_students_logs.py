@@ -20,13 +20,11 @@ from tests.grader.logs.examples import (
 from tests.grader.reports.examples import ANN, roster_of
 
 from ringscope.grader.assignment import AssignmentSettings
-from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs import log_sets
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.hand_ins import HandIn, group_attempts
 from ringscope.grader.logs.log_sets import (
     NO_LOGS,
-    LogClass,
     find_log_class,
     log_sets_among,
     open_log,
@@ -149,7 +147,7 @@ def test_runs_that_are_compared_keep_their_files_and_the_first_gets_the_rest(upl
 def test_roster_makes_a_class_in_which_all_scenarios_are_graded(upload):
     log_class = upload("ann/dbg.log ann/notes.md notes.md", roster=ROSTER)
     assert rows_of(log_class) == [("ann", "ann", ["read"])]
-    assert list(log_class.sets[0].wanted) == MP2
+    assert list(log_class.sets[0].evidence) == MP2
     assert log_class.inventory.missing == ["bob (2)"]
     assert log_class.inventory.unassigned == ["notes.md"]
     assert len(upload("new/read.log old/read.log", roster=ROSTER).sets) == 1
@@ -157,10 +155,10 @@ def test_roster_makes_a_class_in_which_all_scenarios_are_graded(upload):
 
 def test_single_file_is_graded_only_for_its_scenario_unless_there_is_a_roster(upload):
     [log_set] = upload("ann_read.log").sets
-    assert (log_set.wanted, log_set.student.name) == (("read",), "ann")
+    assert (tuple(log_set.evidence), log_set.student.name) == (("read",), "ann")
     assert paths_of(log_set) == ["ann_read.log"]
     [log_set] = upload("ann_read.log", roster=ROSTER).sets
-    assert (list(log_set.wanted), log_set.owner) == (MP2, "ann")
+    assert (list(log_set.evidence), log_set.owner) == (MP2, "ann")
     assert upload("dbg.log").sets[0].student.name == "dbg"
 
 
@@ -168,7 +166,7 @@ def test_download_of_a_platform_is_a_class_in_which_all_scenarios_are_graded(upl
     log_class = upload("leeann_101_5001_dbg.log raybob_LATE_102_5002_dbg.log")
     ann, bob = log_class.sets
     assert log_class.inventory.platforms == ["Canvas"]
-    assert list(ann.wanted) == MP2
+    assert list(ann.evidence) == MP2
     assert (ann.student.is_late, bob.student.is_late) == (False, True)
     assert ann.notes[0].endswith("(Canvas 101)")
     assert bob.notes[0].endswith("late")
@@ -181,7 +179,7 @@ def test_log_among_sources_is_left_over_only_in_a_class_without_a_requested_scen
     assert "left over" in upload(names, roster=ROSTER).sets[0].problem
     assert upload(names).sets[0].problem is None
     [log_set] = upload(names, roster=ROSTER, scenario=scenarios["read"]).sets
-    assert (log_set.problem, list(log_set.wanted)) == (None, MP2)
+    assert (log_set.problem, list(log_set.evidence)) == (None, MP2)
 
 
 def test_archive_that_cannot_be_opened_is_a_further_problem_of_an_enrolled_student(upload):
@@ -300,29 +298,21 @@ def test_folder_that_only_wraps_one_log_belongs_to_its_parent():
 def test_logs_among_files_are_identified_with_the_known_assignment():
     [log_set] = log_sets_among({"dbg.2.log": STOPPED}, "ann", "mp2")
     assert (list(log_set.logs), log_set.owner) == (["read"], "ann")
-    assert list(log_sets_among({"dbg.log": READ})[0].wanted) == MP2
+    assert list(log_sets_among({"dbg.log": READ})[0].evidence) == MP2
 
 
 def test_error_in_opening_a_log_names_the_scenario():
     for error in (OSError(13, "denied"), IntakeError("denied")):
         with pytest.raises(IntakeError, match=r"^read.*: denied$"):
-            open_log(LogSet("ann", "mp2", logs={"read": FailingFile(error)}), "read")
+            open_log(LogSet("ann", "mp2").with_logs({"read": FailingFile(error)}), "read")
 
 
 def test_log_that_is_too_large_to_split_gets_a_note(monkeypatch):
-    log_set = LogSet("ann", "mp2", logs={"read": READ})
+    log_set = LogSet("ann", "mp2").with_logs({"read": READ})
     for limit, notes in ((READ.size, 0), (READ.size - 1, 1)):
         monkeypatch.setattr(log_sets, "MAX_RESTORED", limit)
         _, excerpt = open_log(log_set, "read")
         assert len(excerpt.notes) == notes
-
-
-def test_classes_of_release_0_11_are_concatenated_and_matched_with_a_roster():
-    log_set = LogSet("ann", "mp2", student=ANN)
-    joined = LogClass.of([LogClass([log_set], Inventory(unassigned=["x"])), LogClass([log_set])])
-    inventory, students = joined.call_roll(ROSTER)
-    assert (inventory.unassigned, inventory.missing) == (["x"], ["bob (2)"])
-    assert [student.people[0].name for student in students] == ["ann", "ann"]
 
 
 def test_hand_ins_are_separate_attempts_if_they_share_a_scenario_or_come_from_a_platform():
@@ -365,11 +355,11 @@ def test_each_attempt_on_a_platform_gets_a_set_with_the_same_owner(upload):
 
 def test_compressed_log_is_a_single_file_but_an_archive_with_a_log_is_a_folder(find):
     Path("read.log.gz").write_bytes(gzip.compress(READ.data))
-    assert find("", "read.log.gz").sets[0].wanted == ("read",)
+    assert tuple(find("", "read.log.gz").sets[0].evidence) == ("read",)
     for name in ("ann.zip", "zoe.zip"):
         with ZipFile(name, "w") as archive:
             archive.writestr("read.log", READ.data)
-        assert list(find("", name).sets[0].wanted) == MP2
+        assert list(find("", name).sets[0].evidence) == MP2
 
 
 def test_empty_file_is_graded_as_the_scenario_in_its_name(tmp_path):
@@ -379,4 +369,4 @@ def test_empty_file_is_graded_as_the_scenario_in_its_name(tmp_path):
 
 def test_folder_names_identify_no_scenario_if_a_scenario_is_requested(upload, scenarios):
     sets = upload("read/stopped.log update/stopped.log", scenario=scenarios["create"]).sets
-    assert [log_set.wanted for log_set in sets] == [("create",), ("create",)]
+    assert [tuple(log_set.evidence) for log_set in sets] == [("create",), ("create",)]

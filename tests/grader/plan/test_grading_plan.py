@@ -64,7 +64,7 @@ def give_class(monkeypatch):
         def find_class(folders, skeleton, student, language, roster):
             return FoundClass(works, roster=read_roster(roster) if roster else None)
 
-        monkeypatch.setattr("ringscope.grader._grading_plan.find_unmatched_class", find_class)
+        monkeypatch.setattr("ringscope.grader._grading_plan.find_class", find_class)
 
     return give
 

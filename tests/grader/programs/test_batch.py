@@ -12,7 +12,7 @@ from ringscope.grader.programs._batch_options import BatchOptions
 from ringscope.grader.programs.batch import Batch, wait_for_next_second
 from ringscope.grader.programs.program_grade import CountedRun, ProgramGrade
 from ringscope.grader.programs.sandbox import MEGABYTE
-from ringscope.grader.programs.submissions import find_submissions
+from shortcuts import find_submissions
 
 OPTIONS = BatchOptions(kind=None, runs=2, limits=LIMITS, build_limits=LIMITS)
 

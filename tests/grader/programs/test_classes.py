@@ -6,8 +6,9 @@ from pathlib import Path
 import pytest
 from tests.intake.forms import written, zipped
 
-from ringscope.grader import IntakeError, find_class
+from ringscope.grader import IntakeError
 from ringscope.grader.programs.workspace import files_to_build
+from shortcuts import find_matched_class
 
 PROGRAM = {"Makefile": "", "MP1Node.cpp": "", "MP1Node.h": ""}
 NODE = "import ringscope as rs\nclass D(rs.Node):\n    pass\n"
@@ -102,7 +103,7 @@ def test_platform_download_yields_exactly_the_students_who_submitted(tmp_path, p
         if chance.random() < 0.3:
             path = written(tmp_path / str(seed) / "class", files)
 
-        found = find_class([path], None)
+        found = find_matched_class([path], None)
 
         rows = {}
         for submission in found.submissions:
@@ -119,7 +120,9 @@ def found_in(folder, paths, **options):
     files = {}
     for path in paths.split():
         files |= {path + name: "" for name in PROGRAM} if path.endswith("/") else {path: NODE}
-    return find_class([written(folder / "class", files)], options.pop("skeleton", None), **options)
+    return find_matched_class(
+        [written(folder / "class", files)], options.pop("skeleton", None), **options
+    )
 
 
 @pytest.mark.parametrize(("paths", "students", "unassigned"), [
@@ -192,7 +195,7 @@ def test_submission_in_a_language_that_the_course_does_not_accept_is_refused(tmp
 
 def test_stray_file_among_the_student_paths_is_unassigned(tmp_path):
     found_in(tmp_path, "ann/ bob/essay.pdf notes.txt")
-    found = find_class(sorted(Path(tmp_path, "class").iterdir()), None)
+    found = find_matched_class(sorted(Path(tmp_path, "class").iterdir()), None)
     assert [submission.student.name for submission in found.submissions] == ["ann", "bob"]
     assert found.inventory.unassigned == ["notes.txt"]
 

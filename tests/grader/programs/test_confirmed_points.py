@@ -9,7 +9,8 @@ from tests.grader.programs.submission_examples import check_of, run_of
 from ringscope.course.report import Cause, Report, Section
 from ringscope.grader.causes import defects
 from ringscope.grader.confirming import confirm
-from ringscope.grader.confirming.confirm import Confirmer, with_official_points
+from ringscope.grader.confirming._reports import with_official_points
+from ringscope.grader.confirming.confirm import Confirmer
 from ringscope.grader.confirming.official_runs import OfficialRuns, has_passed, pad_seeds
 from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.confirming.verdict import Evidence, decide_verdict
@@ -60,7 +61,7 @@ def report_of(seed, points, properties=()):
 
 @pytest.mark.parametrize(("review", "points", "why_not_run", "state"), [
     (Review(), [10, 10], "", "passed"),
-    (Review(warnings=[SUSPICION]), [10], "", "passed"),
+    (Review(suspects=[SUSPICION]), [10], "", "passed"),
     (Review(errors=[ERROR]), [10], "", "failed"),
     (Review(hand_in=[ERROR]), [10], "", "failed"),
     (Review(), [10, 9], "", "failed"),
@@ -196,7 +197,7 @@ def test_heading_says_how_far_the_points_can_be_trusted(cause, state, words):
 
 @pytest.mark.parametrize(("review", "expected"), [
     (Review(), []),
-    (Review(warnings=[SUSPICION]), []),
+    (Review(suspects=[SUSPICION]), []),
     (Review(errors=[ERROR], hand_in=[ERROR]), [("build", False, SOLUTION)]),
     (Review(hand_in=[ERROR]), [("hand-in", False, SOLUTION)]),
     (Review(changes=[SUSPICION]), [("hand-in", None, SOLUTION)]),

@@ -14,7 +14,7 @@ from tests.grader.programs.test_sandbox import closed_detector
 from tests.intake.forms import written, zipped
 from tests.waiting import ENDLESS_SECONDS
 
-from ringscope.grader import Batch, GraderError, find_submissions
+from ringscope.grader import Batch, GraderError
 from ringscope.grader.programs import sandbox as sandbox_module
 from ringscope.grader.programs.janitor import remove
 from ringscope.grader.programs.machine_failures import find_machine_problem
@@ -22,6 +22,7 @@ from ringscope.grader.programs.sandbox import Sandboxes, new_sandbox
 from ringscope.grader.programs.users import Users
 from ringscope.grader.programs.visible import Visible
 from ringscope.nodes.cpp.machine import KILLED, NO_ROOM
+from shortcuts import find_submissions
 
 ONCE = OPTIONS._replace(runs=1)
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root has users for programs")

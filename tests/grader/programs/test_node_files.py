@@ -4,7 +4,7 @@ import zipfile
 
 import pytest
 
-from ringscope.grader.programs.submissions import find_submissions
+from shortcuts import find_submissions
 
 NODE = "import ringscope as rs\nclass D(rs.Node): pass\n"
 STORE = "\n    def read(self, client, key): pass\n"

@@ -8,9 +8,10 @@ import pytest
 
 from ringscope.grader.programs import workspace
 from ringscope.grader.programs._submission import Submission
-from ringscope.grader.programs.submissions import find_submissions, read_skeleton
+from ringscope.grader.programs.submissions import read_skeleton
 from ringscope.grader.programs.workspace import files_to_build, skeleton_notes, write_files
 from ringscope.intake import IntakeError
+from shortcuts import find_submissions
 
 
 def put(*files: Path) -> None:

@@ -8,7 +8,8 @@ from click.testing import CliRunner
 from tests.grader.programs.conftest import GOLDEN, LIMITS, NEEDS_MAKE
 
 from ringscope.cli import main
-from ringscope.grader import Batch, BatchOptions, GradeBook, counting_logs, find_class
+from ringscope.grader import Batch, BatchOptions, GradeBook, counting_logs
+from shortcuts import find_matched_class
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow]
 
@@ -65,7 +66,7 @@ def grade(tmp_path: Path):
         (results := tmp_path / "results").mkdir(exist_ok=True)
         skeleton = tmp_path / "starter" if has_skeleton else None
         options = BatchOptions(None, 1, LIMITS, LIMITS, skeleton, results=results)
-        found = find_class([tmp_path / "class"], skeleton, **finding)
+        found = find_matched_class([tmp_path / "class"], skeleton, **finding)
         coming = Batch(found.submissions, options, 1).grades()
         grades = [*counting_logs(coming, found.submissions, options, logs)]
         return GradeBook.of(grades, found.submissions, options).of_class(found)

@@ -15,6 +15,7 @@ from tests.waiting import PATIENCE
 
 from ringscope import grader
 from ringscope.cli import main
+from shortcuts import find_matched_class
 
 
 class Graded:
@@ -154,7 +155,7 @@ class WithLibrary(Graded):
         }
 
     def _grade_programs(self, root: Path, roster_file: Path, choices):
-        found = grader.find_class([root], None, roster=roster_file)
+        found = find_matched_class([root], None, roster=roster_file)
         options = grader.BatchOptions.of(next(iter(choices.assignments), None), 1, None, None)
         coming = grader.Batch(found.submissions, options, 1).grades()
         grades = [*grader.counting_logs(coming, found.submissions, options)]

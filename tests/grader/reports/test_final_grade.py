@@ -208,8 +208,9 @@ def test_correction_replaces_the_points_of_the_rubric_that_counts():
     section = Section(10, 90, ())
     strict = replace(graded("a", 10), official=None, strict=section)
     sheet = sheet_of((ANN, strict), corrections=[Correction("Ann", 50, "seen")])
-    assert sheet.corrected(strict).sections == {"strict": Section(50, 90, ())}
-    both = sheet.corrected(replace(strict, official=section))
+    [final] = sheet.list_final_sets([strict])
+    assert final.sections == {"strict": Section(50, 90, ())}
+    [both] = sheet.list_final_sets([replace(strict, official=section)])
     assert (both.official.total, both.strict.total) == (50, 10)
 
 
@@ -254,7 +255,8 @@ def test_class_without_any_points_still_has_its_assignment():
 def test_report_of_an_excused_student_names_the_assignment():
     excused = [Correction("Ann", "excused", "ill")]
     sheet = sheet_of((ANN, ESSAY), assignments=["mp2"], corrections=excused)
-    assert sheet.corrected(ESSAY).kind == "mp2"
+    [(_, shown)] = sheet.pair_final_sets([ESSAY])
+    assert shown.kind == "mp2"
 
 
 def test_submitter_without_an_id_is_found_on_the_roster_by_name():

@@ -9,6 +9,7 @@ from tests.server.conftest import SMALL
 
 from ringscope.faults.palette import palette
 from ringscope.teaching.lessons.resolve import ORDER
+from shortcuts import fill_form
 
 
 def check(client: FlaskClient, text: str) -> dict[str, Any]:
@@ -100,7 +101,7 @@ def test_the_faults_are_listed_with_their_parameters(client: FlaskClient) -> Non
     assert run is not None
     at = f"/api/runs/{run['id']}"
     client.post(f"{at}/step", json={"ticks": 10})
-    answer = client.post(f"{at}/actions", json={"line": pause.line({"peer": "2"})}).json
+    answer = client.post(f"{at}/actions", json={"line": fill_form(pause, {"peer": "2"})}).json
     assert answer is not None
     assert answer["actions"] == ["AT 10 PAUSE 2"]
 

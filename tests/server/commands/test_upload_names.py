@@ -90,9 +90,8 @@ def test_changed_name_is_noted_and_replaces_no_upload(
     assert "renamed" in upload(client, first, conf(20), "recognize").json["notes"][0]
 
 
-def test_upload_is_still_found_by_its_name_from_release_0_11(client: FlaskClient) -> None:
+def test_upload_notes_that_it_does_not_replace_one_with_a_similar_name(client: FlaskClient) -> None:
     upload(client, "my own.conf", conf(20))
-    assert client.get("/api/scenarios/my-own").json["name"] == "my own"  # type: ignore[index]
     upload(client, "my-own.conf", conf(21))
     assert client.get("/api/scenarios/my-own").json["text"] == conf(21)  # type: ignore[index]
     assert "does not replace" in upload(client, "my own.conf", conf(22)).json["notes"][0]
@@ -108,7 +107,7 @@ def test_upload_replaces_what_release_0_11_stored_for_the_same_file(
     database.write("INSERT INTO scenarios VALUES ('lab-1', ?)", conf(20))
     for ticks in 21, 22:
         upload(client, f"{file}.conf", conf(ticks))
-        assert client.get("/api/scenarios/lab-1").json["text"] == conf(ticks)  # type: ignore[index]
+        assert uploaded(client)[name] == conf(ticks)
     assert uploaded(client) == {name: conf(22), "lab-1 (old 1)": conf(20)}
 
 

@@ -108,20 +108,6 @@ def _restrict_report(
     return with_sections(chosen, report, sections)
 
 
-def comparison_of(
-    standing: Standing, runs: Sequence[RunName], reports: Sequence[Report]
-) -> Iterator[str]:
-    """If C++ lost points, run it with the course's main program, and yield the result as text.
-
-    This function is kept for compatibility with release 0.11.
-    """
-    if any(scenario.points < scenario.max for scenario in standing.scenarios):
-        scenarios = [run.scenario for run in runs]
-        decided = decide_grading(scenarios, reports, folders_of(runs), explains=False)
-        for confirmation in decided.confirmations:
-            yield from filter(None, (confirmation.summary, *confirmation.notes))
-
-
 def folders_of(runs: Sequence[RunName]) -> dict[str, Path]:
     """Map the identifier (`NodeCode.reference`) of each solution in `runs` to its path on disk."""
     folders = {}

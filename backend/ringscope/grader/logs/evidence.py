@@ -102,11 +102,6 @@ class LogSet(Struct, frozen=True):
         return {test: found.logs[0].file for test, found in self.evidence.items() if found.logs}
 
     @property
-    def wanted(self) -> tuple[str, ...]:
-        """The names of the graded scenarios. This is kept for compatibility with release 0.11."""
-        return tuple(self.evidence)
-
-    @property
     def size(self) -> int:
         """The total size of the files in `logs`, in bytes."""
         return sum(log.size for log in self.logs.values())

@@ -466,11 +466,6 @@ class ClassSummary(NamedTuple):
         )
 
     @property
-    def figures(self) -> str:
-        """An alias of `statistics`, kept for compatibility with release 0.8."""
-        return self.statistics
-
-    @property
     def bins(self) -> list[Bin]:
         """A histogram of the total points, from zero to full marks."""
         edges = sorted({round(self.max * part / BINS) for part in range(BINS + 1)})

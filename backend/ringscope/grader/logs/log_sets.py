@@ -10,8 +10,8 @@ and the server both use these steps:
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import partial, reduce
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from operator import attrgetter
 from pathlib import Path
 from posixpath import basename
@@ -83,25 +83,6 @@ class LogClass(NamedTuple):
     inventory: Inventory | None = None
     roster: Roster | None = None
 
-    @classmethod
-    def of(cls, parts: Sequence["LogClass"]) -> "LogClass":
-        """Concatenate `parts`, without merging the logs of a student who is in several of them.
-
-        This is kept for compatibility with release 0.11.
-        """
-        inventories = (part.inventory for part in parts if part.inventory)
-        sets = [log_set for part in parts for log_set in part.sets]
-        return cls(sets, reduce(Inventory.plus, inventories, Inventory()))
-
-    def call_roll(self, roster: Roster | None) -> tuple[Inventory, list[Student]]:
-        """Match the owners of the logs with the enrolled students. This is kept for release 0.11.
-
-        Returns the lists of missing and unknown students, and the student for each item in `sets`.
-        """
-        students = [log_set.student for log_set in self.sets]
-        inventory, known = (self.inventory or Inventory()).with_roster(roster, students)
-        return inventory, [known[student] for student in students]
-
 
 def find_log_class(
     paths: Path | Sequence[Path],
@@ -144,11 +125,6 @@ def find_log_class(
     return finder.finish()
 
 
-def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogSet]:
-    """Yield the logs in a file, folder or archive, as one `LogSet` per student and assignment."""
-    yield from find_log_class(path, scenario).sets
-
-
 def uploaded_log_class(
     files: Mapping[str, Path],
     scenario: Scenario | None = None,
@@ -164,13 +140,6 @@ def uploaded_log_class(
     finder = _Finder(scenario, roster, settings)
     finder.add_upload(files, limits)
     return finder.finish()
-
-
-def uploaded_log_sets(
-    files: Mapping[str, Path], scenario: Scenario | None = None, limits: ZipLimits | None = None
-) -> list[LogSet]:
-    """Return the logs in uploaded files, as one `LogSet` per student and assignment."""
-    return uploaded_log_class(files, scenario, limits).sets
 
 
 def log_sets_among(

@@ -350,16 +350,16 @@ _PARSERS: dict[str, Callable[[LogLine, int, str], AnyRecord | None]] = {
 # --- Formatting of lines in messages --------------------------------------------------------------
 
 
-def at_lines(evidence: Iterable[Record | LogLine], most: int = 4) -> str:
+def at_lines(evidence: Iterable[Record | LogLine]) -> str:
     """Format the line numbers of `evidence` for a message, as in " (dbg.log, line 12)".
 
-    A list of more than `most` numbers is shortened. Returns "" if there is no evidence.
+    A list of more than four numbers is shortened. Returns "" if there is no evidence.
     """
     lines = (item.line if isinstance(item, Record) else item for item in evidence)
     numbers = sorted({line.number for line in lines})
     if not numbers:
         return ""
-    return f" (dbg.log, {verb(len(numbers), 'line', 'lines')} {join_words(numbers, most)})"
+    return f" (dbg.log, {verb(len(numbers), 'line', 'lines')} {join_words(numbers, 4)})"
 
 
 def quote_line(line: LogLine) -> str:

@@ -51,7 +51,8 @@ def find_class(
 ) -> FoundClass:
     """Find the submissions in `folders`, and the student who submitted each.
 
-    A student whose folder has nothing to build still gets a `Submission`.
+    A student whose folder has nothing to build still gets a `Submission`. The students are not yet
+    matched with the roster; `FoundClass.with_roster` does that.
 
     Args:
         folders: Folders or archives, each with one submission or with those of a class.
@@ -63,18 +64,6 @@ def find_class(
     Raises:
         IntakeError: The skeleton or the roster is invalid, or no folder has a submission.
     """
-    found = find_unmatched_class(folders, skeleton, student, language, roster)
-    return found.with_roster(found.roster)
-
-
-def find_unmatched_class(
-    folders: Sequence[Path],
-    skeleton: Path | None,
-    student: str | None,
-    language: Language,
-    roster: Path | None,
-) -> FoundClass:
-    """Like `find_class`, but leave it to the caller to match the students with the roster."""
     given = read_skeleton(skeleton)
     enrolled = read_roster(roster) if roster else None
     index = RosterIndex(enrolled)
@@ -145,13 +134,6 @@ def _is_one_archive(path: Path, found: FoundClass) -> bool:
     return found.students == 1 and ARCHIVE_ENDING.search(path.name) is not None
 
 
-def find_submissions(
-    folders: Sequence[Path], skeleton: Path | None, student: str | None = None
-) -> list[Submission]:
-    """Return only the list of submissions that `find_class` finds in `folders`."""
-    return find_class(folders, skeleton, student).submissions
-
-
 def read_skeleton(path: Path | None) -> Skeleton:
     """Read the assignment's original files from a folder or archive.
 
@@ -172,13 +154,6 @@ def read_skeleton(path: Path | None) -> Skeleton:
     return skeleton
 
 
-def submissions_in(
-    tree: FileTree, origin: Path, skeleton: Skeleton, student: str | None = None
-) -> list[Submission]:
-    """Return the students' submissions in `tree`, the files read from the path `origin`."""
-    return class_in(tree, origin, skeleton, student).submissions
-
-
 def class_in(
     tree: FileTree,
     origin: Path,
@@ -192,18 +167,6 @@ def class_in(
     `tree` holds the files that were read from the path `origin`. The other arguments mean the same
     as in `find_class`.
     """
-    found = _unmatched_class_in(tree, origin, skeleton, student, language, roster)
-    return found.with_roster(roster)
-
-
-def _unmatched_class_in(
-    tree: FileTree,
-    origin: Path,
-    skeleton: Skeleton,
-    student: str | None,
-    language: Language,
-    roster: Roster | None,
-) -> FoundClass:
     layout = Layout(tree, skeleton, student)
     if student is None and not layout.programs[""]:
         raise _refuse_empty(origin, skeleton)

@@ -503,13 +503,6 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """Return the submissions in `graded` that count, with their final points and notes."""
         return [shown for _, shown in self.pair_final_sets(graded)]
 
-    def corrected(self, grade: GradedLogSet) -> GradedLogSet:
-        """Return `grade` with its final points and notes. Kept for users of release 0.11."""
-        for original, shown in self.pair_final_sets([grade]):
-            if original:
-                return shown
-        return grade
-
     @property
     def problems(self) -> list[str]:
         """Messages about the files, people, corrections and grades that staff must look into."""

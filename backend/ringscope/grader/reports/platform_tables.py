@@ -81,11 +81,6 @@ class PlatformTable(msgspec.Struct, frozen=True):
         return [self.problem] if self.problem else list(self.doubts)
 
     @property
-    def account(self) -> list[str]:
-        """Lines on what importing the grades would do. The last one is the routine."""
-        return [*self.notes, *self.routine]
-
-    @property
     def notes(self) -> list[str]:
         """Lines about the grades that staff have entered on the platform, and any warnings."""
         notes = [remark for remark in self.remarks if remark.startswith("Warning:")]

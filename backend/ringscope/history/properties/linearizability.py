@@ -98,11 +98,8 @@ class LinearizabilityMonitor:
             self._value = apply_call(self._value, call) if self._is_plain else REFUSED
             self._sequence.append(call.transaction)
 
-    def contradiction(self, now: int | None = None) -> Contradiction | None:
+    def contradiction(self) -> Contradiction | None:
         """Return the first contradiction among the calls so far, or None. It is returned only once.
-
-        Args:
-            now: Ignored. Programs for release 0.11 pass the current tick.
 
         Raises:
             TooHardError: If the checker reaches its limit.

@@ -330,7 +330,7 @@ class Property:
             cls.can_wait = Property.can_wait  # type: ignore[method-assign]
 
     def __init__(self, context: PropertyContext) -> None:
-        self.context = self.evidence = context  # `evidence` is the name from release 0.6.
+        self.context = context
 
     def cases(self, now: int) -> int | None:
         """Return how many cases were checked up to tick `now`, or None if they are not counted."""

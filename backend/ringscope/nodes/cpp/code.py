@@ -196,10 +196,6 @@ class CppCode(NodeCode):
         flags = shlex.join(dict.fromkeys(chain(*built.flags.values())))
         return f"{self.name} is built with {built.compiler} and {flags}."
 
-    def make_error(self) -> str:
-        """Return the first error of the student's own `make`, or "" if none could be found."""
-        return "".join(map(str, self.review.errors[:1]))
-
     def obstacles(self) -> list[str]:
         """Return messages on why the solution may not build, or may differ, once handed in."""
         return self.review.obstacles

@@ -49,14 +49,13 @@ class Review(NamedTuple):
         errors: The errors with which the student's own `make` fails.
         hand_in: Reasons why the build fails, or may fail, with the course's framework or
             standard library. The kind of a proven one is "error".
-        warnings: Compiler warnings about code that may fail on another machine.
         changes: Changes to framework files that Ringscope could not test the solution without.
-        suspects: Hints to show if points are lost: most `warnings`, plus typos like `=` for `==`.
+        suspects: Hints to show if points are lost: most compiler warnings, plus typos like `=` for
+            `==`.
     """
 
     errors: Sequence[Diagnostic] = ()
     hand_in: Sequence[Diagnostic] = ()
-    warnings: Sequence[Diagnostic] = ()
     changes: Sequence[Diagnostic] = ()
     suspects: Sequence[Diagnostic] = ()
 
@@ -87,16 +86,13 @@ class Review(NamedTuple):
 def review(sources: NodeSources, built: Built | None) -> Review:
     """Check a solution for build and hand-in problems. Files that compiled before are skipped.
 
-    `built` is None if the solution does not fit Ringscope's driver. There are no warnings then.
+    `built` is None if the solution does not fit Ringscope's driver. There are no suspects then.
     """
     result = _review_build(sources)
     result = result._replace(errors=[*result.errors, *_unbuilt_store(sources)])
     if built is None:
         return result
-    return result._replace(
-        warnings=built.warnings,
-        suspects=suspects([*built.warnings, *built.slips], sources.modules),
-    )
+    return result._replace(suspects=suspects([*built.warnings, *built.slips], sources.modules))
 
 
 def _review_build(sources: NodeSources) -> Review:

@@ -58,12 +58,6 @@ def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
     return found
 
 
-def enum_constants(text: str) -> Iterator[str]:
-    """Yield the names of all enum constants in the C++ source `text`."""
-    for _, body, _ in _ENUM.findall(without_comments(text)):
-        yield from (constant for constant, _ in _ENUMERATOR.findall(body))
-
-
 def _evaluate(expression: str, constants: Mapping[str, int]) -> int | None:
     """Evaluate a C++ expression like `0x10`, `1 << 3` or a name in `constants`. None if unknown."""
     if not (literal := _INTEGER.fullmatch(expression)):

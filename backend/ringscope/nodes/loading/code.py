@@ -287,9 +287,7 @@ class NodeCode:
         return named._replace(leaves_suspicion=may_leave)
 
     keeps_members = property(attrgetter("features.keeps_members"))
-    uses_members = property(attrgetter("features.uses_members"))
     uses_ring = property(attrgetter("features.uses_ring"))
-    uses_disk = property(attrgetter("features.uses_disk"))
 
     @property
     def kinds(self) -> tuple[Sequence[str], Sequence[str]]:

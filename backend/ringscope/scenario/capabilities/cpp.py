@@ -31,9 +31,6 @@ def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilit
         no_error="The code has not crashed.",
         keeps_members="keeps its member lists",
         replay=REPLAY_WITH_CODE,
-        official_grade=(
-            "To get the official grade, with your own Application.cpp, run: ringscope grade-program"
-        ),
         source=f"{code.name}/",
         title=f"C++ in {code.name}/",
     )
@@ -52,7 +49,6 @@ def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilit
         is_graded_as_both=False,
         writes_log=True,
         is_remote=True,
-        make_error=cast("CppCode", code).make_error,
         may_borrow_lists=bool(offered.operations),
         missing_code=_NO_MP1.format(code.name) if lacks_mp1 else "",
         gossip=offered.gossip if membership == "NODE" else (),

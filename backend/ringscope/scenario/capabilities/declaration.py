@@ -34,8 +34,6 @@ class PeerWords(NamedTuple):
         no_error: A sentence which says that the peers' code has not failed.
         keeps_members: The verb phrase for code that maintains its own member lists.
         replay: A sentence on how to reproduce a finding of the failure search.
-        official_grade: A sentence on how to get the official grade, or empty. Ringscope does not
-            print it, but programs written for release 0.11 can read it.
         source: The file or folder of the user's code.
         title: The display name of the user's code.
         power_cut: A sentence to add to a verdict that may be due to the power cut in `{line}`. It
@@ -52,7 +50,6 @@ class PeerWords(NamedTuple):
     no_error: str
     keeps_members: str
     replay: str
-    official_grade: str = ""
     source: str = ""
     title: str = ""
     power_cut: str = ""
@@ -112,8 +109,6 @@ class Capabilities(NamedTuple):
         tick_ms: The length of a tick in milliseconds on the peers' clocks, or None if their clocks
             count ticks.
         has_course_points: Whether the course's scenarios and points apply.
-        make_error: Returns the first error that `make` would report for the C++, or "" if none. It
-            remains for programs written for release 0.12.
         unread: The settings that the peers ignore, each with a note for the user or "". The word
             `KEEP` is included if a restart restores no data.
         has_steps: Whether a crash can interrupt a handler at any of its sends.
@@ -168,7 +163,6 @@ class Capabilities(NamedTuple):
     settle_ticks: int = 0
     tick_ms: int | None = None
     has_course_points: bool = True
-    make_error: Callable[[], str] = str
     unread: Mapping[str, str] = {}
     has_steps: bool = False
     constants: NodeConstants = NodeConstants()
@@ -185,13 +179,3 @@ class Capabilities(NamedTuple):
     def handles(self, kind: str) -> bool:
         """Return whether the peers handle client operations of this kind."""
         return self.operations is None or kind in self.operations
-
-    @property
-    def uses_quorums(self) -> bool:
-        """Whether the peers run the built-in store. Kept for compatibility with release 0.9."""
-        return self.kind == "store"
-
-    @property
-    def follows_course(self) -> bool:
-        """Whether the peers run a C++ solution. Kept for compatibility with release 0.9."""
-        return self.kind == "C++"

@@ -104,16 +104,9 @@ class ScenarioLibrary:
             return ScenarioInfo(name, text, shipped, _summary(name, text), group)
 
     def find(self, name: str) -> ScenarioInfo:
-        """Return the scenario called `name`. Raises `ProblemError` if it does not exist.
-
-        For scripts written for release 0.11, the name `my-own` also finds an upload called
-        `my own`. This works only if exactly one upload matches.
-        """
+        """Return the scenario called `name`. Raises `ProblemError` if it does not exist."""
         if found := self.find_exactly(name):
             return found
-        uploads = self._storage.scenario_names()
-        if len(matches := [upload for upload in uploads if _name_in_0_11(upload) == name]) == 1:
-            return self.find(matches[0])
         raise not_found(
             f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists all scenarios",
             "unknown-scenario",
@@ -185,7 +178,7 @@ class ScenarioLibrary:
             notes = (note, *notes)
         self._storage.save_scenario(name, text, file)
         if is_successor and replaced != name:
-            self._storage.delete_scenario(former)  # `find` leads from this name to the new one.
+            self._storage.delete_scenario(former)
         return replace(self._info(name, text, shipped=False), notes=notes)
 
     def _lacks_origin(self, name: str, stored: Collection[str]) -> bool:

@@ -98,13 +98,11 @@ class Unusual(msgspec.Struct, frozen=True):
         field: For "stale" (an outdated message), the message field that is lower than the peer's
             variable of the same name, such as `term`.
         place: For "lowers" (a version went down), the dict entry that holds the version.
-        since: Always 0. It is kept for clients of release 0.10.
     """
 
     reasons: tuple[Oddity, ...]
     field: str = ""
     place: str = ""
-    since: int = 0
 
     @property
     def text(self) -> str:

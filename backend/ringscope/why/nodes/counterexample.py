@@ -68,14 +68,6 @@ class ValueChange(NamedTuple):
             self.tick, (self.peer,), new, [label for label in old if label not in self.new]
         )
 
-    def places(self) -> list[str]:
-        """Return the names of the changed variables and entries, such as `role` or `chosen['x']`.
-
-        For a changed element of a set, the name of the set is returned.
-        """
-        news = self.as_fact()
-        return [self.sets.get(label, label) for label in (*news.values, *news.missing)]
-
 
 class Counterexample(NamedTuple):
     """The peers and values for which an invariant or liveness condition is false after `tick`.

@@ -1,0 +1,61 @@
+"""Short forms of calls to the product that tests in several folders make.
+
+Imports are inside the functions, so that a test loads only the parts of Ringscope that it uses.
+"""
+
+
+def judge_seed(scenario, seed):
+    """Run `scenario` with `seed`, and return the verdict and the status of each property."""
+    from ringscope.cli.run import JudgedRun
+    from ringscope.course.run_verdict import RunJudge
+    from ringscope.simulation.inputs import RunInputs
+
+    inputs = RunInputs.of(scenario, seed)
+    judge = RunJudge(inputs)
+    found = judge.play()
+    return JudgedRun(scenario.name, seed, inputs.run_id, found, judge.verdict(found))
+
+
+def parse_injected(line, tick, scenario, done=()):
+    """Parse one action that a user adds to a run at `tick`, after the actions in `done`."""
+    from ringscope.scenario.run_id import parse_all_injected
+
+    [action] = parse_all_injected([line], tick, scenario, done)
+    return action
+
+
+def shrink(scenario, seed, violation, find_violation):
+    """Take all steps of the shrinker, and return its final state."""
+    from ringscope.hunting.shrink import ShrinkState
+
+    state = ShrinkState(scenario, seed, violation, find_violation)
+    while state.steps:
+        state.take_step()
+    return state
+
+
+def find_matched_class(*arguments, **options):
+    """Find a class with `find_class`, and match its students with the roster."""
+    from ringscope.grader.programs.submissions import find_class
+
+    found = find_class(*arguments, **options)
+    return found.with_roster(found.roster)
+
+
+def find_submissions(folders, skeleton, student=None):
+    return find_matched_class(folders, skeleton, student).submissions
+
+
+def fill_form(form, entries=None):
+    """Return the scenario line, without a tick, that the page makes from a filled-in fault form.
+
+    `entries` maps field names to values, and a field without a value is left out. If `entries` is
+    None, each field's example is used.
+    """
+    if entries is None:
+        entries = {field.name: field.example for field in form.fields}
+    parts = [form.words]
+    for field in form.fields:
+        if value := entries.get(field.name):
+            parts += [field.before, value]
+    return " ".join(filter(None, [*parts, form.last_words]))
