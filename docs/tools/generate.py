@@ -47,7 +47,7 @@ from ringscope.server.commands._guide import (
     get_request,
     list_routes,
 )
-from ringscope.server.commands.inspect import MAX_MESSAGES
+from ringscope.server.commands.past import MAX_MESSAGES
 from ringscope.server.jobs.task_kinds import _MAX_QUEUED_GRADINGS
 from ringscope.server.limits import MAX_LOCAL_PEERS, MAX_STEP, ServerLimits
 from ringscope.server.problems import ProblemKind

@@ -13,7 +13,7 @@ from tests.waiting import wait_until
 
 from ringscope.runs.engine import RunGrade
 from ringscope.runs.saved import SavedRun, saved_page
-from ringscope.server.commands import inspect
+from ringscope.server.commands import past
 from ringscope.server.runs import explanations
 from ringscope.server.runs.manager import RunManager
 from ringscope.server.web.factory import Config
@@ -83,8 +83,8 @@ def test_saving_a_page_waits_while_make_builds_its_script(client, tmp_path, monk
     (folder := tmp_path / "offline").mkdir()
     monkeypatch.setattr("ringscope.runs.saved.STATIC_DIR", tmp_path)
     monkeypatch.setattr(explanations, "saved_page", partial(saved_page, static=tmp_path))
-    is_building = Mock(wraps=inspect.is_saved_page_building)
-    monkeypatch.setattr(inspect, "is_saved_page_building", is_building)
+    is_building = Mock(wraps=past.is_saved_page_building)
+    monkeypatch.setattr(past, "is_saved_page_building", is_building)
     with ThreadPoolExecutor() as pool, holding_lock(folder, ""):
         assert client.get("/api/health").json["is_building_saved_page"]
         answer = pool.submit(client.get, start(client, "MAX_NNB: 3\nTICKS: 30\n"))

@@ -27,7 +27,6 @@ _RELEASED_NAMES = {
     "ReplicaAnswer": "Answer",
     "Violation": "Broken",
     "grade_for_ci_junit": "grade_for_ci",
-    "inspect": "past",
     "read_grading_for_ci_junit": "read_grading_for_ci",
 }
 #: The security requirement. The token is optional, because a server may not have one.
