@@ -14,9 +14,9 @@ from ringscope.emulnet.effect import FaultImpact
 from ringscope.faults.fault import Fault, FaultVariant, NetworkFault, Peers
 from ringscope.faults.registry import VERBS, all_faults, parse_action, usage
 
-#: A form's name is normally derived from its title. These forms were released under other titles,
-#: and keep their original names.
-_RELEASED_NAMES = {"Restart": "restart-memory-kept", "Restart without disk": "restart-memory-lost"}
+#: A form's name is normally derived from its title. These forms have other names, which clients
+#: receive and which therefore must not change.
+_FIXED_NAMES = {"Restart": "restart-memory-kept", "Restart without disk": "restart-memory-lost"}
 
 
 class FaultForm(msgspec.Struct, frozen=True):
@@ -75,7 +75,7 @@ def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
                 fields += field.kind.form_fields(field.name, value if is_set else None, not is_set)
             if is_set and field.kind.input_kind is None and field.keyword:
                 last_words.append(field.keyword)
-        name = _RELEASED_NAMES.get(variant.title) or re.sub("[^a-z]+", "-", variant.title.lower())
+        name = _FIXED_NAMES.get(variant.title) or re.sub("[^a-z]+", "-", variant.title.lower())
         yield FaultForm(
             name, variant.title, fault.on, fault.verb(),
             fields, variant.paragraph, variant.demo, _impact(line), fault.ended_by,

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from functools import cache
-from inspect import cleandoc
+from inspect import cleandoc, signature
 from typing import Any
 
 import msgspec
@@ -14,9 +14,9 @@ from ringscope.server.commands._guide import INTRODUCTION, get_path, list_routes
 from ringscope.server.wire.common import Problem
 
 _SCHEMAS = "#/components/schemas/"
-#: Maps current names of schemas, tags and operations to their names in release 0.6. The document
-#: keeps the released names, because generated clients use them.
-_RELEASED_NAMES = {
+#: The schemas that the document publishes under another name than that of their class. Generated
+#: clients use the published names, so these must not change.
+_SCHEMA_NAMES = {
     "ExplanationStep": "Step",
     "LinkGroup": "Links",
     "LogEvidence": "Evidence",
@@ -26,8 +26,6 @@ _RELEASED_NAMES = {
     "QuizQuestion": "Question",
     "ReplicaAnswer": "Answer",
     "Violation": "Broken",
-    "grade_for_ci_junit": "grade_for_ci",
-    "read_grading_for_ci_junit": "read_grading_for_ci",
 }
 #: The security requirement. The token is optional, because a server may not have one.
 _TOKEN: list[dict[str, list[Any]]] = [{"token": []}, {}]
@@ -93,7 +91,7 @@ def openapi() -> dict[str, Any]:
         "paths": paths,
         "components": {
             "schemas": {
-                _released_name(name): schema for name, schema in (schemas | request_schemas).items()
+                _schema_name(name): schema for name, schema in (schemas | request_schemas).items()
             },
             "securitySchemes": {"token": {"type": "http", "scheme": "bearer"}},
         },
@@ -101,15 +99,15 @@ def openapi() -> dict[str, Any]:
     return {name: _portable(part) for name, part in document.items()}
 
 
-def _released_name(name: str) -> str:
-    return _RELEASED_NAMES.get(name, name)
+def _schema_name(name: str) -> str:
+    return _SCHEMA_NAMES.get(name, name)
 
 
 def _portable(value: Any) -> Any:
     """Return a copy of a part of the OpenAPI document, adjusted for tools that generate clients.
 
-    Schemas whose classes were renamed keep their published names. `"items": false` is removed from
-    tuples, because some tools reject it and the length limits have the same effect.
+    Schemas get their published names. `"items": false` is removed from tuples, because some tools
+    reject it and the length limits have the same effect.
     """
     if isinstance(value, list):
         return [_portable(part) for part in value]
@@ -117,18 +115,22 @@ def _portable(value: Any) -> Any:
         return value
     adjusted = {k: _portable(v) for k, v in value.items() if (k, v) != ("items", False)}
     if isinstance(adjusted.get("$ref"), str):
-        adjusted["$ref"] = _SCHEMAS + _released_name(_name(adjusted))
+        adjusted["$ref"] = _SCHEMAS + _schema_name(_name(adjusted))
     if isinstance(adjusted.get("title"), str):
-        adjusted["title"] = _released_name(adjusted["title"])
+        adjusted["title"] = _schema_name(adjusted["title"])
     return adjusted
 
 
 def _operation_id(route: Route) -> str:
-    return _released_name("_".join([route.command.function.__name__, *route.given.values()]))
+    """Return the command's name, followed by the route's fixed arguments that are not defaults."""
+    function = route.command.function
+    parameters = signature(function).parameters
+    suffixes = [value for name, value in route.given.items() if value != parameters[name].default]
+    return "_".join([function.__name__, *suffixes])
 
 
 def _tag(route: Route) -> str:
-    return _released_name(route.command.function.__module__.rpartition(".")[2])
+    return route.command.function.__module__.rpartition(".")[2]
 
 
 def _name(reference: dict[str, str]) -> str:
