@@ -7,12 +7,12 @@ from msgspec.structs import replace
 
 import ringscope as rs
 from ringscope.course.campaign import (
-    _split_report,
     grade_seed,
     needs_confirmation,
     runs_to_grade,
     scenarios_to_grade,
     sections_by_scenario,
+    split_report,
     with_sections,
 )
 from ringscope.course.official import EMPTY
@@ -48,7 +48,7 @@ def test_the_checks_of_several_scenarios_are_combined_and_can_be_split_again():
     assert with_sections(scenarios, report, sections) == report
     emptied = with_sections(scenarios, report, [EMPTY] * 4)
     assert emptied.mp1 == emptied.mp2 == EMPTY
-    parts = _split_report(scenarios, report)
+    parts = split_report(scenarios, report)
     assert [(part.mp1.total, part.mp2.total) for part in parts] == [
         (0, 3),
         (30, 0),

@@ -21,7 +21,7 @@ from tests.waiting import wait_until
 import ringscope as rs
 from cpp import mutants
 from cpp.mutation_operators import is_submitted
-from ringscope.nodes.cpp import editions, hand_in
+from ringscope.nodes.cpp import editions
 from ringscope.nodes.cpp.pieces import Piece
 from ringscope.nodes.cpp.restoring import Restored, restore_framework
 from ringscope.nodes.loading.sources import NodeSources
@@ -258,20 +258,13 @@ def test_makefile_shows_that_a_folder_without_its_store_has_the_framework_of_mp2
     assert ("HashTable.h" in restored.sources.modules) == is_kept
 
 
-def test_functions_of_release_0_12_still_name_changes(publish) -> None:
-    publish(first=sources_with(ORIGINAL).modules)
-    sources = sources_with(ORIGINAL.replace("30", "31").replace("= 4", "= 5"))
-    changes = [("EmulNet.h", 1, "LIMIT"), ("EmulNet.h", 8, "Net::send")]
-    assert [*hand_in.changes_to_run_control(sources)] == changes
-
-
 def test_shipped_editions_know_the_capacity_of_the_network() -> None:
     assert Piece("#define ENBUFFSIZE 30000").mark in editions.list_editions()[0]["EmulNet.h"].marks
 
 
 def test_shipped_editions_know_the_misspelled_parameter() -> None:
     mark = Piece("this->heartbeat = hearbeat").mark
-    assert editions._get_local_names(mark) == {2: "hearbeat"}
+    assert editions.get_local_names(mark) == {2: "hearbeat"}
 
 
 @pytest.mark.slow

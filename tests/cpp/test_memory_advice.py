@@ -240,8 +240,8 @@ def test_harmless_memory_errors_do_not_displace_a_logic_bug(tmp_path: Path) -> N
 def test_failure_without_a_sign_of_memory_trouble_needs_no_further_build(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.delattr(SeededProgram, "_run_sanitized")
-    monkeypatch.delattr(SeededProgram, "_run_edited")
+    monkeypatch.delattr(SeededProgram, "run_sanitized")
+    monkeypatch.delattr(SeededProgram, "run_edited")
     assert confirmed(store_with(tmp_path / "mine", NEEDS_FOUR_REPLIES)).next.id == "quorum-ignored"
 
 

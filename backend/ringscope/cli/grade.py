@@ -19,7 +19,7 @@ from ringscope.cli.grade_report import (
     print_scenarios,
     print_verdict,
 )
-from ringscope.cli.group import MAX_SEED, BadInput, _exit_with_result, jobs_option, main
+from ringscope.cli.group import MAX_SEED, BadInput, exit_with_result, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor, progress
 from ringscope.cli.scenarios import (
     announce,
@@ -87,18 +87,18 @@ def grade(
     These official runs decide the grade.
     """
     from ringscope.cli._advice import AdvicePrinter
-    from ringscope.course.campaign import _list_runs_to_grade, needs_confirmation
+    from ringscope.course.campaign import list_runs_to_grade, needs_confirmation
 
     seed = names[0].seed
     if seed is not None and seeds:
         raise click.UsageError("give either --seed or --seeds, not both")
     with advice_if_unbuilt(is_shown=not as_json), _point_to_other_solutions(names):
         load(names, examined=False, reviewed=True)
-    runs = _list_runs_to_grade(names)
+    runs = list_runs_to_grade(names)
     scenarios = [run.scenario for run in runs]
     if seed is None and not seeds:
         seed = common_seed(scenarios)
-    chosen = _join_seeds(seeds or [str(seed)])
+    chosen = join_seeds(seeds or [str(seed)])
     announce(scenarios, processes_for(scenarios, chosen, jobs), graded=True)
     reports: list[Report] = []
     # The official runs of C++ may still change a report, so its JSON has to wait for them.
@@ -134,7 +134,7 @@ def grade(
         if not is_result_first:
             print_verdict(decided, standings)
     _point_to_ungraded_solution(decided[0], err=as_json)
-    _exit_with_result(context, verdict_of(decided))
+    exit_with_result(context, verdict_of(decided))
 
 
 @contextmanager
@@ -331,7 +331,7 @@ def number_range(text: str, option: str = "--seeds") -> range:
     return range(first, last + 1)
 
 
-def _join_seeds(ranges: Sequence[str]) -> Sequence[int]:
+def join_seeds(ranges: Sequence[str]) -> Sequence[int]:
     """Return the seeds of all `--seeds` options, in ascending order and each one once."""
     parsed = [number_range(text) for text in ranges]
     if len(parsed) == 1:

@@ -22,7 +22,7 @@ from ringscope.cli.group import (
     jobs_option,
     main,
 )
-from ringscope.cli.option_types import _TYPED_ARGUMENTS
+from ringscope.cli.option_types import TYPED_ARGUMENTS
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
 from ringscope.cli.staff_options import (
@@ -147,7 +147,7 @@ def _errors_as_bad_input() -> Iterator[None]:
     try:
         yield
     except UnclearBookError as error:
-        typed = click.get_current_context().meta[_TYPED_ARGUMENTS]
+        typed = click.get_current_context().meta[TYPED_ARGUMENTS]
         raise BadInput(error.describe(["ringscope", "grade-program", *typed])) from None
     except (IntakeError, GraderError, OptionConflictError) as error:
         raise BadInput(str(error)) from None
@@ -285,7 +285,7 @@ def grade_program(
             graded = _grade(plan, options, jobs or usable_cores(), folder, form, file)
         if command.keep is not None:
             _warn_of_old_logs(command.keep, graded)
-    sets = graded.sheet._select_enrolled(graded.sets, has_programs=True)
+    sets = graded.sheet.select_enrolled(graded.sets, has_programs=True)
     exit_after_grading(context, sets, has_problems=bool(graded.problems))
 
 

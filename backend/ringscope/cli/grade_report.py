@@ -10,7 +10,7 @@ import click
 
 from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
-from ringscope.course._result import _is_missing_run
+from ringscope.course._result import is_missing_run
 from ringscope.course._result_text import WORDS, describe_result
 from ringscope.course.report import Check, Report, Section, wilson_interval
 from ringscope.course.verdict import all_checks, list_applying_checks, verdict_of, worst_of
@@ -82,11 +82,11 @@ def print_scenarios(
             driver may have changed the points since.
         has_advice: Whether advice was printed. If so, errors in the code are not repeated here.
     """
-    from ringscope.course.campaign import _split_report, sections_by_scenario
+    from ringscope.course.campaign import sections_by_scenario, split_report
     from ringscope.scenario.run_id import run_id
 
     width = max(len(scenario.name) for scenario in scenarios)
-    by_seed = [_split_report(scenarios, report) for report in reports]
+    by_seed = [split_report(scenarios, report) for report in reports]
     live_sections = sections_by_scenario(scenarios, live_report)
     printed = set[tuple[str, str]]()
     for index, scenario in enumerate(scenarios):
@@ -96,7 +96,7 @@ def print_scenarios(
         points = f"{section.total}/{section.max}" if section.checks else "-"
         if len(scenario_reports) > 1:
             ending = _describe_seeds(scenario_reports, worst)
-        elif missing := list(filter(_is_missing_run, worst.properties)):
+        elif missing := list(filter(is_missing_run, worst.properties)):
             is_decided = not any(check.applies for check in missing)
             ending = "with the course's driver" if is_decided else "no complete run"
         elif section != live_sections[index]:
@@ -133,7 +133,7 @@ def _describe_lost_checks(
     not repeated.
     """
     lost = [check for check in list_applying_checks(report) if not check.passed]
-    if any(map(_is_missing_run, report.properties)):  # The advice and the result give the reason.
+    if any(map(is_missing_run, report.properties)):  # The advice and the result give the reason.
         lost = [check for check in lost if check.passed is False]
     if any(check.passed is False for check in lost):
         lost = [check for check in lost if check.passed is False or not check.guarantee]
@@ -177,10 +177,10 @@ def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") ->
         if standing.confirmation and standing.confirmation.summary:
             prefix = f"{standing.source}: " if len(standings) > 1 else ""
             summaries.append(prefix + standing.confirmation.summary)
-    _print_result(" ".join([describe_result(reports).text, *summaries]))
+    print_result(" ".join([describe_result(reports).text, *summaries]))
 
 
-def _print_result(text: str) -> None:
+def print_result(text: str) -> None:
     """Print the `text` of a result, with its first line in bold."""
     first, _, rest = text.partition("\n")
     print_lines(first, is_bold=True)

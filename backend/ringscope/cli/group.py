@@ -123,7 +123,7 @@ def exit_code_of(outcome: str) -> int:
     return PASSED if outcome == "passed" else FAILED
 
 
-def _exit_with_result(context: click.Context, outcome: str) -> NoReturn:
+def exit_with_result(context: click.Context, outcome: str) -> NoReturn:
     """Exit with the code for a verdict's outcome.
 
     Not decided has the exit code of a failure, which surprises new users. So a note explains it.
@@ -146,7 +146,7 @@ def refuse_options(reason: str, *names: str) -> None:
             raise BadInput(f"{reason}; leave out {param.opts[0]}")
 
 
-def _warn_of_ignored_options(reason: str, *names: str) -> None:
+def warn_of_ignored_options(reason: str, *names: str) -> None:
     """Print a warning with `reason` for each option in `names` that is on the command line."""
     context = click.get_current_context()
     for param in context.command.params:

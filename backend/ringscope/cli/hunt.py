@@ -19,11 +19,11 @@ from ringscope.cli.group import (
     PASSED,
     BadInput,
     Interrupted,
-    _warn_of_ignored_options,
     console_on,
     jobs_option,
     main,
     refuse_options,
+    warn_of_ignored_options,
 )
 from ringscope.cli.option_types import ignore_empty
 from ringscope.cli.parallel import open_executor
@@ -234,7 +234,7 @@ def _plan(
     reason = "--every adds a single fault and makes no random choices"
     if operations not in (0, _DEFAULT_OPERATIONS):
         refuse_options(reason, "operations")
-    _warn_of_ignored_options(reason, "seed", "operations")
+    warn_of_ignored_options(reason, "seed", "operations")
     within = number_range(ticks, "--ticks") if ticks else range(scenario.ticks)
     return ExhaustiveSchedules(scenario, every, within[0], within[-1])
 

@@ -12,7 +12,7 @@ import click
 from ringscope.intake.values import UnreadableError, read_choice, read_number, read_whole
 
 #: The key in `Context.meta` of a command's arguments, as the user has typed them.
-_TYPED_ARGUMENTS = "ringscope.arguments"
+TYPED_ARGUMENTS = "ringscope.arguments"
 
 
 class ReadingCommand(click.Command):
@@ -35,7 +35,7 @@ class ReadingCommand(click.Command):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse `args`, with a note if an option is repeated and only its last value counts."""
-        ctx.meta[_TYPED_ARGUMENTS] = tuple(args)
+        ctx.meta[TYPED_ARGUMENTS] = tuple(args)
         if not ctx.resilient_parsing:
             _, _, given = self.make_parser(ctx).parse_args(list(args))
             for parameter, times in Counter(given).items():

@@ -14,18 +14,18 @@ import click
 import msgspec
 
 from ringscope.cli.grade import (
-    _join_seeds,
     advice_if_unbuilt,
+    join_seeds,
     print_standings,
     processes_for,
 )
-from ringscope.cli.grade_report import Rate, _print_result
+from ringscope.cli.grade_report import Rate, print_result
 from ringscope.cli.group import (
     FAILED,
     PASSED,
     BadInput,
-    _exit_with_result,
     console_on,
+    exit_with_result,
     jobs_option,
     main,
 )
@@ -127,7 +127,7 @@ def run(
             raise BadInput("--seeds only works with --properties; add --properties")
         if names[0].seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
-        _exit_with_result(context, judge_seeds(names, _join_seeds(seeds), jobs, in_json))
+        exit_with_result(context, judge_seeds(names, join_seeds(seeds), jobs, in_json))
     with advice_if_unbuilt(is_shown=not in_json):
         scenarios = load(names)
     _check_folders_differ(scenarios, out)
@@ -153,7 +153,7 @@ def run(
     if has_errors:
         context.exit(FAILED)
     if judged:
-        _exit_with_result(context, worst_outcome(run.verdict.outcome for run in judged))
+        exit_with_result(context, worst_outcome(run.verdict.outcome for run in judged))
 
 
 def _check_folders_differ(scenarios: "Sequence[Scenario]", out: Path) -> None:
@@ -287,7 +287,7 @@ def _print_judged(judged: Sequence[JudgedRun], *, in_json: bool) -> None:
     elif judged:
         for result in judged:
             console_on(sys.stdout).print(_properties_table(result))
-            _print_result(result.verdict.answers[0].text)
+            print_result(result.verdict.answers[0].text)
 
 
 def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
@@ -417,7 +417,7 @@ def _list_never_exercised(checked: "Sequence[PropertySummary]") -> list[str]:
 
 
 def _print_result_of_seeds(name: "RunName", reports: Sequence[Report]) -> None:
-    _print_result(describe_result(reports).text)
+    print_result(describe_result(reports).text)
     if verdict_of(reports) != "passed":
         worst = replace(name, seed=worst_of(reports).seed)
         click.echo(f"See it again: {worst.command('run', '--properties')}")

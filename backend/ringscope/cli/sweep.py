@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from ringscope.cli.grade import _join_seeds, number_range
-from ringscope.cli.group import BadInput, _warn_of_ignored_options, jobs_option, main
+from ringscope.cli.grade import join_seeds, number_range
+from ringscope.cli.group import BadInput, jobs_option, main, warn_of_ignored_options
 from ringscope.cli.parallel import dask_option, open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.intake.values import RANGE_SIGN, UnreadableError, read_choice, read_list
@@ -107,8 +107,8 @@ def sweep(
         values.setdefault(field, []).extend(choices)
     for field in ("node", "membership"):
         if field in values:
-            _warn_of_ignored_options(f"--vary sets the {field} of each run", field)
-    tried = _join_seeds(seeds) if seeds else DEFAULT_SEEDS
+            warn_of_ignored_options(f"--vary sets the {field} of each run", field)
+    tried = join_seeds(seeds) if seeds else DEFAULT_SEEDS
     share = partial(map_on_demand if dask is None else map_runs, workers=open_executor(jobs, dask))
     try:
         _write(out, *sweep_rows(scenario, chosen, tried, values, share, resume))

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import click
 import msgspec
 
-from ringscope.cli.group import BadInput, _warn_of_ignored_options, main, refuse_options
+from ringscope.cli.group import BadInput, main, refuse_options, warn_of_ignored_options
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.events import OperationEnded
 
@@ -228,7 +228,7 @@ class _Questions(NamedTuple):
             )
         if not self.is_about_member_list:
             reason = "this option only applies to --suspect, --removed and --listed"
-            _warn_of_ignored_options(reason, "by")
+            warn_of_ignored_options(reason, "by")
 
 
 def _list_unsuccessful(rerun: "Rerun") -> list[int]:
@@ -283,7 +283,7 @@ def _check_ignored_before(answers: Iterable[object], before: int) -> None:
             refuse_options(
                 f"{reason}, and this explanation needs to show tick {last_tick}", "before"
             )
-    _warn_of_ignored_options(reason, "before")
+    warn_of_ignored_options(reason, "before")
 
 
 #: The names of the export formats. They are repeated here so that `--help` need not import the

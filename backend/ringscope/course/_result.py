@@ -214,7 +214,7 @@ def _list_harmed_runs(report: Report, check: Check) -> list[Result]:
 def _explain_doubt(report: Report) -> Result:
     # These come first, because they are the reason why other checks are undecided.
     for other in list_applying_checks(report):
-        if other.kind == "hand-in" or _is_missing_run(other):
+        if other.kind == "hand-in" or is_missing_run(other):
             return Result("undecided", "unconfirmed", report, other)
     check = deciding_check(report)
     if check is None:  # No check applies.
@@ -228,7 +228,7 @@ def _explain_doubt(report: Report) -> Result:
     return Result("undecided", cause, report, check, facts, doubt=doubt)
 
 
-def _is_missing_run(check: Check) -> bool:
+def is_missing_run(check: Check) -> bool:
     """Return whether `check` says that Ringscope has stopped or refused a run of C++."""
     return check.kind == "code" and check.passed is None and check.explanation is not None
 

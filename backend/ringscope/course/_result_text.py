@@ -14,7 +14,7 @@ from typing import Literal
 
 import msgspec
 
-from ringscope.course._result import Result, _is_missing_run, list_failing_harm
+from ringscope.course._result import Result, is_missing_run, list_failing_harm
 from ringscope.course._subject import Subject, describe_subjects, is_correct_store
 from ringscope.course.report import Check, Report, RunFacts
 from ringscope.course.verdict import (
@@ -253,7 +253,7 @@ def list_notes(reports: Sequence[Report], result: Result) -> Iterator[str]:
     if unexercised:
         yield f"But {quoted(unexercised)} {verb(len(unexercised), 'was', 'were')} never exercised."
     # The runs with the course's driver have replaced any missing run.
-    untested = [c for c in report.properties if c.passed is None and not _is_missing_run(c)]
+    untested = [c for c in report.properties if c.passed is None and not is_missing_run(c)]
     # An audit has checked what the guarantees on keys and answers have not.
     tolerance = result.facts.tolerance if result.facts else None
     is_audited = bool(tolerance and tolerance.keys and result.cause in ("survived", "excused"))
@@ -287,7 +287,7 @@ def _advise(result: Result) -> str:
             return "No code has to change. To test fault tolerance, add a fault, such as a crash."
         case "survived" | "excused":
             return "No code has to change. To test more, try other faults or seeds."
-        case "unconfirmed" if result.check and _is_missing_run(result.check):
+        case "unconfirmed" if result.check and is_missing_run(result.check):
             return "It is not known whether the code has to change."
         case "build" | "unconfirmed":
             return "Fix this, and grade again."

@@ -26,8 +26,8 @@ from ringscope.course.official import (
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Check, Report, Section
-from ringscope.course.run_verdict import RunJudge, _as_incomplete, counts_properties, run_report
-from ringscope.course.stopped_run import _explain_refusal
+from ringscope.course.run_verdict import RunJudge, as_incomplete, counts_properties, run_report
+from ringscope.course.stopped_run import explain_refusal
 from ringscope.course.verdict import unexercised_invariants, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
@@ -42,7 +42,7 @@ from ringscope.tolerance.report import ToleranceReport, rank_of
 from ringscope.yielding import yielding
 
 
-class _GradedScenario(NamedTuple):
+class GradedScenario(NamedTuple):
     """A scenario with the report on its own run."""
 
     scenario: Scenario
@@ -70,8 +70,8 @@ def grade_seed(
     untested = [scenario for scenario in scenarios if not has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed)
     reports = [*each(play, tested), *map(play, untested)]
-    return _merge_reports(
-        list(map(_GradedScenario, [*tested, *untested], reports, strict=False)), seed
+    return merge_reports(
+        list(map(GradedScenario, [*tested, *untested], reports, strict=False)), seed
     )
 
 
@@ -114,7 +114,7 @@ def _play_and_report(
     if refusal := _find_refusal(scenario):
         # After no ticks, no check has points. An empty log would earn some.
         report = run_report(run, grade_run(scenario, [], tick=0), [], NodeErrors())
-        return _as_incomplete(report, run, _explain_refusal(refusal))
+        return as_incomplete(report, run, explain_refusal(refusal))
     is_plain_test = not counts_properties(run)
     tests_users_store = scenario.code is not None and course_test(scenario) in STORE_TESTS
     with deferred_gc():
@@ -193,7 +193,7 @@ def _check_everything(run: RunInputs) -> Report:
 # --- merging reports ------------------------------------------------------------------------------
 
 
-def _merge_reports(graded: Sequence[_GradedScenario], seed: int) -> Report:
+def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
     """Return one report with everything in the reports on single scenarios."""
     reports = [report for _, report in graded]
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
@@ -216,7 +216,7 @@ def _merge_reports(graded: Sequence[_GradedScenario], seed: int) -> Report:
     )
 
 
-def _list_grades(graded: Sequence[_GradedScenario]) -> list[tuple[Section, Section]]:
+def _list_grades(graded: Sequence[GradedScenario]) -> list[tuple[Section, Section]]:
     """Return each report's (MP1, MP2) sections. If a test repeats, titles name the scenario."""
     ids = [check.id for _, report in graded for check in (*report.mp1.checks, *report.mp2.checks)]
     if len(set(ids)) == len(ids):
@@ -286,7 +286,7 @@ def _as_grade(scenario: Scenario, section: Section) -> tuple[Section, Section]:
     return (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
 
 
-def _split_report(scenarios: Sequence[Scenario], report: Report) -> list[Report]:
+def split_report(scenarios: Sequence[Scenario], report: Report) -> list[Report]:
     """Return a report for each of the `scenarios`, from their `report` by `grade_seed`.
 
     Each one has the checks of its code as a whole, too, such as its build.
@@ -331,8 +331,8 @@ def runs_to_grade(name: RunName) -> list[RunName]:
     return name.course_tests()
 
 
-def _list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
-    """Like `_list_scenarios_to_grade`, but keep the `names` that a command has got."""
+def list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
+    """Like `list_scenarios_to_grade`, but keep the `names` that a command has got."""
     names_by_scenario = {name.scenario: name for name in names}
     runs = []
     for name in names:
@@ -356,7 +356,7 @@ def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
     return [graded for scenario in given for graded in _expand_to_course_tests(scenario)]
 
 
-def _list_scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
+def list_scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
     """Like `scenarios_to_grade`, but run a scenario without code with the user's given nodes."""
     graded = []
     for scenario in given:
@@ -370,7 +370,7 @@ def _list_scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
     return graded
 
 
-def _is_solution(scenario: Scenario) -> bool:
+def is_solution(scenario: Scenario) -> bool:
     """Return whether `scenario` is the default scenario of a user's node, and so stands for it."""
     code = scenario.code
     return code is not None and scenario.name == code.name and subject_of(scenario).kind == "user"
@@ -383,7 +383,7 @@ def _find_solutions(scenario: Scenario, given: Sequence[Scenario]) -> list[Scena
     """
     if not is_correct_store(subject_of(scenario)):
         return []
-    solutions = list(filter(_is_solution, given))
+    solutions = list(filter(is_solution, given))
     # A test of MP2 is not meant for a solution of MP1 that is graded beside the store.
     test = course_test(scenario)
     fitting = [

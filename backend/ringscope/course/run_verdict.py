@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from ringscope.course._result import (
     Result,
     ResultCause,
-    _is_missing_run,
     apply_ending,
+    is_missing_run,
     list_failing_harm,
 )
 from ringscope.course._result_text import ResultLine, list_answers, summary_of
@@ -31,7 +31,7 @@ from ringscope.course.official import (
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, LostPoints, Report, RunFacts, Section
 from ringscope.course.rubric import OfficialResult
-from ringscope.course.stopped_run import POINTS_SO_FAR, _with_undecided_losses, explain_stop
+from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop, with_undecided_losses
 from ringscope.course.verdict import GradingVerdict, deciding_check, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
@@ -108,7 +108,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
 
         Without `tolerance`, which `RunJudge` computes, the fault tolerance is "unchecked".
         """
-        if _find_cpp_stop(run, errors):
+        if find_cpp_stop(run, errors):
             tolerance = None
         report = run_report(run, points, properties, errors, tolerance)
         return cls._of_report(run, report, properties, tolerance)
@@ -125,7 +125,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
         summary = summary_of([report])
         first, *details = list_answers([report])
         is_cpp_test = run.scenario.capabilities.is_remote and course_test(run.scenario)
-        is_stopped = any(map(_is_missing_run, report.properties))
+        is_stopped = any(map(is_missing_run, report.properties))
         if is_stopped or (is_cpp_test and result.outcome == "passed"):
             note = _HOW_TO_DECIDE if is_stopped else PROVISIONAL
             summary += f" {note}"
@@ -213,15 +213,16 @@ def check_submission(name: str, review: "Review", owner: str = "") -> list[Check
     if (obstacle := review.main_obstacle) is None:
         return []
     passed = False if obstacle.is_proven else None
-    check = _check_hand_in(name, passed, str(obstacle.diagnostic), owner)
-    if review._is_used_by_live_runs(obstacle):
+    check = check_hand_in(name, passed, str(obstacle.diagnostic), owner)
+    if review.is_used_by_live_runs(obstacle):
         rule = "The course builds the submitted files with its own framework."
         explanation = LostPoints(rule, "the course's framework", "a changed framework")
         check = replace(check, explanation=explanation)
     return [check]
 
 
-def _check_hand_in(name: str, passed: bool | None, reason: str, owner: str) -> Check:
+def check_hand_in(name: str, passed: bool | None, reason: str, owner: str) -> Check:
+    """Return the check, without points, of whether the solution `name` can be submitted."""
     title = f"Submission of {name}"
     return Check(f"{name}.hand-in", title, 0, 0, passed, reason, kind="hand-in", owner=owner)
 
@@ -254,10 +255,10 @@ def run_report(
     report = Report(
         run.seed, *points, checks, subjects=[subject_of(scenario)], changed_scenarios=changed
     )
-    if stop := _find_cpp_stop(run, errors):
-        return _as_incomplete(report, run, explain_stop(stop, is_cpp=True))
+    if stop := find_cpp_stop(run, errors):
+        return as_incomplete(report, run, explain_stop(stop, is_cpp=True))
     is_plain = not (requires_all or counts_properties(run))
-    has_odd_settings = _loses_no_message(scenario) or _list_costly_settings(scenario)
+    has_odd_settings = _loses_no_message(scenario) or list_costly_settings(scenario)
     if is_plain and not (tolerance or errors.events or has_odd_settings):
         return report
     facts = _collect_facts(run, tolerance, requires_all=requires_all)
@@ -272,13 +273,13 @@ def run_report(
     return report
 
 
-def _find_cpp_stop(run: RunInputs, errors: NodeErrors) -> "NodeFailed | None":
+def find_cpp_stop(run: RunInputs, errors: NodeErrors) -> "NodeFailed | None":
     """Return the event with which a limit has stopped C++, unless the code had crashed before."""
     is_first_error = errors.stop is not None and errors.stop is errors.events[0]
     return errors.stop if is_first_error and run.scenario.capabilities.kind == "C++" else None
 
 
-def _as_incomplete(report: Report, run: RunInputs, explanation: LostPoints) -> Report:
+def as_incomplete(report: Report, run: RunInputs, explanation: LostPoints) -> Report:
     """Return the `report` on a `run` that Ringscope has stopped or refused. It is undecided."""
     [cause] = explanation.defects
     check = Check(
@@ -287,8 +288,8 @@ def _as_incomplete(report: Report, run: RunInputs, explanation: LostPoints) -> R
     )  # fmt: skip
     return replace(
         report,
-        mp1=_with_undecided_losses(report.mp1),
-        mp2=_with_undecided_losses(report.mp2),
+        mp1=with_undecided_losses(report.mp1),
+        mp2=with_undecided_losses(report.mp2),
         properties=[*report.properties, check],
         facts=[_collect_facts(run, None, requires_all=False)],
     )
@@ -298,7 +299,7 @@ def _loses_no_message(scenario: Scenario) -> bool:
     return scenario.drop_messages and not scenario.drop_probability
 
 
-def _list_costly_settings(scenario: Scenario) -> tuple[str, ...]:
+def list_costly_settings(scenario: Scenario) -> tuple[str, ...]:
     """Return the changed settings of a course test that can cost correct code its points."""
     test = course_test(scenario)
     if test is None:
@@ -322,7 +323,7 @@ def _collect_facts(
         tolerance=tolerance,
         warning=_NO_LOSS if _loses_no_message(run.scenario) else "",
         listed=tuple(run.scenario.capabilities.listed_properties),
-        changed_settings=_list_costly_settings(run.scenario),
+        changed_settings=list_costly_settings(run.scenario),
     )
 
 

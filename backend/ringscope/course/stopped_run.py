@@ -12,10 +12,10 @@ from msgspec.structs import replace
 from ringscope.course.report import Cause, LostPoints, Section
 from ringscope.events import NodeFailed, RunLimit
 
-_FLOOD = "flood"
+FLOOD = "flood"
 #: Maps each limit to the id and the title of the defect.
 _DEFECTS: dict[RunLimit | None, tuple[str, str]] = {
-    "messages": (_FLOOD, "Too many messages are sent"),
+    "messages": (FLOOD, "Too many messages are sent"),
     "log": ("log-flood", "Too many lines are logged"),
     "time": ("too-slow", "The code takes too long"),
     "memory": ("too-much-memory", "The code takes too much memory"),
@@ -26,9 +26,9 @@ POINTS_SO_FAR = (
 )
 _COURSE_GOES_ON = "The course does not stop a run for this reason."
 #: The id of the cause for C++ that Ringscope cannot simulate.
-_REFUSED = "not-simulated"
+REFUSED = "not-simulated"
 #: The `detector` of a crash that is only a call of C++ which has not returned in time.
-_CALL_TIMER = "call-timer"
+CALL_TIMER = "call-timer"
 
 
 def cause_of_stop(stop: NodeFailed, *, is_cpp: bool = False) -> Cause:
@@ -57,21 +57,21 @@ def explain_stop(stop: NodeFailed, *, is_cpp: bool = False) -> LostPoints:
     return LostPoints(rule, "a complete run", f"a stop at tick {stop.tick}", defects=(cause,))
 
 
-def _explain_refusal(reason: str) -> LostPoints:
+def explain_refusal(reason: str) -> LostPoints:
     """Return the explanation for the missing run of code that Ringscope cannot simulate."""
-    cause = Cause("Ringscope cannot simulate this code", reason, kind="stop", id=_REFUSED)
+    cause = Cause("Ringscope cannot simulate this code", reason, kind="stop", id=REFUSED)
     return LostPoints("The code must be run.", "a complete run", "no run", defects=(cause,))
 
 
-def _is_our_limit(cause: Cause | None) -> bool:
+def is_our_limit(cause: Cause | None) -> bool:
     """Return whether `cause` is only that Ringscope has stopped or refused a run."""
     if cause is None:
         return False
-    ids = [_REFUSED, *(name for name, _ in _DEFECTS.values())]
-    return cause.id in ids or cause.detector == _CALL_TIMER
+    ids = [REFUSED, *(name for name, _ in _DEFECTS.values())]
+    return cause.id in ids or cause.detector == CALL_TIMER
 
 
-def _with_undecided_losses(section: Section) -> Section:
+def with_undecided_losses(section: Section) -> Section:
     """Return the `section` of an incomplete run, in which a lost check proves no mistake."""
     checks = []
     for check in section.checks:

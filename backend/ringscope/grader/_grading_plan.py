@@ -30,7 +30,7 @@ from ringscope.grader.programs._submission import FoundClass
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1
 from ringscope.grader.programs.submissions import (
-    _NoProgramError,
+    NoProgramError,
     find_class,
     read_skeleton,
 )
@@ -45,10 +45,10 @@ from ringscope.grader.reports.grade_book import GradeBook
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.nearby_books import (
     NearbyBooks,
-    _complete_row,
-    _save_table_receipt,
     check_same_assignment,
+    complete_row,
     preview_class,
+    save_table_receipt,
 )
 from ringscope.grader.reports.platform_tables import check_columns
 from ringscope.grader.reports.stored_book import StoredBook
@@ -125,11 +125,11 @@ class GradingPlan:
     def _read_first(self, command: CommandOptions) -> None:
         try:
             self._read(command)
-        except _NoProgramError as error:
+        except NoProgramError as error:
             # Students who submit only their node files are not found without a skeleton.
             skeleton = None if command.skeleton else self._find_stored_skeleton()
             if skeleton is None:
-                raise _NoProgramError(f"{error}{self._suggest_books(command)}") from None
+                raise NoProgramError(f"{error}{self._suggest_books(command)}") from None
             self._read(dataclasses.replace(command, skeleton=skeleton, staff_mp1=None))
 
     def _suggest_books(self, command: CommandOptions) -> str:
@@ -189,7 +189,7 @@ class GradingPlan:
             check_same_assignment(self.book, preview)
         elif self.is_class:
             download = Download(self._folders, self._unmatched, preview, self.command.columns)
-            books = self._nearby._list_fitting(preview)
+            books = self._nearby.list_fitting(preview)
             if len(books) > 1:
                 self.book = max(books, key=download.rate)
             else:
@@ -223,9 +223,9 @@ class GradingPlan:
                 if reason := download.find_reason_to_continue(other, self.command.corrections):
                     raise UnclearBookError(reason, folders, book.folder)
             return
-        named = [other for other in self._nearby._list_fitting(self._preview) if other is not book]
+        named = [other for other in self._nearby.list_fitting(self._preview) if other is not book]
         if reason := download.find_reason_for_new_book(book) or download.find_tie(book, named):
-            new_book = self._nearby._find_new_folder(self._preview)
+            new_book = self._nearby.find_new_folder(self._preview)
             folders = [book.folder, *folders, *(other.folder for other in named)]
             raise UnclearBookError(reason, list(dict.fromkeys(folders)), new_book)
 
@@ -300,7 +300,7 @@ class GradingPlan:
             self._sent_rows = list_new_rows(self._sent_table, self.book, corrections)
             corrections = [
                 *corrections,
-                *(_complete_row(row, self.book) for row in self._sent_rows),
+                *(complete_row(row, self.book) for row in self._sent_rows),
             ]
         choices = StaffChoices(self.settings.kinds, columns, corrections)
         check_columns(choices, self.found.roster)
@@ -484,7 +484,7 @@ class GradingPlan:
         self.book.save_record(sheet, self._preview.assignments, self._submitted)
         if self.is_class:
             self._nearby.save_location(self.book)
-            _save_table_receipt(self.command.corrections, sheet)
+            save_table_receipt(self.command.corrections, sheet)
 
     def save_receipt(self, sheet: MarkSheet, *, is_export: bool = False) -> None:
         """Remember the corrections and the exported grades of a command that writes no book."""
@@ -494,7 +494,7 @@ class GradingPlan:
         if self.book and has_book:
             with suppress(OSError):  # The book may be read-only.
                 self.book.save_memory(sheet)
-        _save_table_receipt(self.command.corrections, sheet)
+        save_table_receipt(self.command.corrections, sheet)
         has_table = "corrections" in self._given
         if has_table or (is_export and sheet.roster and not has_book):
             self._nearby.save_receipt(sheet, has_table=has_table)

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.grader.reports.nearby_books import NearbyBooks, _save_table_receipt
+from ringscope.grader.reports.nearby_books import NearbyBooks, save_table_receipt
 from ringscope.grader.reports.stored_book import StoredBook
 from ringscope.phrasing import join_words
 
@@ -44,7 +44,7 @@ class LogBooks:
         """Remember the corrections and the exported grades, if there are any."""
         if self._table or (is_export and sheet.roster):
             self._nearby.save_receipt(sheet, has_table=self._table is not None)
-        _save_table_receipt(self._table, sheet)
+        save_table_receipt(self._table, sheet)
 
 
 def describe_omitted(book: StoredBook, omitted: Sequence[Correction]) -> str:

@@ -11,7 +11,7 @@ from pathlib import Path
 from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.hand_ins import HandIn
-from ringscope.grader.logs.log_sets import LogClass, _Finder
+from ringscope.grader.logs.log_sets import Finder, LogClass
 from ringscope.grader.programs._submission import FoundClass, Skeleton, Submission
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.submissions import BOOK_STATE, class_in
@@ -93,7 +93,7 @@ class UploadedWork:
         settings: AssignmentSettings,
     ) -> LogClass:
         """Return the class with the logs in `files`. See `uploaded_log_class`."""
-        finder = _Finder(scenario, roster, settings)
+        finder = Finder(scenario, roster, settings)
         finder.add_upload(files, limits)
         if not finder.hand_ins:
             return finder.finish()

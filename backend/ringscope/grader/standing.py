@@ -27,8 +27,8 @@ from ringscope.course.editions import NEWEST_EDITION
 from ringscope.course.official import course_test, evaluate_rules, grade_run
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause, Check, Report, Section
-from ringscope.course.run_verdict import _list_costly_settings
-from ringscope.course.stopped_run import _CALL_TIMER, _REFUSED, _explain_refusal, cause_of_stop
+from ringscope.course.run_verdict import list_costly_settings
+from ringscope.course.stopped_run import CALL_TIMER, REFUSED, cause_of_stop, explain_refusal
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import find_crash_text, with_crash_note
@@ -99,7 +99,7 @@ class Standing(msgspec.Struct, frozen=True):
     subject: Subject | None = None
 
     @classmethod
-    def _without_runs(cls, code: NodeCode, reason: str) -> "Standing":
+    def without_runs(cls, code: NodeCode, reason: str) -> "Standing":
         """Return a provisional grade without points, for C++ whose live runs are missing."""
         scenarios = course_scenarios(code)
         points = []
@@ -111,7 +111,7 @@ class Standing(msgspec.Struct, frozen=True):
             first.capabilities.words.source,
             first.seed,
             points,
-            next=_explain_refusal(reason).defects[0],
+            next=explain_refusal(reason).defects[0],
             confirmation=Confirmation("pending"),
             subject=subject_of(first),
         )
@@ -139,7 +139,7 @@ class Standing(msgspec.Struct, frozen=True):
             return f"{self.source} earns {total} ({details}).{ending}"
         if cause.kind == "start":
             return f"{self.source} is still at an early stage ({details})."
-        if cause.id == _REFUSED or any(warning.id == _REFUSED for warning in self.warnings):
+        if cause.id == REFUSED or any(warning.id == REFUSED for warning in self.warnings):
             return f"{self.source} has no points from live runs."
         if cause.id == defects.CHANGED_FRAMEWORK.id:
             return f"{self.source} earns {total} in Ringscope ({details})."
@@ -320,7 +320,7 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
     advice = _choose_advice(scenarios, losing, report)
     if advice is None:
         return standing
-    shown = "" if advice.cause.id == _REFUSED else advice.scenario.name
+    shown = "" if advice.cause.id == REFUSED else advice.scenario.name
     return replace(standing, next=advice.cause, scenario=shown)
 
 
@@ -331,7 +331,7 @@ def _can_diagnose(scenario: Scenario, checks: Sequence[Check]) -> bool:
     """
     test = course_test(scenario)
     is_whole = all(check.passed is not None for check in checks if scenario_of_check(check) == test)
-    return is_whole and not _list_costly_settings(scenario)
+    return is_whole and not list_costly_settings(scenario)
 
 
 class _Advice(NamedTuple):
@@ -440,7 +440,7 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     If the code crashed, the one cause is the crash, or an earlier defect that may explain it.
     """
     if run.errors:
-        error = _cause_of_error(run.errors[0], is_cpp=run.names.is_cpp)
+        error = cause_of_error(run.errors[0], is_cpp=run.names.is_cpp)
         is_cpp_crash = run.names.is_cpp and error.id == defects.CRASHES.id
         return [explain_crash(error, run, _checks(run) if is_cpp_crash else ())]
     if missing := _find_missing_handler(run.inputs.scenario):
@@ -510,13 +510,14 @@ def _build_cause(defect: defects.Defect, error: "Diagnostic") -> Cause:
     return defect.cause(error.text, place=place, kind="build")
 
 
-def _cause_of_error(error: NodeFailed | InvariantViolated, *, is_cpp: bool) -> Cause:
+def cause_of_error(error: NodeFailed | InvariantViolated, *, is_cpp: bool) -> Cause:
+    """Return the cause to report for a crash or a violated invariant in the user's code."""
     if isinstance(error, InvariantViolated):
         return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
     if error.limit:
         return cause_of_stop(error, is_cpp=is_cpp)
     place = f"{error.file}:{error.line}" if error.line else ""
-    detector = _CALL_TIMER if error.is_endless else ""
+    detector = CALL_TIMER if error.is_endless else ""
     return defects.CRASHES.cause(
         error.text, place=place, tick=error.tick, peer=error.peer, kind="crash", detector=detector
     )

@@ -42,7 +42,7 @@ def check_whole(parameter: str, given: object, low: int, high: int | None = None
         )
 
 
-def _as_whole(given: Any) -> Any:
+def as_whole(given: Any) -> Any:
     """Convert a whole float such as `1e3` to `int`, and infinity to `sys.maxsize`.
 
     Any other value is returned unchanged.
@@ -53,7 +53,7 @@ def _as_whole(given: Any) -> Any:
     return int(given) if is_whole_float else given
 
 
-def _read_non_negative(parameter: str, given: Any, high: int | None = None) -> int:
+def read_non_negative(parameter: str, given: Any, high: int | None = None) -> int:
     """Return `given` as an integer from 0 to `high`, or raise `ScenarioError` about `parameter`.
 
     A negative integer becomes 0, with a warning.

@@ -32,10 +32,10 @@ from ringscope.history.properties.property import recovery_limits
 from ringscope.hunting.aimed import AIMED, FULL_SIZE_CLASSES, LATER_CLASSES, aimed_actions
 from ringscope.hunting.arguments import (
     Names,
-    _as_whole,
-    _read_non_negative,
+    as_whole,
     check_whole,
     read_names,
+    read_non_negative,
 )
 from ringscope.hunting.confinement import Confinement, ruled_out_by
 from ringscope.hunting.node_schedules import (
@@ -216,8 +216,8 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     def __post_init__(self) -> None:
         msgspec.structs.force_setattr(self, "faults", _read_classes(self.faults))
         if self.operations != inf:  # Infinity is not converted, so it is rejected below.
-            msgspec.structs.force_setattr(self, "operations", _as_whole(self.operations))
-        operations = _read_non_negative("operations", self.operations)
+            msgspec.structs.force_setattr(self, "operations", as_whole(self.operations))
+        operations = read_non_negative("operations", self.operations)
         msgspec.structs.force_setattr(self, "operations", operations)
 
     def schedule(self, number: int) -> Schedule:
@@ -519,10 +519,10 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     def __post_init__(self) -> None:
         fault = example(self.fault)
         msgspec.structs.force_setattr(
-            self, "first", _read_non_negative("first", _as_whole(self.first))
+            self, "first", read_non_negative("first", as_whole(self.first))
         )
         for name in ("last", "lasting"):
-            msgspec.structs.force_setattr(self, name, _as_whole(getattr(self, name)))
+            msgspec.structs.force_setattr(self, name, as_whole(getattr(self, name)))
         end = self.scenario.ticks - 1
         if self.first > end:
             raise ScenarioError(f"{self.scenario.name} ends at tick {end}; choose earlier ticks")

@@ -24,10 +24,10 @@ from ringscope.course._subject import describe_subjects, subject_of
 from ringscope.hunting._search_job import RunContext, SearchJob, call
 from ringscope.hunting.arguments import (
     Names,
-    _as_whole,
-    _read_non_negative,
+    as_whole,
     check_seconds,
     check_whole,
+    read_non_negative,
 )
 from ringscope.hunting.attempts import Violated, attempt
 from ringscope.hunting.coverage import Coverage, Reached, coverage_of, initial_coverage
@@ -215,9 +215,9 @@ def search(
 
     The arguments are those of `hunt`. With `findings=0`, violations are counted but not shrunk.
     """
-    max_findings = _as_whole(inf if findings is None else findings)
+    max_findings = as_whole(inf if findings is None else findings)
     check_whole("findings", max_findings, 0)
-    first = _read_non_negative("first", first, plan.count - 1 if plan.count else None)
+    first = read_non_negative("first", first, plan.count - 1 if plan.count else None)
     if schedules is not None:
         check_whole("schedules", schedules, 1)
     deadline = _deadline_after(seconds)

@@ -6,20 +6,20 @@ from msgspec.structs import replace
 
 from ringscope.course._result_text import describe_result
 from ringscope.course.campaign import (
-    _GradedScenario,
-    _merge_reports,
+    GradedScenario,
     grade_seed,
+    merge_reports,
     needs_confirmation,
 )
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.verdict import all_checks, verdict_of, worst_of
-from ringscope.notebook.summaries import _summarize_grading, with_advice
+from ringscope.notebook.summaries import summarize_grading, with_advice
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.summary import Summary
 
 
-def _grade_run(work: tuple[RunInputs, bool]) -> Report:
+def grade_run(work: tuple[RunInputs, bool]) -> Report:
     """Grade a run, with an audit if the flag is set. This may be called in a worker process."""
     run, is_audited = work
     report = grade_seed([run.scenario], run.seed, audited_seed=run.seed if is_audited else None)
@@ -31,7 +31,7 @@ def _without_evidence(section: Section) -> Section:
     return Section.of([replace(check, evidence=(), explanation=None) for check in section.checks])
 
 
-def _list_rows(report: Report, name: str) -> list[Check]:
+def list_rows(report: Report, name: str) -> list[Check]:
     """Return the checks of a run, such that the column `passed` is all true only after a pass.
 
     pandas skips None. So a check that does not apply gets None, and an undecided run gets a row.
@@ -46,7 +46,7 @@ def _list_rows(report: Report, name: str) -> list[Check]:
     return checks
 
 
-def _summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report]) -> Summary:
+def summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report]) -> Summary:
     """Summarize `reports`, which has equally many consecutive runs for each of the `scenarios`."""
     seeds = len(reports) // len(scenarios)
     if not seeds:
@@ -54,10 +54,10 @@ def _summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report])
     by_scenario = [reports[first : first + seeds] for first in range(0, len(reports), seeds)]
     by_seed = []
     for index in range(seeds):
-        graded = list(map(_GradedScenario, scenarios, reports[index::seeds], strict=False))
-        by_seed.append(_merge_reports(graded, reports[index].seed))
+        graded = list(map(GradedScenario, scenarios, reports[index::seeds], strict=False))
+        by_seed.append(merge_reports(graded, reports[index].seed))
     names = [scenario.name for scenario in scenarios]
-    summary = _summarize_grading(
+    summary = summarize_grading(
         describe_result(by_seed),
         list(zip(names, by_scenario, strict=True)),
         is_provisional=any(map(needs_confirmation, scenarios)),

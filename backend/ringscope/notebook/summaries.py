@@ -43,7 +43,7 @@ def summarize_grade(
     return Summary(lead.headline, paragraphs, ("Check", "Points", "Result", "Reason"), rows)
 
 
-def _summarize_grading(
+def summarize_grading(
     result: ResultLine, runs: Sequence[tuple[str, Sequence[Report]]], *, is_provisional: bool
 ) -> Summary:
     """Summarize `rs.grade`. `runs` has each scenario's name, with its report for each seed.

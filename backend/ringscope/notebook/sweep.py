@@ -12,7 +12,7 @@ from os import PathLike
 from time import process_time
 from typing import Any, BinaryIO, TypeVar, cast
 
-from ringscope.course.campaign import _list_scenarios_to_grade
+from ringscope.course.campaign import list_scenarios_to_grade
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
 from ringscope.intake import NotedText
@@ -21,7 +21,7 @@ from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
-from ringscope.notebook.tables import _with_result, table, with_summary
+from ringscope.notebook.tables import table, with_result, with_summary
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.runs.sweep import combinations, measure_run, merge_columns, note_empty, note_varied
@@ -349,7 +349,7 @@ def grade(
     """
     from ringscope.course._subject import subject_of
     from ringscope.course.verdict import verdict_of
-    from ringscope.notebook.grading import _grade_run, _list_rows, _summarize_reports
+    from ringscope.notebook.grading import grade_run, list_rows, summarize_reports
 
     refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
     check_executor(executor)
@@ -359,20 +359,20 @@ def grade(
     rows = list[tuple[object, ...]]()
     reports = []
     try:
-        loaded = _list_scenarios_to_grade(list(map(load, given)))
+        loaded = list_scenarios_to_grade(list(map(load, given)))
         runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
         # One audited run of each test is enough to show the damage that the test misses.
         work = [(run, index % len(chosen) == 0) for index, run in enumerate(runs)]
-        with closing(_map_on(executor, _grade_run, work)) as results:
+        with closing(_map_on(executor, grade_run, work)) as results:
             for run, report in zip(runs, results, strict=True):
                 reports.append(report)
                 subject = subject_of(run.scenario).text
-                for check in _list_rows(report, run.name):
+                for check in list_rows(report, run.name):
                     rows.append((run.name, run.seed, *check_row(check), subject))
     except KeyboardInterrupt:
         raise _stopped_with(columns, rows) from None
-    summarized = with_summary(table(columns, rows), partial(_summarize_reports, loaded, reports))
-    return _with_result(summarized, has_passed=verdict_of(reports) == "passed")
+    summarized = with_summary(table(columns, rows), partial(summarize_reports, loaded, reports))
+    return with_result(summarized, has_passed=verdict_of(reports) == "passed")
 
 
 # --- sharing the work -----------------------------------------------------------------------------

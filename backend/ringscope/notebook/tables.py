@@ -79,7 +79,7 @@ def with_summary(plain: Any, summarize: "Callable[[], Summary]") -> Any:
     return summarize_frame(plain, with_footnote)
 
 
-def _with_result(summarized: Any, *, has_passed: bool) -> Any:
+def with_result(summarized: Any, *, has_passed: bool) -> Any:
     """Give a table from `with_summary` the attribute `has_passed`. Its copies do not have it."""
     # With an assignment, pandas would warn that attributes do not create columns.
     vars(summarized)["has_passed"] = has_passed

@@ -21,8 +21,8 @@ from ringscope.course.official import (
 )
 from ringscope.course.report import Section
 from ringscope.course.rubric import OfficialResult
-from ringscope.course.run_verdict import RunJudge, RunVerdict, _find_cpp_stop
-from ringscope.course.stopped_run import _with_undecided_losses
+from ringscope.course.run_verdict import RunJudge, RunVerdict, find_cpp_stop
+from ringscope.course.stopped_run import with_undecided_losses
 from ringscope.events import AnyEvent, NodeFailed
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.registry import parse_line
@@ -197,10 +197,10 @@ class RunEngine:
         _, lacking = self._properties_at(tick)
         changes = self.history_builder.property_changes
         mp1, mp2 = self.checks.annotate((mp1, mp2), results, changes, tick)
-        stop = _find_cpp_stop(self._inputs, self.judge.errors)
+        stop = find_cpp_stop(self._inputs, self.judge.errors)
         if stop and stop.tick < tick:
-            mp1 = _with_undecided_losses(mp1)
-            mp2 = _with_undecided_losses(mp2)
+            mp1 = with_undecided_losses(mp1)
+            mp2 = with_undecided_losses(mp2)
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()

@@ -88,7 +88,7 @@ def settings_for(code: "NodeCode", rules: int = NEWEST_RULES) -> Mapping[str, Se
     return settings_with(settable_constants(code, "NODE", rules))
 
 
-def _find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
+def find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
     """Return the values of the settings `NODE` and `RULES` in the `.conf` `text`.
 
     A missing `NODE` gives None. A missing `RULES` (the simulator's version) gives `rules`.
@@ -113,7 +113,7 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
 
     `rules` applies if the text has no `RULES` line. This loads the node that the text names.
     """
-    node, rules = _find_node_and_rules(text, rules)
+    node, rules = find_node_and_rules(text, rules)
     if node is None:
         return SETTINGS
     names = list(filter(is_free_name, _PLAIN_KEY.findall(text)[:MAX_ERRORS]))

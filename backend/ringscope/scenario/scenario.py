@@ -45,7 +45,7 @@ from ringscope.scenario.conf_syntax import (
     with_value,
 )
 from ringscope.scenario.ineffective_lines import IdleWords
-from ringscope.scenario.node_settings import _find_node_and_rules, settings_in, settings_with
+from ringscope.scenario.node_settings import find_node_and_rules, settings_in, settings_with
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import (
     RESERVED_SETTINGS,
@@ -503,7 +503,7 @@ def _read_timeline(draft: Scenario, conf: ConfReader, complaints: ErrorCollector
 
 
 def _has_older_rules(text: str) -> bool:
-    _, rules = _find_node_and_rules(text, NEWEST_RULES)
+    _, rules = find_node_and_rules(text, NEWEST_RULES)
     return rules < NEWEST_RULES
 
 

@@ -14,7 +14,7 @@ from ringscope.nodes.loading.old_rules import find_versions
 from ringscope.nodes.runaway import scale_of
 from ringscope.scenario._node_loading import code_for
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries, with_timeline, with_value
-from ringscope.scenario.node_settings import _find_node_and_rules, settings_for
+from ringscope.scenario.node_settings import find_node_and_rules, settings_for
 from ringscope.scenario.rules import NEWEST_RULES, RUN_LIMITS
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf
 from ringscope.scenario.spelling import respell
@@ -127,7 +127,7 @@ def parse_with_node(
     if code.workload and name in shipped() and text == read_conf(shipped()[name]):
         timeline = parse_scenario(text, name, source).timeline
         text = with_timeline(text, map(str, translated(timeline, code.workload)))
-    named, rules = _find_node_and_rules(text, NEWEST_RULES)
+    named, rules = find_node_and_rules(text, NEWEST_RULES)
     settings = settings_for(code, rules)
     complaints = ErrorCollector(source)
     try:

@@ -68,7 +68,7 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         # Include the parsed scenario, because it carries the node's code to the other process.
         return RunInputs, astuple(self), vars(self)
 
-    def _parse_ahead(self) -> None:
+    def parse_ahead(self) -> None:
         """Fill the slow cached properties now, while the parser's `yield_hook` may wait."""
         for name in "scenario", "actions", "run_id", "conf":
             getattr(self, name)

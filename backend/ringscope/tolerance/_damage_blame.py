@@ -18,7 +18,7 @@ from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import with_excuse
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.report import rank_of
-from ringscope.tolerance.run_blame import RunBlame, _list_excuses
+from ringscope.tolerance.run_blame import RunBlame, list_excuses
 from ringscope.tolerance.unanswered import Limit
 from ringscope.tolerance.violation import Violation
 
@@ -36,7 +36,7 @@ class DamageBlame:
     """
 
     def __init__(self, real: RunRecord, tick: int, scenario: Scenario) -> None:
-        self._excuses = _list_excuses(real, tick)
+        self._excuses = list_excuses(real, tick)
         self._scenario = scenario
         self._record = RunRecord(scenario, is_course_test=real.is_course_test)
         self._blame = RunBlame(self._record)
@@ -116,9 +116,9 @@ class DamageBlame:
 
     def _examine_answer(self, answer: OperationEnded) -> Violation:
         run = self._evidence(answer.key)
-        violation = run._invented_reads.get(answer.transaction) or _violation_by(answer)
+        violation = run.invented_reads.get(answer.transaction) or _violation_by(answer)
         violation = with_excuse(violation, run, self._excuses)
-        return self._blame._with_allowances(violation, run)
+        return self._blame.with_allowances(violation, run)
 
     def _examine_silence(self, read: OperationEnded) -> Finding:
         for entry in reversed(self._record.unanswered):

@@ -192,7 +192,7 @@ class Survival:
             yield f"{pluralize(incomplete, 'key')} {verb(incomplete, 'lacks', 'lack')} a copy"
         elif audit.shows_copies and ("replicas" in holding or self._copies.has_keys):
             yield "all copies restored"
-        elif "replicas" in holding and self._copies._is_all_deleted:
+        elif "replicas" in holding and self._copies.is_all_deleted:
             return  # The run has checked the copies, and none are left for the audit.
         elif "convergence" not in holding:
             yield "copies not checked"

@@ -137,9 +137,9 @@ def with_hidden_violations(
     hide a real bug, so where possible we drop its events and check the run again.
     """
     name = broken.property
-    if name == Consistency.name and run._invented_reads:
+    if name == Consistency.name and run.invented_reads:
         first = with_excuse(broken, run, excuses)
-        first_invented = next(iter(run._invented_reads.values()))
+        first_invented = next(iter(run.invented_reads.values()))
         yield first_invented if first.excuse else first
         return
     events = run.events

@@ -37,7 +37,8 @@ class CopiesState(NamedTuple):
     is_hidden: bool = False
 
     @property
-    def _is_all_deleted(self) -> bool:
+    def is_all_deleted(self) -> bool:
+        """Whether keys have existed in the run, but all of them are now deleted."""
         return self.tick >= 0 and not (self.has_keys or self.is_hidden)
 
 
@@ -46,7 +47,7 @@ class CopyWatcher:
 
     def __init__(self, scenario: Scenario) -> None:
         self.states = [CopiesState()]
-        self._wrong_ring_ticks: set[int] = set()  # After these, a member had a wrong ring.
+        self.wrong_ring_ticks: set[int] = set()  # After these, a member had a wrong ring.
         self._has_lists = scenario.capabilities.has_member_lists
         self._membership = MembershipMatrix()
         self._copies = CopyTracker(self._membership, scenario.placement)
@@ -80,7 +81,7 @@ class CopyWatcher:
     def _end_tick(self, tick: int) -> None:
         rings = self._membership.rings()
         if self._has_lists and rings.numbers.count(rings.expected) < len(rings.numbers):
-            self._wrong_ring_ticks.add(tick)
+            self.wrong_ring_ticks.add(tick)
         keys = [*self._copies.changes(), *self._used]
         self._used = []
         if not keys:

@@ -177,7 +177,7 @@ class RunRecord:
             return False
         return action not in self._origins.unscripted_faults
 
-    def _has_unscripted_stop(self, tick: int) -> bool:
+    def has_unscripted_stop(self, tick: int) -> bool:
         """Return whether a peer has stopped before `tick`, other than in the course's script."""
         incidents = self.faults_before(tick).incidents.all
         stops = (incident for incident in incidents if incident.kind in ABSENCES)
@@ -207,7 +207,7 @@ class RunRecord:
     def has_wrong_ring(self, tick: int) -> bool:
         """Return whether a member of a user's ring store had a wrong ring after `tick` ticks."""
         last_tick = tick - 1
-        return self._copies is not None and last_tick in self._copies._wrong_ring_ticks
+        return self._copies is not None and last_tick in self._copies.wrong_ring_ticks
 
     def is_complete(self, tick: int) -> bool:
         """Return whether `events` covers the first `tick` ticks."""

@@ -22,12 +22,12 @@ from ringscope.tolerance.assignment import (
 from ringscope.tolerance.blame import ALWAYS_COUNTED, find_dirty_read, with_hidden_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import (
-    _HOLDERS_OF_KEY,
-    _SPLIT_OF_KEY,
-    _STATE_OF_KEY,
-    _WRITE_OF_KEY,
+    HOLDERS_OF_KEY,
     LOST_STATE,
     RECOVERING_PROPERTIES,
+    SPLIT_OF_KEY,
+    STATE_OF_KEY,
+    WRITE_OF_KEY,
     excuses_of,
 )
 from ringscope.tolerance.record import RunRecord, count_before
@@ -42,7 +42,7 @@ class _Examined(NamedTuple):
     violations: list[Violation]
 
 
-def _list_excuses(record: RunRecord, tick: int) -> list[str]:
+def list_excuses(record: RunRecord, tick: int) -> list[str]:
     """Return the exemptions for a single run after `tick` ticks, in the order to try them.
 
     The search keeps its schedules within the crashes that a node tolerates. A user may crash any
@@ -53,16 +53,16 @@ def _list_excuses(record: RunRecord, tick: int) -> list[str]:
     if scenario.code is None:
         return list(names)
     others = [name for name in names if name not in (LOST_STATE, "lost-holders")]
-    others.append(_HOLDERS_OF_KEY)
+    others.append(HOLDERS_OF_KEY)
     if scenario.capabilities.uses_ring:
         # As in the built-in store, each side of a split has a ring of its own.
-        others.append(_SPLIT_OF_KEY)
+        others.append(SPLIT_OF_KEY)
     # The course's test crashes more peers at once than a Python node tolerates by default.
-    if not follows_assignment(record) or record._has_unscripted_stop(tick):
-        others.append(_STATE_OF_KEY)
+    if not follows_assignment(record) or record.has_unscripted_stop(tick):
+        others.append(STATE_OF_KEY)
     # A missed write is only a possibility, so the reasons that are certain come first.
     if scenario.capabilities.uses_ring and not scenario.capabilities.listed_properties:
-        others.append(_WRITE_OF_KEY)
+        others.append(WRITE_OF_KEY)
     return others
 
 
@@ -175,11 +175,11 @@ class RunBlame:
         if violation.property == "replicas" and copies.has_keys and self._follows_assignment:
             return examine_missing_copies(violation, run, copies)
         found = with_hidden_violations(
-            violation, run, _list_excuses(self._record, violation.tick + 1)
+            violation, run, list_excuses(self._record, violation.tick + 1)
         )
-        return (self._with_allowances(entry, run) for entry in found)
+        return (self.with_allowances(entry, run) for entry in found)
 
-    def _with_allowances(self, violation: Violation, run: Evidence) -> Violation:
+    def with_allowances(self, violation: Violation, run: Evidence) -> Violation:
         """Exempt `violation` if it is C++, and the assignment's design explains it."""
         if self._scenario.capabilities.kind == "C++":
             return exempt_outdated_answer(violation, run)

@@ -75,7 +75,7 @@ class Argument(NamedTuple):
         if self.choices:
             expected = f"{join_words(self.choices, last='or')} as its {self.name}"
             word = line.take_text(expected)
-            return self._as_choice(word)
+            return self.as_choice(word)
         if self.least is None:
             return line.take_text(f"its {self.name}")
         number = "a whole number (0 or more)" if self.least == 0 else "a whole number"
@@ -85,7 +85,7 @@ class Argument(NamedTuple):
             raise line.error(expected, word)
         return word
 
-    def _as_choice(self, word: str) -> str:
+    def as_choice(self, word: str) -> str:
         """Return the choice that matches `word` in any case, or else warn and return `word`."""
         if not self.choices or word in self.choices:
             return word
@@ -358,7 +358,7 @@ class DeclaredWorkload:
         called = {*self.operations, "start", "draw", "judge"}
         return {name: member for name, member in self.members.items() if name in called}
 
-    def _decides_verdicts(self, name: str) -> bool:
+    def decides_verdicts(self, name: str) -> bool:
         """Return whether the workload's method `name` takes part in checking a node's answers."""
         if name in self.operations:
             return name in self.handled and self.cls.judge is Workload.judge

@@ -65,7 +65,7 @@ class Draws:
                     f"{argument.name}; arguments must be whole numbers or strings"
                 )
         pairs = zip(known.arguments, values, strict=False)
-        return [kind, *(argument._as_choice(str(value)) for argument, value in pairs)]
+        return [kind, *(argument.as_choice(str(value)) for argument, value in pairs)]
 
     def _default_words(self) -> list[str]:
         """Draw an operation for a workload whose `draw` method returns None."""

@@ -71,7 +71,7 @@ def test_old_correction_does_not_hide_changed_points_if_the_work_was_not_recorde
 def test_correction_of_unrecorded_work_is_in_doubt_if_the_work_earns_other_points(earned, points):
     earlier = replace(EarlierGrading.of(class_of(ANN, corrections=[CORRECTION])), digests=())
     sheet = sheet_of(work_of(ANN, earned, work="new"), corrections=[CORRECTION])
-    first = replace(sheet, memory=earlier._recall_replaced_work(sheet))
+    first = replace(sheet, memory=earlier.recall_replaced_work(sheet))
     repeated = replace(sheet, memory=remember(first))
     assert points_of(first) == points_of(repeated) == {"mp2": points}
     confirmed = replace(CORRECTION, work=("current",))

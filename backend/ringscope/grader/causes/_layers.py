@@ -3,7 +3,7 @@
 from posixpath import basename
 
 from ringscope.course.report import Cause
-from ringscope.grader.causes.links.placement import _FIX_MP1_FIRST
+from ringscope.grader.causes.links.placement import FIX_MP1_FIRST
 
 
 def is_in_mp1(place: str) -> bool:
@@ -18,4 +18,4 @@ def is_in_store(place: str) -> bool:
 
 def is_about_mp1(cause: Cause) -> bool:
     """Return whether the first thing that `cause` has seen to go wrong is in the membership."""
-    return _FIX_MP1_FIRST in cause.finding or is_in_mp1(cause.place or cause.shows_at)
+    return FIX_MP1_FIRST in cause.finding or is_in_mp1(cause.place or cause.shows_at)

@@ -340,7 +340,7 @@ class _Experiments:
     def _passes_with_repairs(self, suspects: Sequence[_Suspect]) -> bool:
         repairs = [suspect.repair for suspect in suspects if suspect.repair]
         edits = apply_repairs(self._texts, repairs)
-        runs = self._program._run_edited(edits, self._failure.scenario, self._choose_seeds())
+        runs = self._program.run_edited(edits, self._failure.scenario, self._choose_seeds())
         return self._always_earns_check(run.section for run in runs)
 
     # --- 2. Uninitialised memory ------------------------------------------------------------------
@@ -441,7 +441,7 @@ class _Experiments:
         name, seed, _ = self._failure
         return [
             self._describe_sanitizer_error(error)
-            for run in self._program._run_sanitized(name, [seed])
+            for run in self._program.run_sanitized(name, [seed])
             for error in run.errors
             if error.error.endswith(READS_PAST_TEXT)
         ]
@@ -450,7 +450,7 @@ class _Experiments:
 
     def _run_sanitizer(self) -> _Diagnosis | None:
         seeds = self._choose_seeds()
-        runs = self._program._run_sanitized(self._failure.scenario, seeds)
+        runs = self._program.run_sanitized(self._failure.scenario, seeds)
         first = next(runs, None)
         if first is None:
             return None

@@ -4,11 +4,11 @@ from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace
 
-from ringscope.course._result import _is_missing_run
+from ringscope.course._result import is_missing_run
 from ringscope.course.campaign import sections_by_scenario, with_sections
 from ringscope.course.official import course_test
 from ringscope.course.report import Check, LostPoints, Report, Section
-from ringscope.course.stopped_run import _with_undecided_losses
+from ringscope.course.stopped_run import with_undecided_losses
 from ringscope.grader.confirming.official_runs import OfficialRuns
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario
@@ -23,7 +23,7 @@ def with_official_points(
     Official runs use the course's own main program. Each report gets the result for its own seed.
     The last report also covers any higher seeds, and gets the worst of those results.
     """
-    later_seeds = [seed for seed in official._list_seeds() if seed > reports[-1].seed]
+    later_seeds = [seed for seed in official.list_seeds() if seed > reports[-1].seed]
     tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
     owner = code.reference if isinstance(code, NodeCode) else ""
     decided = []
@@ -50,7 +50,7 @@ def as_undecided(report: Report, scenarios: Sequence[Scenario], code: NodeCode) 
     """
     pairs = zip(scenarios, sections_by_scenario(scenarios, report), strict=True)
     sections = [
-        _with_undecided_losses(section) if scenario.code is code else section
+        with_undecided_losses(section) if scenario.code is code else section
         for scenario, section in pairs
     ]
     report = with_sections(scenarios, report, sections)
@@ -69,7 +69,7 @@ def _list_run_ids(scenarios: Sequence[Scenario], code: object, seed: int) -> lis
 
 def _exempt_missing_runs(report: Report, runs: Collection[str]) -> Report:
     """Keep each check which says why one of the live `runs` is missing, but let it not apply."""
-    missing = [check for check in _list_errors(report, runs) if _is_missing_run(check)]
+    missing = [check for check in _list_errors(report, runs) if is_missing_run(check)]
     checks = [
         replace(check, applies=False) if check in missing else check for check in report.properties
     ]
@@ -79,7 +79,7 @@ def _exempt_missing_runs(report: Report, runs: Collection[str]) -> Report:
 
 def _without_crashes(report: Report, runs: Collection[str]) -> Report:
     """Drop the crashes of `runs` in the simulator. They do not count if no official run fails."""
-    errors = [check for check in _list_errors(report, runs) if not _is_missing_run(check)]
+    errors = [check for check in _list_errors(report, runs) if not is_missing_run(check)]
     crashed = {check.owner for check in errors if not check.passed}
     return replace(
         report,

@@ -25,33 +25,33 @@ from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, course_test
 from ringscope.course.report import Check, Report
-from ringscope.course.run_verdict import _check_hand_in, check_submission
-from ringscope.course.stopped_run import _REFUSED, _is_our_limit
+from ringscope.course.run_verdict import check_hand_in, check_submission
+from ringscope.course.stopped_run import REFUSED, is_our_limit
 from ringscope.events import NodeFailed
 from ringscope.grader.causes import defects
 from ringscope.grader.confirming._limits import remove_limited_runs
 from ringscope.grader.confirming.explanation import (
-    _point_to_log,
     describe_driver_differences,
     explain_official_runs,
+    point_to_log,
 )
 from ringscope.grader.confirming.official_runs import (
-    _THOROUGH_RUNS,
     MIN_RUNS,
     MIN_RUNS_IF_DOUBTED,
+    THOROUGH_RUNS,
     OfficialRuns,
     has_passed,
     pad_seeds,
 )
 from ringscope.grader.confirming.result import Confirmation
-from ringscope.grader.confirming.verdict import _SAVED_MESSAGE, Evidence, decide_verdict
+from ringscope.grader.confirming.verdict import SAVED_MESSAGE, Evidence, decide_verdict
 from ringscope.grader.programs._submission import MAKEFILES, Files
 from ringscope.grader.programs.machine_failures import GraderError
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.programs.workspace import source_text
-from ringscope.grader.standing import Standing, _cause_of_error, with_named_branch, with_obstacle
+from ringscope.grader.standing import Standing, cause_of_error, with_named_branch, with_obstacle
 from ringscope.intake import IntakeError
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
@@ -166,8 +166,8 @@ class Confirmer:
         self._evidence = Evidence(self._code.review)
         losing = {points.name for points in live.scenarios if points.points < points.max}
         losing.add(live.scenario)
-        if _is_our_limit(live.next):
-            self._evidence._live_limit = live.next
+        if is_our_limit(live.next):
+            self._evidence.live_limit = live.next
         if live.next and live.next.kind == "stop":
             losing.clear()  # The points that a stop has cost are no reason for doubt.
         self._doubted = [
@@ -190,7 +190,7 @@ class Confirmer:
                 _, undone, remaining = restore_framework(cast(NodeSources, self._code.sources))
                 self._suspect([edit for edit in (*remaining, *undone) if edit.can_change_runs])
                 # Official runs might have failed, so a save must not turn the grade into a pass.
-                self._evidence._was_saved = isinstance(error, _FolderChangedError | ScenarioError)
+                self._evidence.was_saved = isinstance(error, _FolderChangedError | ScenarioError)
         yield self._conclude()
 
     def _is_advice_enough(self) -> bool:
@@ -207,8 +207,8 @@ class Confirmer:
         name = self._graded[0].capabilities.name
         owner = self._code.reference
         checks = check_submission(name, self._evidence.review, owner)
-        if self._evidence._was_saved and not checks:
-            return [_check_hand_in(name, None, _SAVED_MESSAGE, owner)]
+        if self._evidence.was_saved and not checks:
+            return [check_hand_in(name, None, SAVED_MESSAGE, owner)]
         return checks
 
     def _examine(self, files: Files) -> Iterator[Confirmed]:
@@ -237,7 +237,7 @@ class Confirmer:
                 self._note(*self._describe_differences(files, restored))
                 if self._explains:
                     self._note(*self._check_seed(program))
-                    self._note(*_point_to_log(self._standing, self._evidence.official, program))
+                    self._note(*point_to_log(self._standing, self._evidence.official, program))
                     self._standing = explain_official_runs(
                         self._standing, self._scenarios, self._evidence.official, program
                     )
@@ -257,12 +257,12 @@ class Confirmer:
     def _advise_on_endless_loop(self, scenario: Scenario, error: NodeFailed) -> None:
         """Make the endless loop `error` the advice, in place of a limit of the live runs."""
         live = self._standing
-        limit = self._evidence._live_limit
+        limit = self._evidence.live_limit
         if limit is None or error.limit:  # The advice is about the loop, or an earlier mistake.
             return
-        cause = _cause_of_error(error, is_cpp=True)
+        cause = cause_of_error(error, is_cpp=True)
         if limit.kind == "crash":
-            self._evidence._live_limit = None
+            self._evidence.live_limit = None
             self._standing = replace(live, next=cause, scenario=scenario.name)
         else:
             # A live run cannot show the loop, because it is stopped earlier.
@@ -332,7 +332,7 @@ class Confirmer:
 
         def add_runs(names: Sequence[str], count: int) -> Iterator[Confirmed]:
             wanted = list_missing(names, count)
-            total = len(official) + len({*wanted, *list_missing(thorough, _THOROUGH_RUNS)})
+            total = len(official) + len({*wanted, *list_missing(thorough, THOROUGH_RUNS)})
             for (name, seed), run in zip(wanted, program.run_all(wanted), strict=True):
                 if run is None:
                     official.skipped += 1
@@ -346,7 +346,7 @@ class Confirmer:
             if _read_seconds_of_children() - seconds_before > _SLOW_RUN_SECONDS * len(official):
                 thorough.clear()
             if not official.failures:
-                yield from add_runs(thorough, _THOROUGH_RUNS)
+                yield from add_runs(thorough, THOROUGH_RUNS)
             if not official.failures:
                 yield from add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
         except _MACHINE_ERRORS:
@@ -374,7 +374,7 @@ class Confirmer:
         """Yield notes on why the official runs may differ from those that the student has seen."""
         failed = {failure.scenario for failure in self._evidence.official.failures}
         is_pass = not (failed or self._evidence.review.main_obstacle or self._evidence._limited)
-        if self._doubted and is_pass and not self._evidence._live_limit:
+        if self._doubted and is_pass and not self._evidence.live_limit:
             yield (
                 f"With Ringscope's driver and seed {self._standing.seed}, "
                 f"{join_words(self._doubted)} {verb(len(self._doubted), 'fails', 'fail')}. The "
@@ -410,7 +410,7 @@ class Confirmer:
         official = self._evidence.official
         confirmation = decide_verdict(self._evidence)
         standing = self._standing
-        limit = self._evidence._live_limit
+        limit = self._evidence.live_limit
         has_obstacle = self._evidence.review.errors or self._evidence.review.main_obstacle
         if limit and limit == standing.next and (confirmation.state == "passed" or has_obstacle):
             if limit.kind == "crash" and confirmation.state == "passed":
@@ -418,7 +418,7 @@ class Confirmer:
             warnings = (*standing.warnings, limit)
             standing = replace(standing, next=None, scenario="", warnings=warnings)
         if official:  # The summary already says why the code cannot be simulated.
-            others = [warning for warning in standing.warnings if warning.id != _REFUSED]
+            others = [warning for warning in standing.warnings if warning.id != REFUSED]
             standing = replace(standing, warnings=tuple(others))
         standing = with_obstacle(standing, self._evidence.review)
         standing = replace(standing, confirmation=confirmation)
@@ -427,7 +427,7 @@ class Confirmer:
         has_better_points = is_stopped and not (confirmation.limit or self._evidence.why_not_run)
         if not official or (confirmation.state == "unconfirmed" and not has_better_points):
             return Confirmed(standing)
-        sections = official.worst_sections(official._list_seeds())
+        sections = official.worst_sections(official.list_seeds())
         tests = {scenario.name: test for test, scenario in self._scenarios.items()}
         points = []
         for live in standing.scenarios:

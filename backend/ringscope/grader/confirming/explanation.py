@@ -19,12 +19,12 @@ from posixpath import basename
 
 from msgspec.structs import replace
 
-from ringscope.course._result import _is_missing_run
+from ringscope.course._result import is_missing_run
 from ringscope.course.campaign import _find_refusal, grade_seed
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause
-from ringscope.course.run_verdict import _list_costly_settings
-from ringscope.course.stopped_run import _FLOOD, _is_our_limit
+from ringscope.course.run_verdict import list_costly_settings
+from ringscope.course.stopped_run import FLOOD, is_our_limit
 from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import HOW_TO_ERASE, with_crash_note
@@ -65,7 +65,7 @@ def explain_official_runs(
     failure = _choose_failure(live, official)
     if failure is None:
         return _with_harmless_crash(live, official, program)
-    if _list_costly_settings(scenarios[failure.scenario]) and not failure.run.crashed:
+    if list_costly_settings(scenarios[failure.scenario]) and not failure.run.crashed:
         return live  # Correct code can lose these points, too.
     explained = _explain_failure(live, failure, scenarios, official, program)
     return with_memory_error(explained, failure, scenarios[failure.scenario], official, program)
@@ -81,13 +81,13 @@ def _explain_failure(
     name, seed, run = failure
     report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
     known = live.next if live.next and live.next.kind != "build" else None
-    if known and known.id == _FLOOD and run.full_tick is not None:
+    if known and known.id == FLOOD and run.full_tick is not None:
         finding = (
             f"{known.finding} But with the course's driver, the network is full at about tick "
             f"{run.full_tick} of {name}, and then refuses new messages."
         )
         return replace(live, next=replace(known, finding=finding))
-    if known and _fail_in_same_scenario(live, official, scenarios) and not _is_our_limit(known):
+    if known and _fail_in_same_scenario(live, official, scenarios) and not is_our_limit(known):
         if report:
             live = _with_crash_report(live, known, report, scenarios[name])
         if network := _find_measured_network_cause(failure):
@@ -151,14 +151,14 @@ def describe_driver_differences(
             )
 
 
-def _point_to_log(live: Standing, official: OfficialRuns, program: SeededProgram) -> Iterator[str]:
+def point_to_log(live: Standing, official: OfficialRuns, program: SeededProgram) -> Iterator[str]:
     """Yield a note with the log of the official run to explain, if the live run has done better."""
     failure = _choose_failure(live, official)
     if failure is None or failure.run.stopped or not failure.run.digest:
         return
     name, seed, run = failure
     points = {scenario.name: scenario.points for scenario in live.scenarios}
-    is_shown_live = points.get(name, 0) <= run.section.total and not _is_our_limit(live.next)
+    is_shown_live = points.get(name, 0) <= run.section.total and not is_our_limit(live.next)
     if not is_shown_live and (path := program._save_log(name, seed, run.digest)):
         yield f"The log of the official run of {name} with seed {seed} is {path}"
 
@@ -168,7 +168,7 @@ def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
 
     A crash is preferred, and then a run of the scenario that the advice in `live` is about.
     """
-    advised = None if _is_our_limit(live.next) else live.scenario
+    advised = None if is_our_limit(live.next) else live.scenario
     return min(
         official.failures,
         key=lambda failure: (not failure.run.crashed, failure.scenario != advised),
@@ -313,11 +313,11 @@ def _find_measured_network_cause(failure: FailedRun) -> Cause | None:
 def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:
     for seed in range(first_seed, first_seed + _LIVE_SEEDS):
         report = grade_seed([scenario], seed)
-        if any(map(_is_missing_run, report.properties)):
+        if any(map(is_missing_run, report.properties)):
             return None
         if verdict_of([report]) == "failed":
             standing = standing_in([scenario], report)
-            if _is_our_limit(standing.next):
+            if is_our_limit(standing.next):
                 return None
             return with_named_branch(standing, [scenario])
     return None

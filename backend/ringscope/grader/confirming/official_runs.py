@@ -15,7 +15,7 @@ MIN_RUNS = 8
 MIN_RUNS_IF_DOUBTED = 24
 #: The number of runs that a scenario of MP1 must pass. It is the smallest number that finds a
 #: failure in one run of ten with a chance of 95 %, because 0.9 ** 29 is 0.047.
-_THOROUGH_RUNS = 29
+THOROUGH_RUNS = 29
 
 
 class FailedRun(NamedTuple):
@@ -65,14 +65,15 @@ class OfficialRuns:
             if not has_passed(run.section)
         ]
 
-    def _list_seeds(self) -> list[int]:
+    def list_seeds(self) -> list[int]:
+        """Return the seeds that any scenario has run with, in ascending order."""
         return sorted({seed for runs in self.runs.values() for seed in runs})
 
     def is_unreliable(self, scenario: str) -> bool:
         """Return whether a scenario passes with some seeds and fails with others."""
         return len({has_passed(run.section) for run in self.runs[scenario].values()}) > 1
 
-    def _describe_passes(self) -> str:
+    def describe_passes(self) -> str:
         """Say that all runs have passed, with how many seeds, and whether those are too few."""
         names_by_count: dict[int, list[str]] = defaultdict(list)
         for name, by_seed in self.runs.items():
@@ -86,8 +87,8 @@ class OfficialRuns:
             groups = names_by_count.items()
             seeds = "; ".join(f"{count} seeds for {join_words(names)}" for count, names in groups)
         text = f"All {len(self)} runs with the course's driver earn full points ({seeds})."
-        if fewest < _THOROUGH_RUNS:
-            text += f" To look for rarer failures, grade with --seeds 1-{_THOROUGH_RUNS}."
+        if fewest < THOROUGH_RUNS:
+            text += f" To look for rarer failures, grade with --seeds 1-{THOROUGH_RUNS}."
         return text
 
     def worst_sections(self, seeds: Sequence[int]) -> Mapping[str, Section]:

@@ -12,13 +12,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from ringscope.course.report import Cause
-from ringscope.course.stopped_run import _REFUSED
+from ringscope.course.stopped_run import REFUSED
 from ringscope.grader.confirming._limits import LimitedRun
 from ringscope.grader.confirming.official_runs import OfficialRuns
 from ringscope.grader.confirming.result import Confirmation, ConfirmationState
 from ringscope.nodes.cpp.review import Review
 
-_SAVED_MESSAGE = "The folder has changed during the grading, so grade it again."
+SAVED_MESSAGE = "The folder has changed during the grading, so grade it again."
 
 
 @dataclass
@@ -29,8 +29,8 @@ class Evidence:
         review: The obstacles to submission that the compiler and the official build have shown.
         why_not_run: Why official runs were impossible, or "".
         notes: Hints for the student, which do not affect the verdict.
-        _was_saved: Whether the student has changed the folder between the live and official runs.
-        _live_limit: Why Ringscope has stopped or refused a live run, or None if it has not.
+        was_saved: Whether the student has changed the folder between the live and official runs.
+        live_limit: Why Ringscope has stopped or refused a live run, or None if it has not.
         _limited: The official run that has reached a limit of the sandbox, if any.
         _uncounted: The description of failed runs that do not count, because their framework is
             not the course's. It is "" if there are none.
@@ -40,8 +40,8 @@ class Evidence:
     official: OfficialRuns = field(default_factory=OfficialRuns)
     why_not_run: str = ""
     notes: Sequence[str] = ()
-    _was_saved: bool = False
-    _live_limit: Cause | None = None
+    was_saved: bool = False
+    live_limit: Cause | None = None
     _limited: LimitedRun | None = None
     _uncounted: str = ""
 
@@ -50,16 +50,16 @@ def decide_verdict(evidence: Evidence) -> Confirmation:
     """Return the final verdict. Its summary does not repeat the advice."""
     state, summary = _decide(evidence)
     count = len(evidence.official)
-    is_in_doubt = evidence._was_saved or evidence.review.main_obstacle is not None
+    is_in_doubt = evidence.was_saved or evidence.review.main_obstacle is not None
     limit = evidence._limited.limit if evidence._limited and state == "unconfirmed" else None
     live_runs_decide = state == "unconfirmed" and not (is_in_doubt or limit)
-    if evidence._live_limit and (count or limit):
-        summary = f"{_describe_missing_live_run(evidence._live_limit)} {summary}"
+    if evidence.live_limit and (count or limit):
+        summary = f"{_describe_missing_live_run(evidence.live_limit)} {summary}"
     return Confirmation(state, summary, count, count, evidence.notes, live_runs_decide, limit)
 
 
 def _describe_missing_live_run(cause: Cause) -> str:
-    if cause.id == _REFUSED:
+    if cause.id == REFUSED:
         return f"There is no live run, because Ringscope cannot simulate this code. {cause.finding}"
     reason = "a call did not return in time" if cause.kind == "crash" else cause.title.lower()
     return f"There is no complete live run, because {reason}."
@@ -82,8 +82,8 @@ def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
         return "failed", "The submitted files do not build, so the course gives 0 points."
     if official.failures:
         return "failed", f"With the course's driver, {official.describe_failures()}."
-    if evidence._was_saved:
-        return "unconfirmed", _SAVED_MESSAGE
+    if evidence.was_saved:
+        return "unconfirmed", SAVED_MESSAGE
     if evidence._uncounted:
         return "unconfirmed", (
             f"With your changed framework and the course's .conf files, {evidence._uncounted}. "
@@ -101,4 +101,4 @@ def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
         )
     if not official:
         return "unconfirmed", ""
-    return "passed", official._describe_passes()
+    return "passed", official.describe_passes()

@@ -104,7 +104,7 @@ def find_log_class(
         settings: They decide the assignment of logs that do not show it clearly. Each attempt gets
             its own sets, so pass the settings to `MarkSheet.of_logs` too.
     """
-    finder = _Finder(scenario, read_roster(roster) if roster else None, settings)
+    finder = Finder(scenario, read_roster(roster) if roster else None, settings)
     tables = [table for table in (roster, corrections) if table]
     if isinstance(paths, Path):
         paths = [paths]
@@ -137,7 +137,7 @@ def uploaded_log_class(
     `files` maps each name sent by the browser to the stored file. The name is never opened as a
     path. Raises `IntakeError` for an unsafe or repeated name, or if the upload is one bad archive.
     """
-    finder = _Finder(scenario, roster, settings)
+    finder = Finder(scenario, roster, settings)
     finder.add_upload(files, limits)
     return finder.finish()
 
@@ -208,7 +208,7 @@ def _join(folder: str, path: str) -> str:
     return f"{folder}/{path}" if path else folder
 
 
-class _Finder:
+class Finder:
     """Collects logs from files, folders and archives, and groups them by student and assignment."""
 
     def __init__(
@@ -222,6 +222,7 @@ class _Finder:
         self.inventory = Inventory() if roster else None
 
     def add_upload(self, files: Mapping[str, Path], limits: ZipLimits | None) -> None:
+        """Add uploaded files, given by the names that the browser sent."""
         tree = uploaded_tree(files, limits)
         label = "upload"
         if len(files) == 1:
@@ -233,6 +234,7 @@ class _Finder:
             self.add_tree(Path(label), tree, lambda path: path or label)
 
     def add_unreadable(self, origin: Path, problem: str) -> None:
+        """Add an input that cannot be graded because of `problem`."""
         is_archive = bool(ARCHIVE_ENDING.search(origin.name))
         path = origin.as_posix()
         owner = self._owner(origin)
@@ -240,6 +242,7 @@ class _Finder:
         self.hand_ins.append(HandIn(origin, path, owner, (), unread, (), is_archive))
 
     def add_file(self, origin: Path, path: str, file: UserFile) -> None:
+        """Add an input that is a single file. `path` is its name in reports."""
         kind = kind_of(head_of(file, KIND_BYTES))
         if kind != "log" and kind in KIND_NAMES:
             self.add_unreadable(origin, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")

@@ -13,16 +13,16 @@ from typing import NamedTuple
 from ringscope.course.report import Section
 from ringscope.grader.programs._harm import Harm
 from ringscope.grader.programs.crash import (
-    _DAMAGING,
-    _REPORT,
+    DAMAGING,
+    REPORT,
     FaultyLine,
-    _faulty_lines,
-    _find_iterator_after_erase,
-    _find_tick,
-    _fits_in_padding,
-    _innermost,
-    _SanitizedRun,
-    _stack_after,
+    SanitizedRun,
+    faulty_lines,
+    find_iterator_after_erase,
+    find_tick,
+    fits_in_padding,
+    innermost,
+    stack_after,
 )
 from ringscope.grader.programs.run_grade import ProgramTest
 
@@ -38,7 +38,7 @@ _USES_DEAD_LOCAL = "uses a local variable that no longer exists"
 #: Maps a pattern for the start of a report to a description. Other reads past a buffer are left
 #: out: most solutions have one, and never use the bytes that they have read.
 _ERRORS = {
-    **_DAMAGING,
+    **DAMAGING,
     r"\S+-buffer-overflow[^\n]*\nREAD[^\n]*\n@[^\n]*strlen\n": READS_PAST_TEXT,
     "stack-use-after-": _USES_DEAD_LOCAL,
 }
@@ -56,25 +56,25 @@ class CheckedRun(NamedTuple):
     errors: Sequence[FaultyLine]
 
 
-def read_run(run: _SanitizedRun, code: Mapping[str, bytes], test: ProgramTest) -> CheckedRun:
+def read_run(run: SanitizedRun, code: Mapping[str, bytes], test: ProgramTest) -> CheckedRun:
     """Grade a `run` of `test`, and find its errors in `code`, which has the student's files."""
     lines = {name: text.splitlines() for name, text in code.items()}
     errors = [
-        error._replace(tick=_find_tick(report, run.log))
-        for report in _REPORT.split(run.output)[1:]
+        error._replace(tick=find_tick(report, run.log))
+        for report in REPORT.split(run.output)[1:]
         for error in _read_report(report, lines)
     ]
     return CheckedRun(test.grade(BytesIO(run.log)), errors)
 
 
 def _read_report(report: str, code: Mapping[str, Sequence[bytes]]) -> Iterator[FaultyLine]:
-    if line := _find_iterator_after_erase(report, code):
+    if line := find_iterator_after_erase(report, code):
         yield line._replace(harm=Harm.AFTER_ERASE)
         return
-    for line in _faulty_lines([report], _ERRORS, code):
+    for line in faulty_lines([report], _ERRORS, code):
         if line.error.endswith(_USES_DEAD_LOCAL):
             yield _with_declaration(line, report, code)
-        elif line.error.endswith(READS_PAST_TEXT) or not _fits_in_padding(report):
+        elif line.error.endswith(READS_PAST_TEXT) or not fits_in_padding(report):
             yield line
 
 
@@ -82,7 +82,7 @@ def _with_declaration(
     line: FaultyLine, report: str, code: Mapping[str, Sequence[bytes]]
 ) -> FaultyLine:
     """Add to `line` which variable it uses after the end of its scope, if `report` names it."""
-    owner = _innermost(_stack_after("in frame", report), code)
+    owner = innermost(stack_after("in frame", report), code)
     variable = _ACCESSED_VARIABLE.search(report)
     if owner is None or variable is None:
         return line

@@ -157,7 +157,7 @@ class Batch:
         for number, submission in enumerate(submissions):
             self._numbers[submission.student].append(number)
         self.unchanged: list[str] = []
-        self._cache_files: set[Path] = set()  # The cached results that were read or written.
+        self.cache_files: set[Path] = set()  # The cached results that were read or written.
         self._recalled: set[Path] = set()  # The folders of the submissions with cached results.
         self._played: set[Path] = set()  # The folders of the submissions whose programs ran.
         self._python: list[str] = []
@@ -347,7 +347,7 @@ class Batch:
         stored = None
         if options.results:
             stored = options.results / compute_cache_key(submission, files, options, self._compiler)
-            self._cache_files.add(stored)
+            self.cache_files.add(stored)
         if stored and not options.keep:
             cached = read_results(stored)
             if cached is not None and all(map(self._has_enough_runs, cached)):

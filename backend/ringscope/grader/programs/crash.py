@@ -77,7 +77,7 @@ echo; cat ../tmp/report.* | sed -E \
   | grep -v '^@/usr/' | cut -c -300
 """
 
-_REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: ")
+REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: ")
 _FRAME = re.compile(r"^@([^@\n]+)@(\d{1,9})@([^(\[\n]*)", re.MULTILINE)
 _CLASS_HEAD = re.compile(r"\s*(?:typedef\s+)?(?:class|struct)\b[^(=;]*$")
 _LOG_SIZE = re.compile(r"^log size (\d{1,18})$", re.MULTILINE)
@@ -104,7 +104,7 @@ _FATAL = {
     "ABRT": "aborts the program",
 }
 #: The same for errors that corrupt memory, so that a normal build crashes some time later.
-_DAMAGING = {
+DAMAGING = {
     "double-free": "frees memory that was already freed",
     "free on address": "frees memory that did not come from malloc or new",
     "heap-use-after-free": "uses memory that was already freed",
@@ -230,7 +230,7 @@ def find_crash(
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, IntakeError, ScenarioError):
-        program = _SanitizedProgram(sandbox, limits)
+        program = SanitizedProgram(sandbox, limits)
         if not program.build(sources, run, build_limits, objects, compiler, lent):
             return {}
         for more, conf in product(_ATTEMPTS, confs):
@@ -246,7 +246,7 @@ def find_crash(
     return found
 
 
-class _SanitizedRun(NamedTuple):
+class SanitizedRun(NamedTuple):
     """One run of a program that is built with sanitizers.
 
     Attributes:
@@ -261,7 +261,7 @@ class _SanitizedRun(NamedTuple):
     is_stopped: bool
 
 
-class _SanitizedProgram:
+class SanitizedProgram:
     """A student's program that is built with sanitizers in the new folder `sandbox`.
 
     Args:
@@ -298,7 +298,7 @@ class _SanitizedProgram:
         sanitizing(["/usr/bin/env", *_COMPILE_HOOKS.split()], sandbox, limits, self._printed)
         return build(sandbox, sanitizing, limits, objects).built
 
-    def run(self, conf: str, run: Runner, more_options: str) -> _SanitizedRun:
+    def run(self, conf: str, run: Runner, more_options: str) -> SanitizedRun:
         """Run the scenario named `conf`. Each of the sanitizer's `more_options` begins with `:`."""
         # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
         options = f"{_OPTIONS}:hard_rss_limit_mb={2 * self._limits.memory >> 20}{more_options}"
@@ -308,7 +308,7 @@ class _SanitizedProgram:
             logged = log.read(_MAX_LOG_BYTES)
             tick = last_tick(log)
         output = self._printed.read_text("utf-8", "replace")
-        return _SanitizedRun(output, logged, tick, bool(result.stopped))
+        return SanitizedRun(output, logged, tick, bool(result.stopped))
 
 
 def _read_student_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
@@ -334,9 +334,9 @@ def read_crash(
         log: The `dbg.log` of the run with the sanitizer.
         crashes: The last tick of each graded run that crashed.
     """
-    last_words, *reports = _REPORT.split(output)
+    last_words, *reports = REPORT.split(output)
     lines = {name: text.splitlines() for name, text in code.items()}
-    fatal = next(_faulty_lines(reports[-1:], _FATAL, lines), None)
+    fatal = next(faulty_lines(reports[-1:], _FATAL, lines), None)
     if fatal is not None:
         fatal = fatal._replace(error=_abort_reason(last_words[-_STDERR_TAIL_BYTES:]) or fatal.error)
     # Later errors often follow from the first, so errors of equal rank keep their order.
@@ -363,18 +363,18 @@ def _memory_errors(
 ) -> Iterator[FaultyLine]:
     """Yield the memory errors in `reports` that happen before the graded runs crash, in order."""
     for report in reports:
-        tick = _find_tick(report, log)
+        tick = find_tick(report, log)
         if tick > max(crashes) + _SAME_CRASH_TICKS:
             return
-        if line := _find_iterator_after_erase(report, code):
+        if line := find_iterator_after_erase(report, code):
             yield line._replace(harm=Harm.AFTER_ERASE, tick=tick)
             continue
         harm = _estimate_harm(report, is_recent=tick >= min(crashes) - _RECENT_TICKS)
-        for line in _faulty_lines([report], _DAMAGING, code):
+        for line in faulty_lines([report], DAMAGING, code):
             yield line._replace(harm=harm, tick=tick)
 
 
-def _find_tick(report: str, log: bytes) -> int:
+def find_tick(report: str, log: bytes) -> int:
     """Return the last tick in the `log` when the error in `report` happened, or -1."""
     size = _LOG_SIZE.search(report)
     return last_tick(BytesIO(log[: int(size[1])])) if size else -1
@@ -382,7 +382,7 @@ def _find_tick(report: str, log: bytes) -> int:
 
 def _estimate_harm(report: str, *, is_recent: bool) -> Harm:
     """Rate the error in `report`, which `is_recent` if it first happens just before the crash."""
-    if _fits_in_padding(report):
+    if fits_in_padding(report):
         return Harm.UNLIKELY
     if read := _READ_AFTER_FREE.match(report):
         # A read damages nothing, so it is harmless if the program has long survived it.
@@ -393,7 +393,7 @@ def _estimate_harm(report: str, *, is_recent: bool) -> Harm:
     return Harm.LIKELY if is_recent else Harm.POSSIBLE
 
 
-def _find_iterator_after_erase(
+def find_iterator_after_erase(
     report: str, code: Mapping[str, Sequence[bytes]]
 ) -> FaultyLine | None:
     """Return the line of a loop that goes on after an `erase`, if the `report` is about that."""
@@ -406,7 +406,7 @@ def _find_iterator_after_erase(
         error = "advances an iterator whose element was erased at {}"
     else:
         return None
-    erasing_stack = _stack_after(heading, details)
+    erasing_stack = stack_after(heading, details)
     if "@erase" not in erasing_stack:
         return None
     # A helper that erases is correct by itself. The mistake is its call from the loop.
@@ -418,7 +418,7 @@ def _find_iterator_after_erase(
     return None
 
 
-def _fits_in_padding(report: str) -> bool:
+def fits_in_padding(report: str) -> bool:
     """Return whether the `report` is about a write that ends within the padding of its block."""
     if (overflow := _OVERFLOW.match(report)) is None:
         return False
@@ -429,7 +429,7 @@ def _fits_in_padding(report: str) -> bool:
     return end <= max(24, (size + 23) // 16 * 16 - 8)
 
 
-def _faulty_lines(
+def faulty_lines(
     reports: Sequence[str], errors: Mapping[str, str], code: Mapping[str, Sequence[bytes]]
 ) -> Iterator[FaultyLine]:
     """Yield the student's line that each of the sanitizer's `reports` points to, if any.
@@ -444,7 +444,7 @@ def _faulty_lines(
         if not error:
             continue
         line, error = _find_written_line(list(_student_frames(stack, code)), error)
-        freed = _innermost(_stack_after("freed by", origin), code)
+        freed = innermost(stack_after("freed by", origin), code)
         if line and freed:
             yield line._replace(error=f"{error} at {freed.place}", freed_at=freed.place)
         elif line:
@@ -468,14 +468,15 @@ def _find_written_line(frames: Sequence[FaultyLine], error: str) -> tuple[Faulty
     return next(iter(frames), None), error
 
 
-def _stack_after(heading: str, report: str) -> str:
+def stack_after(heading: str, report: str) -> str:
     """Return the call stack that follows `heading`, up to the next blank line."""
     _, _, rest = report.partition(heading)
     stack, _, _ = rest.partition("\n\n")
     return stack
 
 
-def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | None:
+def innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | None:
+    """Return the innermost frame of `stack` that is in the student's code, or None."""
     return next(_student_frames(stack, code), None)
 
 

@@ -28,7 +28,7 @@ from ringscope.grader.programs._submission import Files
 from ringscope.grader.programs.crash import (
     SANITIZERS,
     CrashReport,
-    _SanitizedProgram,
+    SanitizedProgram,
     find_crash,
 )
 from ringscope.grader.programs.janitor import Janitor, remove
@@ -193,7 +193,7 @@ class SeededProgram:
         path.write_bytes(logs[0])
         return path
 
-    def _run_edited(
+    def run_edited(
         self, edits: Mapping[str, str], name: str, seeds: Iterable[int]
     ) -> Iterator[ProgramRun]:
         """Build a copy with the texts in `edits` in place of these files, and run it with `seeds`.
@@ -205,14 +205,14 @@ class SeededProgram:
             for seed in seeds:
                 yield self._run(name, seed, [], sandbox.name)
 
-    def _run_sanitized(self, name: str, seeds: Iterable[int]) -> Iterator[CheckedRun]:
+    def run_sanitized(self, name: str, seeds: Iterable[int]) -> Iterator[CheckedRun]:
         """Build a copy with sanitizers, and run the scenario `name` with `seeds`.
 
         Nothing is yielded if the copy does not build. This method can be called only once.
         """
         test = self._test(name)
         install_scenarios(self.sources, [test.scenario])
-        program = _SanitizedProgram(self._base / "checked", _OPTIONS.limits, COPY_HOOKS)
+        program = SanitizedProgram(self._base / "checked", _OPTIONS.limits, COPY_HOOKS)
         objects = self._object_cache("sanitized-objects", SANITIZERS)
         limits = _OPTIONS.build_limits
         if program.build(self.sources, self._run_command, limits, objects, self._with_clock):

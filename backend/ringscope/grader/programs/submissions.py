@@ -38,7 +38,7 @@ from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 BOOK_STATE = ".ringscope-book"
 
 
-class _NoProgramError(IntakeError):
+class NoProgramError(IntakeError):
     """An input has no program. A skeleton may reveal one."""
 
 
@@ -177,7 +177,7 @@ def class_in(
 def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:
     wanted = "an MP1Node.cpp or MP2Node.cpp" if skeleton else "a Makefile"
     hint = "" if skeleton else " (--skeleton adds the assignment's own files)"
-    return _NoProgramError(
+    return NoProgramError(
         f"{origin}: cannot find {wanted} or a Python node here or in any subfolder; pass a "
         f"submission's folder, or a folder of submissions{hint}; for a class that submits only "
         "logs, use `ringscope grade-log`"

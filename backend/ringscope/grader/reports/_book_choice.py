@@ -72,7 +72,7 @@ class Download:
     def rate(self, book: StoredBook) -> tuple[bool, int, int]:
         """Return a key that is higher for the book that this download is more likely to be for."""
         has_column = not self._has_other_column(book, {})
-        return has_column, self._count_unchanged(book), book.grading._count_shared(self._sheet)
+        return has_column, self._count_unchanged(book), book.grading.count_shared(self._sheet)
 
     def select_likely(self, books: Sequence[StoredBook]) -> list[StoredBook]:
         """Return the `books` that have some of this work, or else all. The likeliest is first."""
@@ -115,7 +115,7 @@ class Download:
     def is_all_new(self, book: StoredBook) -> bool:
         """Return whether most students of `book` have submitted again, and no work is the same."""
         shared = self._count_shared_submitters(book)
-        if not self._list_kept(book) or 2 * shared <= len(book.grading._submitters):
+        if not self._list_kept(book) or 2 * shared <= len(book.grading.submitters):
             return False
         # Folders and repositories have no upload ids, and everybody may change them overnight.
         if not self._unmatched.inventory.platforms:
@@ -143,7 +143,7 @@ class Download:
         return self._kept[book.folder]
 
     def _count_shared_submitters(self, book: StoredBook) -> int:
-        return len(book.grading._submitters) - book.grading.count_left_out(self._sheet)
+        return len(book.grading.submitters) - book.grading.count_left_out(self._sheet)
 
     def _count_unchanged(self, book: StoredBook) -> int:
         """Count the attempts that `book` has, too. An option can change a digest, but not an id."""

@@ -198,7 +198,7 @@ def find_chosen_column(asked: str, roster: Roster) -> str | None:
             "--column selects a column in Canvas, so use the grades exported from Canvas as the "
             "roster"
         )
-    for part_of in _keep_whole, _remove_id, _extract_id:
+    for part_of in _keep_whole, _remove_id, extract_id:
         matches = [
             heading for heading in roster.maxima if plain_key(part_of(heading)) == plain_key(asked)
         ]
@@ -220,7 +220,7 @@ def _remove_id(heading: str) -> str:
     return _ID.sub("", heading)
 
 
-def _extract_id(heading: str) -> str:
+def extract_id(heading: str) -> str:
     return "".join(_ID.findall(heading))
 
 

@@ -24,13 +24,13 @@ from msgspec.structs import replace
 
 from ringscope.grader._work_digest import STAMP_PREFIX
 from ringscope.grader.reports.corrections import (
-    _SEEN_CELL,
+    SEEN_CELL,
     Correction,
-    _parse_table,
+    parse_table,
     read_corrections,
 )
 from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.grader.reports.stored_book import StoredBook, _name_row
+from ringscope.grader.reports.stored_book import StoredBook, name_row
 from ringscope.intake import IntakeError
 from ringscope.intake.decoding import read_bytes
 from ringscope.intake.tables import MAX_TABLE, decode_table
@@ -50,16 +50,16 @@ def list_new_rows(table: Path, book: StoredBook, own: Sequence[Correction]) -> l
 
     A copy also has the rows that staff have changed or deleted since. They must not return.
     """
-    known = book._entered | {_name_row(row) for row in own}
+    known = book._entered | {name_row(row) for row in own}
     rows = read_corrections(table)
-    return [row for row in rows if _name_row(row) not in known or book.memory.is_news(row)]
+    return [row for row in rows if name_row(row) not in known or book.memory.is_news(row)]
 
 
 def _is_stamped(path: Path) -> bool:
     """Return whether the file at `path` is a table that a grade book has written."""
     with suppress(IntakeError, OSError):
         if path.is_file():
-            return bool(_SEEN_CELL.search(decode_table(read_bytes(path, MAX_TABLE)).text))
+            return bool(SEEN_CELL.search(decode_table(read_bytes(path, MAX_TABLE)).text))
     return False
 
 
@@ -91,7 +91,7 @@ class _Table:
         # Latin-1 preserves the bytes of all other encodings, even if our guess of it is wrong.
         self.encoding = _UTF_16.get(content[:2], "latin-1")
         self.lines = StringIO(content.decode(self.encoding), newline="").readlines()
-        self.rows = _parse_table(decode_table(content).text, "")
+        self.rows = parse_table(decode_table(content).text, "")
         if not self.rows or any("\0" in line for line in self.lines):
             raise IntakeError("the table is empty, or has an unusual encoding")
         self.heading = self.rows[0]
@@ -114,7 +114,7 @@ def _add_rows(content: bytes, rows: Sequence[Correction]) -> bytes:
 
 def _stamp_content(content: bytes, sheet: MarkSheet) -> bytes:
     results: dict[Correction, list[str]] = defaultdict(list)
-    for correction, names in sheet._corrected_results.items():
+    for correction, names in sheet.corrected_results.items():
         results[_as_typed(correction)] += names
     table = _Table(content)
     lines = table.lines
@@ -140,7 +140,7 @@ def _describe_seen(row: Correction, results: Sequence[str]) -> str:
 
 
 def _put_cell(line: str, cell: str, gap: str) -> str:
-    if _SEEN_CELL.search(line):
-        return _SEEN_CELL.sub(cell, line)
+    if SEEN_CELL.search(line):
+        return SEEN_CELL.sub(cell, line)
     cells = line.rstrip("\r\n")
     return cells.rstrip(gap) + gap + cell + line[len(cells) :]

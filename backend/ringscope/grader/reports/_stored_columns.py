@@ -7,7 +7,7 @@ from ringscope.course.official import Assignment
 from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports._platform_columns import (
     NEW_COLUMN,
-    _extract_id,
+    extract_id,
     find_chosen_column,
     find_same_column,
     roster_of,
@@ -48,12 +48,12 @@ def is_other_column(
     kind: Assignment, title: str, roster: Roster | None, memory: GradingMemory
 ) -> bool:
     """Return whether an earlier grading sent `kind` to another Canvas column than `title`."""
-    earlier = _extract_id(memory.columns.get(kind, ""))
+    earlier = extract_id(memory.columns.get(kind, ""))
     heading = title
     with suppress(IntakeError):  # `check_columns` reports a title that the roster lacks.
         heading = find_chosen_column(title, roster_of(roster, "canvas")) or NEW_COLUMN
-    is_known = heading == NEW_COLUMN or bool(_extract_id(heading))
-    return bool(earlier) and is_known and _extract_id(heading) != earlier
+    is_known = heading == NEW_COLUMN or bool(extract_id(heading))
+    return bool(earlier) and is_known and extract_id(heading) != earlier
 
 
 def _find_title(book: StoredBook, kind: Assignment, title: str, roster: Roster | None) -> str:

@@ -46,7 +46,7 @@ _RESULT = rf"(?:{_DIGEST}(?::\d{{1,7}}(?:\.\d+)?)?|{NO_WORK})"
 #: Points with the results that they are for, as in `45 for 3fa9c1d2:50`.
 _WITH_WORK = re.compile(rf"(?i)(.{{1,40}}?)\s+for((?:\s+{_RESULT})+)")
 #: A cell of the column that a grade book adds. Only the heading has no points.
-_SEEN_CELL = re.compile(
+SEEN_CELL = re.compile(
     rf'(?<=[,;\t|])("?)seen:(?: (?P<points>[\w.]+) for)?'
     rf"(?P<names>(?: (?:{_RESULT}|{STAMP_PREFIX}{_DIGEST}))*)\1(?=[,;\t|\r\n]|\Z)"
 )
@@ -124,7 +124,7 @@ def read_corrections(path: Path) -> list[Correction]:
         text = table_text(path)
     except IntakeError as error:
         raise IntakeError(f"{path.name}: {error}") from None
-    return [row.correction for row in _parse_table(text, path.name) if row.correction]
+    return [row.correction for row in parse_table(text, path.name) if row.correction]
 
 
 class _TableRow(NamedTuple):
@@ -136,12 +136,13 @@ class _TableRow(NamedTuple):
     correction: Correction | None = None
 
 
-def _parse_table(text: str, name: str) -> list[_TableRow]:
+def parse_table(text: str, name: str) -> list[_TableRow]:
+    """Parse a table of corrections. `name` identifies the table in an `IntakeError`."""
     lines = StringIO(text, newline="").readlines()
-    seen_cells = {number: _SEEN_CELL.search(line) for number, line in enumerate(lines, 1)}
+    seen_cells = {number: SEEN_CELL.search(line) for number, line in enumerate(lines, 1)}
     try:
         headings = [key for keys in _HEADINGS.values() for key in keys]
-        rows = rows_of(_SEEN_CELL.sub("", text), headings)
+        rows = rows_of(SEEN_CELL.sub("", text), headings)
     except csv.Error as error:
         raise IntakeError(f"{name}: {error}") from None
     if not rows:

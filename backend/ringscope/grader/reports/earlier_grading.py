@@ -121,17 +121,18 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         )
 
     def _index(self, values: Sequence[_Value]) -> dict[tuple[str, ...], _Value]:
-        return dict(zip(map(tuple, self._submitters), values, strict=False))
+        return dict(zip(map(tuple, self.submitters), values, strict=False))
 
     @property
-    def _submitters(self) -> Sequence[Sequence[str]]:
+    def submitters(self) -> Sequence[Sequence[str]]:
+        """The items of `students` for the students who had submitted work."""
         return self.students[: len(self.students) - self.absent]
 
     def recall_submitters(self) -> GradingMemory:
         """Return a memory for a grading that has none: it shows only who had submitted work."""
         if not self.students:
             return GradingMemory()
-        seen = {name: SeenWork() for names in self._submitters for name in names}
+        seen = {name: SeenWork() for names in self.submitters for name in names}
         keys = [name_work(form, kind) for form in ("programs", "logs") for kind in self.maxima]
         return GradingMemory(dict.fromkeys(keys, seen))
 
@@ -165,14 +166,14 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         }
         return GradingMemory(former_names=former_names)
 
-    def _recall_replaced_work(self, sheet: MarkSheet) -> GradingMemory:
+    def recall_replaced_work(self, sheet: MarkSheet) -> GradingMemory:
         """Return a memory of the corrections for unrecorded work that has other points in `sheet`.
 
         Releases up to 0.13 stored no digests, so only the points can show a resubmission.
         """
         marks = {
             index: mark
-            for mark, index in self._match_students(sheet)
+            for mark, index in self.match_students(sheet)
             if not (self.digests and any(self.digests[index].values()))
         }
         seen: dict[str, dict[str, SeenWork]] = defaultdict(dict)
@@ -191,16 +192,17 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
         One shared student is not enough, because a student can repeat the course.
         """
-        return 2 * self._count_shared(sheet) >= min(len(sheet.everybody), len(self.students))
+        return 2 * self.count_shared(sheet) >= min(len(sheet.everybody), len(self.students))
 
-    def _count_shared(self, sheet: MarkSheet) -> int:
+    def count_shared(self, sheet: MarkSheet) -> int:
+        """Return how many people in `sheet` were also in the earlier grading."""
         known = {name for names in self.students for name in names}
         return sum(not known.isdisjoint(mark.names) for mark in sheet.everybody)
 
     def count_left_out(self, sheet: MarkSheet) -> int:
         """Return how many of the earlier submitters have no submission in `sheet`."""
         present = {name for names in _list_students(sheet)[: len(sheet.marks)] for name in names}
-        return sum(present.isdisjoint(names) for names in self._submitters)
+        return sum(present.isdisjoint(names) for names in self.submitters)
 
     def list_changed_grades(self, sheet: MarkSheet) -> list[ChangedGrade]:
         """Return the grades of `sheet` whose points before corrections have changed.
@@ -209,7 +211,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         """
         corrected = {(row.student, row.points) for row in self.corrections}
         changes = []
-        for mark, index in self._match_students(sheet):
+        for mark, index in self.match_students(sheet):
             earned_before = self.earned[index]
             digests_before = self.digests[index] if self.digests else {}
             for kind, after in _collect_earned(sheet, mark).items():
@@ -227,7 +229,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                 )
         return changes
 
-    def _match_students(self, sheet: MarkSheet) -> Iterator[tuple[PersonMark, int]]:
+    def match_students(self, sheet: MarkSheet) -> Iterator[tuple[PersonMark, int]]:
         """Yield each person of `sheet` whose earlier points are known, with their index."""
         indexes = defaultdict(list)
         for index, names in enumerate(self.students[: len(self.earned)]):
@@ -291,7 +293,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
     def _list_renamed(self, sheet: MarkSheet) -> list[Correction]:
         """Return the corrections again, under the names that their students have in `sheet`."""
-        marks = {index: mark for mark, index in self._match_students(sheet)}
+        marks = {index: mark for mark, index in self.match_students(sheet)}
         return [
             replace(row, student=label_of(marks[index].who))
             for row in self.corrections
@@ -304,7 +306,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
         That is probably a renamed folder, but only staff can tell.
         """
-        matches = {mark.who: index for mark, index in self._match_students(sheet)}
+        matches = {mark.who: index for mark, index in self.match_students(sheet)}
         gone = set(range(len(self.digests))) - set(matches.values())
         new_work = {
             (kind, mark.compute_digest(kind))

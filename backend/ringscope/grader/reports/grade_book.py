@@ -13,7 +13,7 @@ from ringscope.course.editions import EditionName
 from ringscope.course.official import Assignment
 from ringscope.course.report import Check, LostPoints, Section
 from ringscope.grader.assignment import AssignmentSettings
-from ringscope.grader.causes.defects import _HIDDEN_TEST
+from ringscope.grader.causes.defects import HIDDEN_TEST
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
@@ -441,7 +441,7 @@ def _conceal(check: Check) -> Check:
     if hidden.passed is not False:
         return hidden
     rule = "Only the course staff can see the rule of this test."
-    cause = _HIDDEN_TEST.cause(hidden.reason)
+    cause = HIDDEN_TEST.cause(hidden.reason)
     explanation = LostPoints(rule, "a check that passes", hidden.reason, defects=[cause])
     return replace(hidden, explanation=explanation)
 

@@ -249,7 +249,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
         If two corrections apply to the same grade, the later one wins.
         """
-        matched = self._matched_corrections
+        matched = self.matched_corrections
         decided: dict[Member, dict[Assignment, Correction]] = {}
         for (who, kind), rows in matched.rows.items():
             decided.setdefault(who, {})[kind] = rows[-1]
@@ -257,7 +257,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return Decisions(decided, matched.problems, matched.unclear, overridden)
 
     @cached_property
-    def _matched_corrections(self) -> _MatchedCorrections:
+    def matched_corrections(self) -> _MatchedCorrections:
+        """The corrections by the person and assignment that they apply to, and any problems."""
         rows: dict[tuple[Member, Assignment], list[Correction]] = {}
         problems = []
         unclear: set[Member] = set()
@@ -325,14 +326,14 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     def _list_accepted(self, row: Correction, mark: PersonMark, kind: Assignment) -> list[str]:
         seen = self.memory.get_seen(name_work(self.work_form, kind), mark.names)
-        return seen.list_accepted(row, mark._identify_result(kind), self._stamp)
+        return seen.list_accepted(row, mark.identify_result(kind), self._stamp)
 
     @cached_property
-    def _corrected_results(self) -> dict[Correction, list[str]]:
+    def corrected_results(self) -> dict[Correction, list[str]]:
         """The results that each matched correction is for. A group's row has several."""
         marks = {mark.who: mark for mark in self.everybody}
         results: dict[Correction, set[str]] = defaultdict(set)
-        for (who, kind), rows in self._matched_corrections.rows.items():
+        for (who, kind), rows in self.matched_corrections.rows.items():
             for row in rows:
                 if kind in self.maxima:
                     results[row].update(self._list_accepted(row, marks[who], kind))
@@ -343,7 +344,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """Identifies the work and the points of the whole class, before any correction."""
         results = []
         for mark, kind in product(self.marks, TESTS):
-            result = mark._identify_result(kind)
+            result = mark.identify_result(kind)
             if result not in ("", NO_WORK):
                 results.append(f"{mark.id or mark.name} {kind} {result}")
         return STAMP_PREFIX + compute_digest(results)
@@ -356,7 +357,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             for kind, correction in self.decisions.of.get(mark.who, {}).items():
                 # If the work is missing, or its content is not known, no other work has arrived.
                 accepted = ["", NO_WORK, *self.list_corrected_work(mark, kind)]
-                if mark._identify_result(kind) not in accepted:
+                if mark.identify_result(kind) not in accepted:
                     unconfirmed[mark.who, kind] = correction
         return unconfirmed
 
@@ -420,7 +421,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         # This comes first, because points on a new scale would also confirm the new work.
         if (mark.who, grade.kind) in self.unconfirmed:
             seen = self.list_corrected_work(mark, grade.kind)
-            result = mark._identify_result(grade.kind)
+            result = mark.identify_result(grade.kind)
             return rules.doubt_other_result(grade, correction, result, seen)
         if rules.is_for_other_maximum(correction, grade.max, self.maxima.get(grade.kind)):
             return rules.doubt_other_maximum(grade, correction)
@@ -491,7 +492,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     def _has_left(self, who: Member) -> bool:
         return label_of(who) in self.inventory.left
 
-    def _select_enrolled(
+    def select_enrolled(
         self, sets: Iterable[GradedLogSet], *, has_programs: bool
     ) -> list[GradedLogSet]:
         """Return the final `sets` without those of students who have left the course."""
@@ -526,7 +527,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         # A grade with a correction can only be in doubt because of that correction.
         if kind and (row := self.decisions.of.get(who, {}).get(kind)):
             if (who, kind) in self.unconfirmed:
-                [result] = [mark._identify_result(kind) for mark in self.marks if mark.who == who]
+                [result] = [mark.identify_result(kind) for mark in self.marks if mark.who == who]
                 advice = rules.advise_on_other_result(final, row, result, self.maxima.get(kind))
                 return f"{label_of(who)}: {doubt}. {advice}. Until then, this grade is in doubt."
             doubt += f"; {rules.advise_on_other_maximum(final, row)}"

@@ -104,21 +104,22 @@ class NearbyBooks:
 
     def choose(self, sheet: MarkSheet) -> StoredBook:
         """Return the named book of the assignment and class of `sheet`, or else a new book."""
-        books = self._list_fitting(sheet)
-        return books[0] if books else StoredBook(self._find_new_folder(sheet))
+        books = self.list_fitting(sheet)
+        return books[0] if books else StoredBook(self.find_new_folder(sheet))
 
-    def _list_fitting(self, sheet: MarkSheet) -> list[StoredBook]:
+    def list_fitting(self, sheet: MarkSheet) -> list[StoredBook]:
         """Return the named books that fit `sheet` best. Each hand-in of an assignment has one."""
 
         def rate(book: StoredBook) -> tuple[bool, int]:
             # After a student has moved to another section, the books of both sections may fit.
-            return _has_same_assignments(book, sheet), book.grading._count_shared(sheet)
+            return _has_same_assignments(book, sheet), book.grading.count_shared(sheet)
 
         books = [book for book in self.named if _can_continue(book, sheet)]
         books.sort(key=rate, reverse=True)
         return [book for book in books if _has_same_assignments(book, sheet)] or books[:1]
 
-    def _find_new_folder(self, sheet: MarkSheet) -> Path:
+    def find_new_folder(self, sheet: MarkSheet) -> Path:
+        """Return an unused folder for a new book of `sheet`."""
         return _first_unused(self._propose_book_names(sheet))
 
     def _ignore(self, book: StoredBook) -> None:
@@ -194,7 +195,7 @@ class NearbyBooks:
         books = _same_assignment_first(books, sheet)
 
         return [
-            _complete_row(row, owner, books)
+            complete_row(row, owner, books)
             for row in read_corrections(table)
             if not _is_settled_elsewhere(row, sheet, books)
         ]
@@ -221,7 +222,7 @@ class NearbyBooks:
         if book:
             without_exports = replace(book.memory, sent={})
             memory = memory.merge(without_exports)
-            memory = memory.merge(book.grading._recall_replaced_work(sheet))
+            memory = memory.merge(book.grading.recall_replaced_work(sheet))
         return memory.merge(self._recall_names(book, sheet, table))
 
     def _recall_names(
@@ -348,7 +349,7 @@ def _find_table_receipt(table: Path) -> StoredBook:
     return StoredBook(table.parent / _RECEIPTS_FOLDER / _TABLE_RECEIPTS / table.name)
 
 
-def _save_table_receipt(table: Path | None, sheet: MarkSheet) -> None:
+def save_table_receipt(table: Path | None, sheet: MarkSheet) -> None:
     """Record beside the staff's own `table` which work its rows are for, if that is possible."""
     if table and table.is_file() and not (table.parent / BOOK_STATE).exists():
         with suppress(OSError):
@@ -482,7 +483,7 @@ def _read_rows_for_sheet(book: StoredBook, sheet: MarkSheet) -> list[Correction]
 def _read_table(table: Path, owner: StoredBook) -> list[Correction]:
     if not table.exists():
         return []
-    return [_complete_row(row, owner) for row in read_corrections(table)]
+    return [complete_row(row, owner) for row in read_corrections(table)]
 
 
 def _is_settled_elsewhere(row: Correction, sheet: MarkSheet, books: Sequence[StoredBook]) -> bool:
@@ -496,7 +497,7 @@ def _is_settled_elsewhere(row: Correction, sheet: MarkSheet, books: Sequence[Sto
     return False
 
 
-def _complete_row(
+def complete_row(
     row: Correction, owner: StoredBook, others: Sequence[StoredBook] = ()
 ) -> Correction:
     """Add to `row` the assignment and maximum from the first book that has recorded the row.

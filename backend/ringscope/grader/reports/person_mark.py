@@ -131,7 +131,7 @@ class PersonMark(msgspec.Struct, frozen=True):
             digests += work.digests or [""]  # Releases up to 0.13 stored none.
         return combine_digests(digests)
 
-    def _identify_result(self, kind: Assignment) -> str:
+    def identify_result(self, kind: Assignment) -> str:
         """Return the person's work for `kind` with the points that it earns, as one name."""
         return name_result(self.compute_digest(kind), self.points.get(kind, 0))
 

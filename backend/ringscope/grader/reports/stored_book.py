@@ -90,7 +90,7 @@ class _Record(msgspec.Struct, frozen=True):
     Attributes:
         baseline: What `grading` was compared with. A repeated command is compared with it, too.
         memory: It is None in the books of releases up to 0.13, like `baseline`.
-        entered: The corrections of all gradings so far, as `_name_row` names them.
+        entered: The corrections of all gradings so far, as `name_row` names them.
     """
 
     kinds: Sequence[Assignment] = ()
@@ -101,7 +101,8 @@ class _Record(msgspec.Struct, frozen=True):
     entered: Sequence[str] = ()
 
 
-def _name_row(row: Correction) -> str:
+def name_row(row: Correction) -> str:
+    """Return a short label for a correction: the student and the points."""
     return f"{row.student} {row.points}"
 
 
@@ -166,7 +167,7 @@ class StoredBook:
         self.grading = record.grading
         self.submitted = set(record.submitted)
         self._record = record
-        self._entered = {*record.entered, *map(_name_row, record.grading.corrections)}
+        self._entered = {*record.entered, *map(name_row, record.grading.corrections)}
 
     @cached_property
     def memory(self) -> GradingMemory:
@@ -268,7 +269,7 @@ class StoredBook:
         all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
         baseline = self.find_baseline(sheet)
         memory = remember(sheet).with_stamp(sheet._stamp)
-        entered = sorted(self._entered.union(map(_name_row, grading.corrections)))
+        entered = sorted(self._entered.union(map(name_row, grading.corrections)))
         self._save(_Record(all_kinds, grading, submitted, baseline, memory, entered))
 
     def save_memory(self, sheet: MarkSheet) -> None:

@@ -103,11 +103,11 @@ class Outages:
         if self._has_terms:  # Older stores do not wait for founders.
             self._founding = Founding(self._context, now)
 
-    def _follow_founding(self, now: int) -> None:
+    def follow_founding(self, now: int) -> None:
         if self._founding:
             self._founding.update(now)
 
-    def _awaited_founders(self, tick: int) -> bool:
+    def awaited_founders(self, tick: int) -> bool:
         """Return whether the store was still waiting for its founders at the end of `tick`."""
         if self._founding is None:
             return False
@@ -190,6 +190,6 @@ class Outages:
 
     def _on_stop_in_young_group(self, now: int) -> None:
         self.has_happened |= self._stopped >= min(FOUNDERS, self._context.scenario.peers)
-        self._follow_founding(now)
+        self.follow_founding(now)
         if self._founding and self._founding.few_founders:
             self.has_happened |= self._founding.few_founders.isdisjoint(self._peers.running)

@@ -130,7 +130,7 @@ class Progress(Property):
         return not (has_news or self._timed_out or self._wait or self._short.due is not None)
 
     def judge(self, now: int) -> Verdict:
-        self._outages._follow_founding(now)
+        self._outages.follow_founding(now)
         for operation in self._timed_out:
             if self._violation is None and not self._may_time_out(operation, now):
                 self._violation = Verdict(
@@ -198,7 +198,7 @@ class Progress(Property):
     def _may_time_out(self, operation: OperationStarted, now: int) -> bool:
         if self._served.get(operation.key, -1) >= operation.tick:
             return True
-        if not self._is_settled(operation.tick) or self._outages._awaited_founders(operation.tick):
+        if not self._is_settled(operation.tick) or self._outages.awaited_founders(operation.tick):
             return True
         if len(self._reachable(operation)) < self._peers.quorum(operation.quorum):
             return True

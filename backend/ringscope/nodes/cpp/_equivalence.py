@@ -14,10 +14,10 @@ from collections.abc import Iterator, Sequence
 from itertools import count
 
 from ringscope.nodes.cpp._local_names import list_declarations
-from ringscope.nodes.cpp._respelling import _ENCLOSED, _PARENTHESES
-from ringscope.nodes.cpp.pieces import _LITERAL, Piece
+from ringscope.nodes.cpp._respelling import ENCLOSED, PARENTHESES
+from ringscope.nodes.cpp.pieces import LITERAL, Piece
 
-_TOKEN = re.compile(rf"{_LITERAL}|\w+|->|::|\+\+|--|&&|\|\||<<|>>|[-+*/%&|^<>=!]=|[^\s\\\ufeff]")
+_TOKEN = re.compile(rf"{LITERAL}|\w+|->|::|\+\+|--|&&|\|\||<<|>>|[-+*/%&|^<>=!]=|[^\s\\\ufeff]")
 _CONTROL = re.compile(r"\b(?:if|for|while)\s*\(|^else$")
 #: Matches the head of a loop, or of a function with a parameter, but not `Address to(text)`.
 _HEAD = re.compile(r"for\b|(?:[^=(]|operator\s*=+)*\(\s*[\w:]+(?:<|[\s*&]+[\w,)])")
@@ -27,9 +27,9 @@ _LOCAL = re.compile(r"\$\d+ ")
 
 # The patterns below apply to the whole file, in which each token is followed by one space.
 _NAME = r"[\w$]+ "
-_OPERAND = rf"{_NAME}(?>(?:(?:\.|->) {_NAME}|\[ {_NAME}] |{_PARENTHESES} )*)"
+_OPERAND = rf"{_NAME}(?>(?:(?:\.|->) {_NAME}|\[ {_NAME}] |{PARENTHESES} )*)"
 #: Matches an expression whose operators all bind more tightly than `&&`.
-_COMPARISON = rf"(?>(?:[=!<>]=|[^()&|?,=]|{_PARENTHESES})+)"
+_COMPARISON = rf"(?>(?:[=!<>]=|[^()&|?,=]|{PARENTHESES})+)"
 _BEFORE_CONDITION = r"(?:(?<=if \( )|(?<=&& )|(?<=\|\| ))"
 _AFTER_CONDITION = r"(?=&& |\|\| |\))"
 _BEFORE_STATEMENT = r"(?<=[;{}] )"
@@ -55,7 +55,7 @@ _STEPS = [
         (rf"{_BEFORE_STATEMENT}({_OPERAND})([+-])= 1 (?=[;)])", r"\1\2\2 "),
         # Parentheses around an operand, a whole value, or a part of a condition.
         (rf"(return |delete |[&!=] |\* \) )\( ((?:& )?{_OPERAND})\) (?=[;,)=]|&& |\|\| )", r"\1\2"),
-        (rf"(return |= )\( ({_ENCLOSED})\) ;", r"\1\2;"),
+        (rf"(return |= )\( ({ENCLOSED})\) ;", r"\1\2;"),
         (rf"{_BEFORE_CONDITION}\( ({_COMPARISON})\) {_AFTER_CONDITION}", r"\1"),
         (rf"{_BEFORE_CONDITION}(0 |[A-Z_]+ )== ({_OPERAND}){_AFTER_CONDITION}", r"\2== \1"),
         # Variables that are never used. Their names have been removed already.

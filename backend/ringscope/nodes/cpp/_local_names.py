@@ -10,11 +10,11 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
-from ringscope.nodes.cpp.pieces import _LITERAL, Piece
+from ringscope.nodes.cpp.pieces import LITERAL, Piece
 
 #: Matches a literal or a word. The words that checksums may ignore, as in casts, have no position.
 _WORD = re.compile(
-    rf"{_LITERAL}|\b(?!(?:std|unsigned|int|long|size_t|void|char|\w+_cast)\b)(?P<word>[A-Za-z_]\w*)"
+    rf"{LITERAL}|\b(?!(?:std|unsigned|int|long|size_t|void|char|\w+_cast)\b)(?P<word>[A-Za-z_]\w*)"
 )
 #: Matches a type and the name that it declares, as in `char *data` or `vector<Node> ring`.
 _DECLARATION = re.compile(
@@ -61,7 +61,7 @@ def list_declarations(pieces: Sequence[Piece]) -> Iterator[list[str]]:
     is_code: list[bool] = []  # For each open brace, whether it holds statements and not members.
     previous = ""
     for piece in pieces:
-        text = re.sub(_LITERAL, '""', piece.text)
+        text = re.sub(LITERAL, '""', piece.text)
         names = []
         if text == "{":
             is_code.append(not _HEAD_OF_TYPE.search(previous))

@@ -11,19 +11,19 @@ and `void add(Node *)`, among others.
 import re
 from collections.abc import Iterator
 
-from ringscope.nodes.cpp.pieces import _LITERAL
+from ringscope.nodes.cpp.pieces import LITERAL
 
 #: The course's pieces are shorter. This also bounds the time that a pattern can take.
 _MAX_PIECE_LENGTH = 400
 _MAX_GUESSES_PER_PIECE = 300
 #: Matches the text between two parentheses, which may have three more levels of them.
-_ENCLOSED = r"(?>(?:[^()]|\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\))*)"
-_PARENTHESES = rf"\({_ENCLOSED}\)"
+ENCLOSED = r"(?>(?:[^()]|\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\))*)"
+PARENTHESES = rf"\({ENCLOSED}\)"
 #: Matches a variable, a field, an element or a call, such as `nodes[i]->size()`.
-_OPERAND = rf"(?<![\w.])(?<!->)\w(?>(?:[\w.]|->|\[[^]]*]|{_PARENTHESES})*)"
+_OPERAND = rf"(?<![\w.])(?<!->)\w(?>(?:[\w.]|->|\[[^]]*]|{PARENTHESES})*)"
 _TYPE = r"\b(?!return|delete|new|case)(?:unsigned )?[\w:<>]++[ *&]++"
 _BASIC_TYPE = r"\b(?:auto|u?int\d*(?:_t)?|unsigned(?: int| long)?|long|short|size_t)\b"
-_SPACES = re.compile(rf"({_LITERAL})|(?:\s|\\\r?\n)+")
+_SPACES = re.compile(rf"({LITERAL})|(?:\s|\\\r?\n)+")
 _ITERATOR = "string>::iterator "  # Pieces are cut at the comma of a template, except in a `for`.
 
 #: Each rule is a pattern and its replacements. Rules that match many pieces come last, so that the
@@ -42,7 +42,7 @@ _RULES = [
         # Constructors with a list of initialisers.
         (r"^(.*?\)) ?: ?(\w+)\((.*)\)$", r"\1", r"\2 = \3", r"this->\2 = \3"),
         # Casts and other conversions.
-        (rf"\b\w+_cast<([^<>]+)> ?({_PARENTHESES})", r"(\1)\2"),
+        (rf"\b\w+_cast<([^<>]+)> ?({PARENTHESES})", r"(\1)\2"),
         (r"\bmove\((\w+)\)", r"\1"),
         (r"\b(int|short) ?\((?! ?\*)", r"(\1)("),
         (rf"({_OPERAND}) ?== ?(0|NULL|nullptr|false|[A-Z_]+)\b", r"\2 == \1", r"!\1"),
@@ -74,15 +74,15 @@ _RULES = [
         # Declarations that were split, merged with an assignment, or given a value.
         (rf"^(?:for ?\( ?)?((?:static )?{_TYPE}\w+(?:\[\w+])?) ?=.*", r"\1", r"\1 = 0"),
         (rf"^(for ?\( ?)?{_TYPE}(?=\w+ ?(?:=|$))", r"\1"),
-        (rf"^(?:if ?\(|[\w ]+=)[ !]*(\w+{_PARENTHESES}).*", r"\1"),
+        (rf"^(?:if ?\(|[\w ]+=)[ !]*(\w+{PARENTHESES}).*", r"\1"),
         # Parentheses. A checksum does not show casts such as `(int)` or `(char *)`. So no rule may
         # change what a cast applies to, or enclose a product, which the course always casts.
         (rf"\) ?\((&?{_OPERAND})\)", r")\1"),
-        (rf"\((?:char|void) ?\*\) ?\(({_ENCLOSED})\) ?,", r"\1,"),
-        (rf"(^|\breturn|\bdelete|^#define \w+|[^\w )>]) ?\(({_ENCLOSED})\)", r"\1 \2 "),
+        (rf"\((?:char|void) ?\*\) ?\(({ENCLOSED})\) ?,", r"\1,"),
+        (rf"(^|\breturn|\bdelete|^#define \w+|[^\w )>]) ?\(({ENCLOSED})\)", r"\1 \2 "),
         (rf"(^delete |[&!)] ?)(&?{_OPERAND})", r"\1(\2)"),
         (r"([=<,] ?)(\w+(?: ?[+-] ?\w+)+|rand\(\) ?%[\w >-]+$)", r"\1(\2)"),
-        (rf"(^if ?\(|&&|\|\|)((?>(?:[^()&|]|{_PARENTHESES})+))", r"\1(\2)"),
+        (rf"(^if ?\(|&&|\|\|)((?>(?:[^()&|]|{PARENTHESES})+))", r"\1(\2)"),
         # These rules match almost every piece.
         (rf"(^|= ?|^return |\( ?)(?!this\b)(?={_OPERAND} ?(?:[=<,)]|$))", r"\1this->"),
         (r"! ?(?=\w)", "0 == ", "NULL == "),

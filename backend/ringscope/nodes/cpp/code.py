@@ -11,13 +11,13 @@ from typing import Any
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.build import Built, build
-from ringscope.nodes.cpp.compiler_errors import BuildError, _refuse
+from ringscope.nodes.cpp.compiler_errors import BuildError, refuse
 from ringscope.nodes.cpp.layouts import Layout, message_layouts
 from ringscope.nodes.cpp.lines import Lines, Place
 from ringscope.nodes.cpp.missing_returns import missing_returns
 from ringscope.nodes.cpp.positions import SolutionPositions
 from ringscope.nodes.cpp.process import ask
-from ringscope.nodes.cpp.review import Review, _compiles_without_prelude, review
+from ringscope.nodes.cpp.review import Review, compiles_without_prelude, review
 from ringscope.nodes.cpp.text import enums, without_comments
 from ringscope.nodes.cpp.wire import CAN_TAKE_MEMBERS, KINDS, WITHOUT_MP1
 from ringscope.nodes.inspection.feature_use import FeatureUse
@@ -143,9 +143,9 @@ class CppCode(NodeCode):
         if error._refusal:
             return error
         is_suspect = error._may_be_prelude and bool(error.errors)
-        if is_suspect and _compiles_without_prelude(self._sources, error.errors):
+        if is_suspect and compiles_without_prelude(self._sources, error.errors):
             reason = f"The code conflicts with the headers of Ringscope's driver: {error.errors[0]}"
-            return _refuse(self.name, reason)
+            return refuse(self.name, reason)
         return None
 
     def _find_refusal(self) -> str:

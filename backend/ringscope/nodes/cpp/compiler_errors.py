@@ -110,7 +110,7 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     if first := _ERROR.search(student_output):
         return BuildError(f"{name}: {_quote(first[3])}")
     if first := _ERROR.search(glue_output):
-        return _refuse(name, f"The code has changed the course's framework ({_quote(first[3])}).")
+        return refuse(name, f"The code has changed the course's framework ({_quote(first[3])}).")
     return _explain_linker(name, printed, sources)
 
 
@@ -164,7 +164,7 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> BuildError
     if missing := _UNDEFINED.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
         if _may_be_in_replaced_file(symbol, sources):
-            return _refuse(
+            return refuse(
                 name,
                 f"The code uses {_quote(symbol)}, which is not defined with Ringscope's driver.",
             )
@@ -195,7 +195,7 @@ def _may_be_in_replaced_file(symbol: str, sources: NodeSources) -> bool:
     return declared is not None and not basename(declared.file).startswith(("MP1Node", "MP2Node"))
 
 
-def _refuse(name: str, reason: str) -> BuildError:
+def refuse(name: str, reason: str) -> BuildError:
     """Return the error for a solution that does not fit Ringscope's driver, for this `reason`."""
     error = BuildError(
         f"Ringscope cannot simulate the peers of {name}. {reason} To get the grade of your MP1Node "

@@ -34,7 +34,7 @@ def list_editions() -> Sequence[Mapping[str, Original]]:
     return _read_table(_TABLE)
 
 
-def _get_local_names(mark: Mark) -> Mapping[int, str]:
+def get_local_names(mark: Mark) -> Mapping[int, str]:
     """Return the parameters and local variables in one of the course's pieces, by position."""
     return _read_local_names(_TABLE).get(mark.checksum, {})
 

@@ -9,15 +9,15 @@ import zlib
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-_LITERAL = r""""(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'"""
-_COMMENT = re.compile(rf"{_LITERAL}|//(?P<line>[^\n]*)|/\*(?P<block>.*?)\*/", re.DOTALL)
+LITERAL = r""""(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'"""
+_COMMENT = re.compile(rf"{LITERAL}|//(?P<line>[^\n]*)|/\*(?P<block>.*?)\*/", re.DOTALL)
 _TOKEN = re.compile(
-    rf"{_LITERAL}|(?P<control>\b(?:if|for|while)\s*\()|[()]|(?P<alone>[;{{}},]|#(?:\\\n|.)*"
+    rf"{LITERAL}|(?P<control>\b(?:if|for|while)\s*\()|[()]|(?P<alone>[;{{}},]|#(?:\\\n|.)*"
     r"|\belse\b|\b(?:public|protected|private)\s*:|\bconst(?=\s*[;{])"
     r"|\bvoid\s+handler\s*\([^)]*\)\s*\{[^{}]*\})"
 )
-_NUMBER = re.compile(rf"{_LITERAL}|(?<![\w.])(?P<number>\.?\d[\w.]*)")
-_SPACE = re.compile(rf"({_LITERAL})|\s+")
+_NUMBER = re.compile(rf"{LITERAL}|(?<![\w.])(?P<number>\.?\d[\w.]*)")
+_SPACE = re.compile(rf"({LITERAL})|\s+")
 _FORMATS_TEXT = re.compile(r"printf|^static\s+char\b")
 _CAST_TYPE = r"(?:unsigned|int|long|size_t|void\*?|char\*)+"
 #: Replacements that give equivalent spellings the same checksum. They apply to code without spaces.

@@ -16,7 +16,7 @@ from posixpath import basename, splitext
 from typing import NamedTuple
 
 from ringscope.nodes.cpp._local_names import with_names
-from ringscope.nodes.cpp.editions import Original, _get_local_names, list_editions
+from ringscope.nodes.cpp.editions import Original, get_local_names, list_editions
 from ringscope.nodes.cpp.folder import BUILD_FILES, strip_makefile_comments, units_of
 from ringscope.nodes.cpp.hand_in import (
     COURSE_HEADERS,
@@ -228,7 +228,7 @@ def _guess_piece(mark: Mark, edited: Sequence[Piece], line: int) -> Piece | None
     nearest = sorted(edited, key=lambda piece: abs(piece.line - line))
     texts = list(dict.fromkeys(piece.text for piece in nearest if len(piece.text) > 1))
     respelled = chain.from_iterable(map(guess_spellings, texts))
-    names = _get_local_names(mark)
+    names = get_local_names(mark)
     for text in chain(_COMMON_DECLARATIONS, texts, islice(respelled, _MAX_GUESSES)):
         for piece in dict.fromkeys([Piece(text), with_names(Piece(text), names)]):
             if piece.mark.checksum == mark.checksum:

@@ -65,7 +65,7 @@ class Review(NamedTuple):
         found = (Obstacle(issue, issue.kind == "error") for issue in (*self.hand_in, *self.changes))
         return max(found, key=lambda obstacle: obstacle.is_proven, default=None)
 
-    def _is_used_by_live_runs(self, obstacle: Obstacle) -> bool:
+    def is_used_by_live_runs(self, obstacle: Obstacle) -> bool:
         """Return whether `obstacle` is a change in a file that Ringscope's driver keeps."""
         name = basename(obstacle.diagnostic.file)
         is_replaced = name.endswith(".conf") or name.removesuffix(".cpp") in REPLACED
@@ -184,7 +184,7 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
             yield Diagnostic(path, 1, "error", advice)
 
 
-def _compiles_without_prelude(sources: NodeSources, errors: Sequence[Diagnostic]) -> bool:
+def compiles_without_prelude(sources: NodeSources, errors: Sequence[Diagnostic]) -> bool:
     """Return whether the `errors` of Ringscope's build are absent from the student's own build."""
     # `_compile` also finds no errors in the files that it skips.
     is_checked = not forces_headers(sources) and basename(errors[0].file) in SUBMITTED_FILES

@@ -186,7 +186,7 @@ class NodeCode:
         self.model_classes = workload.cls.__mro__
         for name, method in workload.methods.items():
             if is_deferred(method):
-                report = self.blame if workload._decides_verdicts(name) else self._doubt
+                report = self.blame if workload.decides_verdicts(name) else self._doubt
                 report(method.__code__, never_runs(f"the workload's {name}"))
         self.waiting = workload.waiting
         workload.check_judge(self._source_of(workload.members))
@@ -473,7 +473,7 @@ def from_folder(name: str, folder: NodeFolder) -> NodeCode:
 
 
 def _report_default_encodings(code: NodeCode, folder: NodeFolder) -> None:
-    for sentence, is_misread in folder._find_default_encodings():
+    for sentence, is_misread in folder.find_default_encodings():
         if is_misread:
             code.mistake = code.mistake or sentence
         elif sentence not in code._doubts:

@@ -180,7 +180,7 @@ class NodeFolder:
             or any(file.startswith(join(location, "")) for file in files)
         }
 
-    def _find_default_encodings(self) -> Iterator[tuple[str, bool]]:
+    def find_default_encodings(self) -> Iterator[tuple[str, bool]]:
         """Yield `(warning, is_misread)` for each data file that the node may have decoded wrongly.
 
         These are the non-ASCII files that it opened without an encoding, on a system whose default

@@ -12,7 +12,7 @@ from unicodedata import normalize
 from flask import has_request_context
 
 from ringscope.scenario import Scenario
-from ringscope.scenario.node_settings import _find_node_and_rules
+from ringscope.scenario.node_settings import find_node_and_rules
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.server.commands.forms import add_note
 from ringscope.server.problems import conflict, invalid, sentence
@@ -68,7 +68,7 @@ def check_node_of_text(server: Services, text: str, name: str) -> None:
     if not server.files.all().files:
         return
     server.library.check_size(text, name)
-    node, _ = _find_node_and_rules(text, NEWEST_RULES)
+    node, _ = find_node_and_rules(text, NEWEST_RULES)
     if node and "@" not in node:
         check_served_node(server, node)
 

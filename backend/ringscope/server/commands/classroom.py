@@ -5,7 +5,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from ringscope.scenario.node_settings import _find_node_and_rules
+from ringscope.scenario.node_settings import find_node_and_rules
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.server.commands.scenarios import LessonName, LessonText
 from ringscope.server.commands.table import rest
@@ -94,7 +94,7 @@ class SharedLesson(msgspec.Struct, frozen=True):
 def share_lesson(server: Services, text: LessonText, name: LessonName = "lesson") -> SharedLesson:
     """Validate a lesson file and store it, so that it can be opened with a short URL."""
     lesson = msgspec.json.decode(server.lessons.play(text, name, server.caller), type=Lesson)
-    node, _ = _find_node_and_rules(lesson.conf, NEWEST_RULES)
+    node, _ = find_node_and_rules(lesson.conf, NEWEST_RULES)
     return SharedLesson(server.storage.lessons.save(name, text, server.limits.lessons, node), name)
 
 

@@ -7,8 +7,8 @@ from typing import Annotated, Any, Literal, get_args
 from msgspec import UNSET, Meta, UnsetType
 
 from ringscope.course.campaign import (
-    _is_solution,
-    _list_scenarios_to_grade,
+    is_solution,
+    list_scenarios_to_grade,
     runs_to_grade,
     scenarios_to_grade,
 )
@@ -87,7 +87,7 @@ Attempt = Annotated[
     CountedAttempt,
     Meta(description="which attempt counts if a student submitted several times; default: last"),
 ]
-_ClassId = Annotated[
+ClassId = Annotated[
     str,
     Meta(
         min_length=1,
@@ -196,7 +196,7 @@ def _list_replaced_by_uploads(server: Services, given: Sequence[Conf | str]) -> 
     for choice in given:
         if isinstance(choice, str):
             name = server.library.find(choice.removesuffix(".conf")).name
-            if server.library._is_hidden_by_upload(name):
+            if server.library.is_hidden_by_upload(name):
                 replaced.append(name)
     return replaced
 
@@ -207,9 +207,9 @@ def _list_files_to_grade(
     """Return the (name, text) pairs to grade. A served node among `given` runs the others, too."""
     if len(given) > 1 and not node:
         scenarios = [_load(server, choice, membership) for choice in given]
-        if any(map(_is_solution, scenarios)):
+        if any(map(is_solution, scenarios)):
             try:
-                scenarios = _list_scenarios_to_grade(scenarios)
+                scenarios = list_scenarios_to_grade(scenarios)
             except ScenarioError as error:
                 raise invalid(str(error), "invalid-scenario") from None
             return [(scenario.name, scenario.text) for scenario in scenarios]
@@ -328,7 +328,7 @@ def grade_logs(
     kind: Exported | None = None,
     column: Column | None = None,
     attempt: Attempt | None = None,
-    class_: _ClassId | None = None,
+    class_: ClassId | None = None,
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Grade uploaded log files, such as a dbg.log, or zip archives of log files.
 
@@ -356,7 +356,7 @@ def report_logs(
     kind: Exported | None = None,
     column: Column | None = None,
     attempt: Attempt | None = None,
-    class_: _ClassId | None = None,
+    class_: ClassId | None = None,
 ) -> str:
     """Grade uploaded logs, and return a report in the format that the path names."""
     if rubric is None and class_ is None:

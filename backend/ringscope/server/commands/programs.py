@@ -11,11 +11,11 @@ from ringscope.grader import CountedRun, Language
 from ringscope.server.commands.grading import (
     MAX_WAIT,
     Attempt,
+    ClassId,
     Column,
     Exported,
     GradingId,
     Wait,
-    _ClassId,
     check_before_report,
     reports,
 )
@@ -82,7 +82,7 @@ def grade_programs(
     logs: CountsLogs | None = None,
     column: Column | None = None,
     attempt: Attempt | None = None,
-    class_: _ClassId | None = None,
+    class_: ClassId | None = None,
 ) -> ProgramGrading:
     """Start a job that builds, runs and grades one submission or those of a whole class."""
     jobs = server.program_gradings
@@ -113,7 +113,7 @@ def report_programs(
     logs: CountsLogs | None = None,
     column: Column | None = None,
     attempt: Attempt | None = None,
-    class_: _ClassId | None = None,
+    class_: ClassId | None = None,
 ) -> Iterator[bytes]:
     """Grade programs, and return a report in the format that the path names.
 
@@ -140,7 +140,7 @@ def read_program_grading(server: Services, job: GradingId) -> ProgramGrading:
 def read_program_report(server: Services, job: GradingId, form: BookFormat) -> str:
     """Get the grades of programs as a report, in the format that the path names."""
     stored = server.program_gradings.book(job)
-    check_before_report(server.program_gradings._find_content(job))
+    check_before_report(server.program_gradings.find_content(job))
     report = book_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 

@@ -157,7 +157,7 @@ class ClassBook:
     def _check_complete(self, earlier: MarkSheet, sheet: MarkSheet) -> None:
         if self._has_files:
             return
-        matches = EarlierGrading.of(earlier)._match_students(sheet)
+        matches = EarlierGrading.of(earlier).match_students(sheet)
         counts = {index: len(set(mark.paths)) for mark, index in matches}
         missing = [
             label_of(mark.who)

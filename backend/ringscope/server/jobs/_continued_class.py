@@ -15,8 +15,8 @@ from ringscope.grader import Correction, EarlierGrading, GradedLogSet, GradingMe
 from ringscope.intake import IntakeError, Member, label_of
 from ringscope.server.jobs._class_book import keep_columns
 from ringscope.server.jobs._student_links import Links, list_links
-from ringscope.server.jobs.omitted_corrections import StaffDecisions, _list_changed_grades
-from ringscope.server.jobs.staff_choices import _list_uncorrected, load_class, recall, with_choices
+from ringscope.server.jobs.omitted_corrections import StaffDecisions, list_changed_grades
+from ringscope.server.jobs.staff_choices import list_uncorrected, load_class, recall, with_choices
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
 from ringscope.server.storage.log_storage import GradedUpload
@@ -45,7 +45,7 @@ def match_rows(earlier: LogGrading, sheet: MarkSheet) -> dict[_Row, EarlierRow]:
     """Return the `earlier` row for each row of the new `sheet` that has one."""
     assert earlier.sheet is not None
     old_people = _match_people(earlier.sheet, sheet)
-    stored = {(grade.path, grade.kind): grade for grade in _list_uncorrected(earlier)}
+    stored = {(grade.path, grade.kind): grade for grade in list_uncorrected(earlier)}
     old_rows: dict[frozenset[Member | None], list[LogSetGrade]] = defaultdict(list)
     for row, owners in _list_owners(earlier.sheet, has_programs=bool(earlier.rules)).items():
         if grade := stored.get(row) or stored.get((row[0], None)):
@@ -117,7 +117,7 @@ def _match_people(earlier: MarkSheet, sheet: MarkSheet) -> Mapping[Member, Membe
 
 def _list_renamed_people(earlier: MarkSheet, sheet: MarkSheet) -> Iterator[tuple[Member, Member]]:
     """Yield pairs of a new and an earlier person. A roster or a first submission changes a key."""
-    for mark, index in EarlierGrading.of(earlier)._match_students(sheet):
+    for mark, index in EarlierGrading.of(earlier).match_students(sheet):
         old = earlier.everybody[index]
         # A link opens a student's grades, so a name alone counts only if the class knew no id.
         has_same_work = not mark.id and not set(old.paths).isdisjoint(mark.paths)
@@ -151,7 +151,7 @@ def continue_class(
     assert grading.sheet is not None
     known = EarlierGrading.of(earlier.sheet)
     sheet = grading.sheet
-    memory = recall(earlier.sheet).merge(known._recall_replaced_work(sheet))
+    memory = recall(earlier.sheet).merge(known.recall_replaced_work(sheet))
     memory = memory.merge(known._recall_names(sheet))
     try:
         columns = sheet.choices.columns or keep_columns(earlier.sheet, sheet.roster)
@@ -166,7 +166,7 @@ def continue_class(
         sheet=sheet,
         omitted=earlier.omitted,
         declined=earlier.declined,
-        changed_grades=_list_changed_grades(sheet, [StaffDecisions.read(content)]),
+        changed_grades=list_changed_grades(sheet, [StaffDecisions.read(content)]),
         uploads=[*earlier.uploads, upload],
         links=_carry_links(earlier, sheet),
     )

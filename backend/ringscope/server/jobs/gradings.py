@@ -144,7 +144,7 @@ class GradingJobs(Jobs[Grading]):
         names = [scenario.name for scenario in scenarios]
         nodes = list(dict.fromkeys(scenario.code.name for scenario in scenarios if scenario.code))
         grading = Grading(new_id(), "running", f"{first}-{last}", names, 0, runs, (), nodes=nodes)
-        subjects = list(dict.fromkeys(map(self._library._describe_subject, scenarios)))
+        subjects = list(dict.fromkeys(map(self._library.describe_subject, scenarios)))
         grading = replace(grading, subjects=subjects, replaced_scenarios=replaced)
         try:
             self._storage.save_grading(grading)

@@ -23,9 +23,9 @@ from ringscope.server.jobs.omitted_corrections import (
 from ringscope.server.jobs.proposals import propose
 from ringscope.server.jobs.reports import SMALL_REPORT_BYTES
 from ringscope.server.jobs.staff_choices import (
-    _CHANGED_MEANWHILE_MESSAGE,
-    _list_uncorrected,
+    CHANGED_MEANWHILE_MESSAGE,
     apply_choices,
+    list_uncorrected,
     load_class,
 )
 from ringscope.server.jobs.task import Task
@@ -103,9 +103,9 @@ class LogGradings:
         if conf is not None:
             stored = self._library.find(conf.removesuffix(".conf"))
             scenario = stored.name, stored.text
-            is_replaced = self._library._is_hidden_by_upload(stored.name)
+            is_replaced = self._library.is_hidden_by_upload(stored.name)
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
-        with self._open_class(class_id, caller, has_programs=False) as continued:
+        with self.open_class(class_id, caller, has_programs=False) as continued:
             stored_options = _LogOptions.read(continued)
             with self._receive({"log": files, **(tables or {})}, owner) as (worker, saved):
                 logs = saved.pop("log")
@@ -125,11 +125,11 @@ class LogGradings:
                 )
                 results = list(worker.results(grade_logs(upload, self._limits)))
             if continued:
-                return self._store_continued(results, new_id())
+                return self.store_continued(results, new_id())
             return self.store(results, owner, list(logs), caller)
 
     @contextmanager
-    def _open_class(
+    def open_class(
         self, class_id: str | None, caller: Caller | None, *, has_programs: bool
     ) -> Iterator[ContinuedClass | None]:
         """Yield the class that an upload continues, and keep other uploads out during the block."""
@@ -160,7 +160,7 @@ class LogGradings:
         finally:
             self._continued.remove(grading)
 
-    def _store_continued(self, results: _Results, upload: str) -> GzippedGrading:
+    def store_continued(self, results: _Results, upload: str) -> GzippedGrading:
         """Store the `results` of the upload with the id `upload` in the place of their class."""
         graded, logs, kept = _split_results(results)
         assert kept is not None
@@ -314,7 +314,7 @@ class LogGradings:
         [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT_BYTES)
         # Another request may have changed the class while the task ran.
         if self.find(graded.id).content != content:
-            raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
+            raise conflict(CHANGED_MEANWHILE_MESSAGE, "outdated")
         self._storage.replace(graded)
         return GzippedGrading(graded.id, graded.content)
 
@@ -365,7 +365,7 @@ class _LogOptions(NamedTuple):
             return cls()
         grading, _ = load_class(continued.content, b"")
         settings = grading.assignment or AssignmentSettings("logs")
-        grades = _list_uncorrected(grading)
+        grades = list_uncorrected(grading)
         has_official = any(grade.official for grade in grades)
         has_strict = any(grade.strict for grade in grades)
         rubric: Rubric = "both"

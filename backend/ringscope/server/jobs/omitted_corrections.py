@@ -82,7 +82,7 @@ def mark_omitted(
     uploads = [stored for stored, known in history if known.maxima.keys() & sheet.assignments]
     memory = _recall_uploads(uploads) if uploads else sheet.memory
     if uploads and uploads[0].sheet:
-        memory = memory.merge(EarlierGrading.of(uploads[0].sheet)._recall_replaced_work(sheet))
+        memory = memory.merge(EarlierGrading.of(uploads[0].sheet).recall_replaced_work(sheet))
     settings = sheet.settings
     if settings:
         settings = replace(settings, changed=_list_changed_settings(sheet, uploads))
@@ -92,7 +92,7 @@ def mark_omitted(
         sheet=replace(sheet, settings=settings, memory=memory.merge(names)),
         omitted=omitted,
         has_hidden_corrections=has_hidden,
-        changed_grades=_list_changed_grades(sheet, uploads),
+        changed_grades=list_changed_grades(sheet, uploads),
     )
     yield with_choices(grading, book and replace(book, settings=settings), choices)
 
@@ -120,7 +120,7 @@ def _is_repetition(sheet: MarkSheet, earlier: MarkSheet) -> bool:
     return EarlierGrading.of(sheet).has_same_results(EarlierGrading.of(earlier))
 
 
-def _list_changed_grades(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) -> list[ChangedGrade]:
+def list_changed_grades(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) -> list[ChangedGrade]:
     """Compare `sheet` with the last upload. A repeated upload keeps that upload's changes."""
     if not (uploads and (last := uploads[0].sheet)):
         return []

@@ -165,7 +165,7 @@ def _graded(
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
     sheet = book.sheet if book.inventory else None
     if sheet:
-        _delete_results(results, batch._cache_files)
+        _delete_results(results, batch.cache_files)
         class_book.work.save_programs(grades)
         archiver._keep(class_book, sheet, upload.files)
     yield from archiver.results(list(_counted_runs(book, logs)), book, sheet)

@@ -92,7 +92,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         if owner and files["tests"]:
             raise unauthorized("you need the server's token to upload your own tests")
         with ExitStack() as cleanup:
-            opened = self._logs._open_class(class_id, caller, has_programs=True)
+            opened = self._logs.open_class(class_id, caller, has_programs=True)
             continued = cleanup.enter_context(opened)
             target = continued.id if continued else new_id()
             job = f"{target}{JOB_SEPARATOR}{new_id()}" if continued else target
@@ -147,13 +147,13 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             "unknown-grading",
         )
 
-    def _find_content(self, job: str) -> bytes:
+    def find_content(self, job: str) -> bytes:
         """Return the `LogGrading` of a finished job, as gzipped JSON."""
         class_id, _, _ = job.partition(JOB_SEPARATOR)
         return self._logs.find(class_id).content
 
     def _read_decisions(self, job: str) -> StaffDecisions:
-        return StaffDecisions.read(self._find_content(job))
+        return StaffDecisions.read(self.find_content(job))
 
     def _states(
         self,
@@ -176,7 +176,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         if grading.grading == grading.job:
             self._logs.store(graded, owner, names, caller)
         else:
-            self._logs._store_continued(graded, grading.job)
+            self._logs.store_continued(graded, grading.job)
 
     def _store(self, ended: ProgramGrading) -> bool:
         return ended.state == "done"  # `_states` has already stored a successful job.

@@ -34,7 +34,7 @@ from ringscope.server.storage.class_summary import summarize_class
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire.submissions import CorrectedWork, LogGrading, LogSetGrade
 
-_CHANGED_MEANWHILE_MESSAGE = (
+CHANGED_MEANWHILE_MESSAGE = (
     "this class was changed in another window, or by somebody else; reload it, and then repeat "
     "your change"
 )
@@ -89,9 +89,9 @@ def apply_choices(
     grading, book = load_class(content, stored_book)
     assert grading.sheet is not None
     if previous and msgspec.json.encode(previous) != msgspec.json.encode(grading.sheet.choices):
-        raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
+        raise conflict(CHANGED_MEANWHILE_MESSAGE, "outdated")
     if uploads not in (None, len(grading.uploads)):
-        raise conflict(_CHANGED_MEANWHILE_MESSAGE, "outdated")
+        raise conflict(CHANGED_MEANWHILE_MESSAGE, "outdated")
     has_seen_grades = previous or uploads is not None or not grading.uploads
     if has_seen_grades:
         stamp = (grading.sheet._stamp,)
@@ -171,7 +171,7 @@ def _with_paths(grading: LogGrading) -> MarkSheet:
     Release 0.11 did not store that record, so it is reconstructed where it is missing.
     """
     assert grading.sheet is not None
-    sets = sorted(map(graded_set, _list_uncorrected(grading)), key=lambda s: s.section.total)
+    sets = sorted(map(graded_set, list_uncorrected(grading)), key=lambda s: s.section.total)
     marks = []
     for mark in grading.sheet.marks:
         counted = {
@@ -247,9 +247,9 @@ def _list_remarks(grading: LogGrading, sheet: MarkSheet, book: GradeBook | None)
 def _list_corrected_work(sheet: MarkSheet) -> list[CorrectedWork]:
     unconfirmed = set(sheet.unconfirmed.values())
     counting = {row for rows in sheet.decisions.of.values() for row in rows.values()}
-    replaced = sheet._corrected_results.keys() - counting
+    replaced = sheet.corrected_results.keys() - counting
     return [
-        CorrectedWork(sheet._corrected_results.get(row, []), row in unconfirmed, row in replaced)
+        CorrectedWork(sheet.corrected_results.get(row, []), row in unconfirmed, row in replaced)
         for row in sheet.choices.corrections
     ]
 
@@ -262,7 +262,7 @@ def graded_set(grade: LogSetGrade) -> GradedLogSet:
     )
 
 
-def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:
+def list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:
     """Return each submission's grade as it was before the staff's manual corrections.
 
     Rows that exist only because of a correction are left out.
@@ -272,7 +272,7 @@ def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:
 
 
 def _list_final(grading: LogGrading, book: GradeBook | None) -> Iterator[LogSetGrade]:
-    stored = {(graded.path, graded.kind): graded for graded in _list_uncorrected(grading)}
+    stored = {(graded.path, graded.kind): graded for graded in list_uncorrected(grading)}
     pairs: Iterable[tuple[LogSetGrade | None, GradedLogSet]]
     if book:
         pairs = (

@@ -85,7 +85,7 @@ class Standings:
                 if not (is_timeout and code.language == "C++" and membership is None):
                     raise
                 reason = error.problem.detail
-                self._timed_out[code.reference] = Standing._without_runs(code, reason)
+                self._timed_out[code.reference] = Standing.without_runs(code, reason)
         return self._timed_out[code.reference]
 
     def tell(self, say: Callable[[str], object]) -> None:

@@ -175,7 +175,7 @@ class RunManager:
     def _parse(self, run: StoredRun) -> StoredRun:
         """Parse the scenario of `run` while other requests continue, and return `run`."""
         with yielding(self._runtime.time_slice()), suppress(ScenarioError):
-            run.inputs._parse_ahead()
+            run.inputs.parse_ahead()
         return run
 
     def _stored(self, run: str) -> StoredRun:

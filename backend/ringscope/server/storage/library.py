@@ -124,7 +124,7 @@ class ScenarioLibrary:
             (file for file in self._of_files(name) if normalize("NFC", file.name) == name), None
         )
 
-    def _is_hidden_by_upload(self, name: str) -> bool:
+    def is_hidden_by_upload(self, name: str) -> bool:
         """Return whether an upload called `name` stands in place of another scenario."""
         return self._storage.scenario(name) is not None and self._has_other_than_upload(name)
 
@@ -206,7 +206,7 @@ class ScenarioLibrary:
             replaced.append(f"the {origin} {name!r} until you delete this upload")
         return f"replaces {', and '.join(replaced)}" if replaced else None
 
-    def _describe_subject(self, scenario: Scenario) -> Subject:
+    def describe_subject(self, scenario: Scenario) -> Subject:
         """Return the code that `scenario` runs, and say so if its served file has changed since."""
         subject = subject_of(scenario)
         if self._served is None or scenario.code is None or subject.kind != "user":
@@ -285,7 +285,7 @@ class ScenarioLibrary:
         tried = chain(candidates, self._with_other_versions(stored, candidates))
         for inputs in tried:
             with self._yielding():
-                inputs._parse_ahead()
+                inputs.parse_ahead()
             if inputs.run_id == shared_id:
                 return inputs
         return candidates[0]
@@ -302,7 +302,7 @@ class ScenarioLibrary:
         scenario = self.check(text, name)
         inputs = RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
         with self._yielding():
-            inputs._parse_ahead()
+            inputs.parse_ahead()
         return inputs
 
     def validate(self, text: str, name: str) -> CheckedConf:

@@ -14,7 +14,7 @@ from ringscope.teaching.lessons._forms import Lesson
 from ringscope.teaching.lessons.conditions import LessonError, parse_condition
 from ringscope.teaching.lessons.lesson_file import ParsedLesson, ParsedStep
 from ringscope.teaching.lessons.old_rules import NOTE_PREFIX, depends_on_verdicts
-from ringscope.teaching.lessons.resolve import _NeverTrueError, resolve_lesson
+from ringscope.teaching.lessons.resolve import NeverTrueError, resolve_lesson
 
 _NO_QUESTION = "The step's question is left out, because it no longer has exactly one right answer."
 _NO_CONDITION = (
@@ -48,7 +48,7 @@ def resolve_stored_lesson(lesson: ParsedLesson, node: str | None = None) -> Less
                 raise
             steps = list(lesson.steps)
             index = error.step.number - 1
-            simpler = _simplify(steps[index], is_never_reached=isinstance(error, _NeverTrueError))
+            simpler = _simplify(steps[index], is_never_reached=isinstance(error, NeverTrueError))
             if simpler is None:
                 raise
             steps[index] = simpler

@@ -36,9 +36,9 @@ from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.property import recovery_limits
 from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import TEST_TICKS
-from ringscope.tolerance.excuses.course import _NEAR_TICKS
+from ringscope.tolerance.excuses.course import NEAR_TICKS
 from ringscope.tolerance.excuses.evidence import Evidence, Group
-from ringscope.tolerance.excuses.key_risks import _Copies
+from ringscope.tolerance.excuses.key_risks import Copies
 from ringscope.tolerance.lost_state import find_excess_loss, max_lost_peers
 from ringscope.tolerance.violation import Violation
 
@@ -136,7 +136,7 @@ class _Holders:
         self._run = run
         self._group = Group(run.scenario)
         self._repair_ticks = _repair_ticks(run.scenario)
-        self._copies = _Copies()
+        self._copies = Copies()
         self._shows_copies = False
         self._writes: dict[int, OperationStarted] = {}  # The pending writes, by transaction.
         self._holders: set[int] = set()
@@ -255,7 +255,7 @@ class _OldCopies:
         self._run = run
         self._key = key
         self._group = Group(run.scenario)
-        self._copies = _Copies()
+        self._copies = Copies()
         self._shows_copies = False
         self._writes: dict[int, OperationStarted] = {}  # The pending writes, by transaction.
         self._last_write = -inf
@@ -292,7 +292,7 @@ class _OldCopies:
     def _on_change_of_list(self, tick: int) -> None:
         # Peers send their copies when a list changes, and such a copy can overtake a write.
         self._last_repair = tick
-        if tick - self._last_write <= _NEAR_TICKS:
+        if tick - self._last_write <= NEAR_TICKS:
             self.missed.open(tick)
         group = self._group
         replicas = set(group.replicas(self._key))
@@ -316,7 +316,7 @@ class _OldCopies:
         has_spares = self._may_have_spares
         if self._shows_copies:
             has_spares = has_spares and not self._replicas.issuperset(self._copies.held)
-        is_racing = start.tick - self._last_repair <= _NEAR_TICKS
+        is_racing = start.tick - self._last_repair <= NEAR_TICKS
         has_wrong_ring = bool(start.replicas) and not self._replicas.issuperset(start.replicas)
         if has_spares or is_racing or has_wrong_ring or self._is_hindered(start, end.tick):
             self.missed.open(start.tick)

@@ -19,7 +19,7 @@ from ringscope.scenario import Scenario
 
 #: An operation coincides with a removal, a restored copy or a fault if it is within this many
 #: ticks.
-_NEAR_TICKS = 3
+NEAR_TICKS = 3
 
 
 class CourseLimits:
@@ -73,7 +73,7 @@ class CourseLimits:
         They began within a few ticks of the removal of a member, or of a copy being restored.
         """
         near = {
-            tick + apart for tick in self._repairs for apart in range(-_NEAR_TICKS, _NEAR_TICKS + 1)
+            tick + apart for tick in self._repairs for apart in range(-NEAR_TICKS, NEAR_TICKS + 1)
         }
         return [operation for operation in self._operations if operation.tick in near]
 
@@ -116,4 +116,4 @@ class CourseLimits:
         ]
 
     def _meets_fault(self, tick: int) -> bool:
-        return bool(self._run.faults_in_force(tick - _NEAR_TICKS, tick + _NEAR_TICKS))
+        return bool(self._run.faults_in_force(tick - NEAR_TICKS, tick + NEAR_TICKS))

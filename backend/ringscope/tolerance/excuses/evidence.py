@@ -61,7 +61,7 @@ class Evidence:
         return find_excess_loss(self.scenario, self.events)
 
     @cached_property
-    def _invented_reads(self) -> dict[int | None, Violation]:
+    def invented_reads(self) -> dict[int | None, Violation]:
         """The reads of values that nobody wrote, by transaction."""
         from ringscope.tolerance._invented import list_invented_reads
 

@@ -32,7 +32,7 @@ OLDEST_VERSION: Version = (-1, 0, 0)
 _KEY_EVENTS = CopyStored, CopyDropped, OperationStarted, OperationEnded
 
 
-class _Copies:
+class Copies:
     """Tracks which versions of one key the peers hold, and which the clients have observed.
 
     Attributes:
@@ -54,6 +54,7 @@ class _Copies:
         return max(self.held.values(), default=OLDEST_VERSION) < self.seen <= self._crashed
 
     def on_event(self, event: AnyEvent) -> None:
+        """Update the versions that the peers hold."""
         versions = self._of_values
         match event:
             case CopyStored():
@@ -95,7 +96,7 @@ class KeyRisk:
         self.scenario = scenario
         self.key = key
         self.group = Group(scenario)
-        self.copies = _Copies()
+        self.copies = Copies()
         kinds: list[Any] = [*self.group.handlers, *_KEY_EVENTS]
         self.handlers = dict.fromkeys(kinds, self.on_event)
         self.is_used = False  # Whether any operation on the key has started.

@@ -262,19 +262,19 @@ EXCUSES = {excuse.name: excuse for excuse in (
 
 #: The verdict on a single run has narrower forms of four exemptions, under the same names. They
 #: apply only if the faults have hit the harmed key, and have left no time for its repair.
-_HOLDERS_OF_KEY = "lost-holders of key"
-_STATE_OF_KEY = "lost-newest of key"
-_WRITE_OF_KEY = "missed-write of key"
-_SPLIT_OF_KEY = "split of key"
+HOLDERS_OF_KEY = "lost-holders of key"
+STATE_OF_KEY = "lost-newest of key"
+WRITE_OF_KEY = "missed-write of key"
+SPLIT_OF_KEY = "split of key"
 _ALL_EXCUSES = EXCUSES | {
-    _SPLIT_OF_KEY: EXCUSES["split"]._replace(since=_holders.find_split),
-    _WRITE_OF_KEY: EXCUSES["missed-write"]._replace(
+    SPLIT_OF_KEY: EXCUSES["split"]._replace(since=_holders.find_split),
+    WRITE_OF_KEY: EXCUSES["missed-write"]._replace(
         properties=STORE_PROPERTIES, since=_holders.find_missed_write
     ),
-    _HOLDERS_OF_KEY: EXCUSES["lost-holders"]._replace(
+    HOLDERS_OF_KEY: EXCUSES["lost-holders"]._replace(
         properties=STORE_PROPERTIES, since=_holders.find_loss_of_holders
     ),
-    _STATE_OF_KEY: EXCUSES[LOST_STATE]._replace(since=_holders.find_loss_of_state),
+    STATE_OF_KEY: EXCUSES[LOST_STATE]._replace(since=_holders.find_loss_of_state),
 }
 
 STORE_EXCUSES = (
@@ -308,7 +308,7 @@ def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Vio
 
     `names` are the keys of `EXCUSES` to try, in order. If none applies, `broken` is unchanged.
     """
-    if broken.kind == "wrong-answer" and broken.transaction in run._invented_reads:
+    if broken.kind == "wrong-answer" and broken.transaction in run.invented_reads:
         return broken
     for excuse in (_ALL_EXCUSES[name] for name in names):
         if broken.property not in excuse.properties:

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from ringscope.nodes.values import describe
 from ringscope.why.nodes.handler_calls import HandlerCall
-from ringscope.why.nodes.state import _Record, copy_value
+from ringscope.why.nodes.state import Record, copy_value
 
 #: The value of an entry that does not exist.
 ABSENT = object()
@@ -71,7 +71,7 @@ def _split(write: Write) -> Iterator[Write]:
         moved = _count_moved_items(old, new)
         items = zip_longest(old[: len(old) - moved], new[: len(new) - moved], fillvalue=ABSENT)
         parts = [(("index", index), was, now) for index, (was, now) in enumerate(items)]
-    elif type(old) is type(new) and isinstance(old, dict | frozenset | _Record):
+    elif type(old) is type(new) and isinstance(old, dict | frozenset | Record):
         before = _entries(old)
         after = _entries(new)
         parts = [(k, before.get(k, ABSENT), after.get(k, ABSENT)) for k in {**before, **after}]
@@ -99,7 +99,7 @@ def _count_moved_items(old: list[object], new: list[object]) -> int:
 def _entries(value: Any) -> Mapping[tuple[str, Any], object]:
     if isinstance(value, frozenset):
         return {("element", element): copy_value(element) for element in value}
-    if isinstance(value, _Record):
+    if isinstance(value, Record):
         return {("field", name): item for name, item in value.fields.items()}
     return {("key", key): item for key, item in value.items()}
 
@@ -107,7 +107,7 @@ def _entries(value: Any) -> Mapping[tuple[str, Any], object]:
 def parts_of(value: object) -> Iterator[object]:
     """Yield a result of `copy_value`, and all the keys and values that are nested in it."""
     yield value
-    if isinstance(value, _Record):
+    if isinstance(value, Record):
         value = list(value.fields.values())
     elif isinstance(value, dict):
         value = [*map(copy_value, value), *value.values()]
