@@ -36,7 +36,7 @@ SOURCE = ROOT / "backend" / "ringscope"
 PARTS = {
     "emulnet": ("emulnet/*", "emulnet/test_*"),
     "membership": (
-        "protocol/membership/*",
+        "protocol/membership/* protocol/old_rules/membership11",
         "protocol/test_membership protocol/test_protocols protocol/test_gossip_model",
     ),
     "ring": ("protocol/ring protocol/ranges", "protocol/test_[!g]*"),

@@ -120,13 +120,35 @@ def test_imports_within_the_server_point_one_way() -> None:
     ] == []
 
 
-def test_todays_protocols_do_not_import_old_rules() -> None:
+#: The only modules that may import old rules, each with what it selects.
+OLD_RULES_IMPORTERS = {
+    "simulation.hosts": "the host",
+    "simulation.hosts.host": "the member lists",
+    "nodes.programs.guest.template": "the virtual system of a program",
+    "nodes.programs.trial": "the virtual system for a program that today's refuses",
+    "scenario._node_loading": "the version of a node",
+    "scenario.scenario": "the version of a node",
+    "scenario.with_node": "the version of a node",
+    "simulation.run_name": "the version of a node",
+    "teaching.lessons.resolve": "the checks of an old lesson",
+    "teaching.lessons._stored": "the checks of an old lesson",
+    "cli.grade": "the notes in an old lesson",
+    "precompile": "the kernels to compile",
+    "site.javascript": "the kernels to translate",
+}
+
+
+def is_old_rules(module: str) -> bool:
+    return "old_rules" in module.split(".")
+
+
+def test_only_the_modules_that_select_old_rules_import_them() -> None:
     importers = {
-        module
+        module.removeprefix("ringscope.")
         for module, other in imports()
-        if layer(module) == "protocol" and ".old_rules" in other and ".old_rules" not in module
+        if is_old_rules(other) and not is_old_rules(module)
     }
-    assert importers == {"ringscope.protocol.store.buggy_stores"}
+    assert importers == set(OLD_RULES_IMPORTERS)
 
 
 def test_no_files_import_each_other_in_a_circle() -> None:

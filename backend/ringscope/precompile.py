@@ -17,6 +17,7 @@ from ringscope.kernel.ahead import CannotBuildError, KernelCall, build_extension
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.randomness import _fill, draw_below
 from ringscope.simulation import member_lists
+from ringscope.simulation.old_rules.member_lists import get_old_loop
 
 _CODES = "i8[::1]"
 _TABLE = "i8[:, ::1]"
@@ -38,11 +39,12 @@ def usual_calls() -> list[KernelCall]:
 
 def _signatures() -> Iterator[tuple[Any, str]]:
     for name in {protocol.turn: name for name, protocol in PROTOCOLS.items()}.values():
-        yield (
-            member_lists._ticks(name),
-            f"i8, i8, b1, i2[:, :, ::1], {_TABLE}, UniTuple(i8, 5), {_CODES}, {_ROWS}, {_CODES}, "
-            f"{_EFFECTS}, {_CODES}, {_CODES}, {_TABLE}",
-        )
+        for loop in (member_lists._ticks(name), get_old_loop(name)):
+            yield (
+                loop,
+                f"i8, i8, b1, i2[:, :, ::1], {_TABLE}, UniTuple(i8, 5), {_CODES}, {_ROWS}, "
+                f"{_CODES}, {_EFFECTS}, {_CODES}, {_CODES}, {_TABLE}",
+            )
     # The argument is a column of a table, which is contiguous only if the table has one row.
     for ends in ("i8[:]", _CODES):
         yield member_lists.by_kind, f"{_CODES}, {ends}, {_CODES}, {_CODES}, {_CODES}"

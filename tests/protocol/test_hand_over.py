@@ -10,10 +10,10 @@ from ringscope.protocol.ring import Positions, Ring
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.protocol.store.hand_over import HandOver, State
 from ringscope.protocol.store.messages import (
+    GroupView,
     HandOverReply,
     HandOverRequest,
     Relay,
-    SavedView,
     TermNotice,
 )
 from ringscope.protocol.store.recovery import OutageRecovery
@@ -56,7 +56,7 @@ class Peer(HandOver):
 
 
 def newcomer(members, size=5):
-    return Peer(1, members, SavedView(), size)
+    return Peer(1, members, GroupView(), size)
 
 
 def test_a_newcomer_also_waits_for_the_replica_that_it_displaces():
@@ -158,7 +158,7 @@ def test_all_members_are_asked_for_a_range_that_no_replica_serves_once_the_list_
 @pytest.mark.parametrize(("listed", "knows_more"), [((1, 2, 4), False), ((1, 2, 3, 4), True)])
 def test_a_reply_says_whether_its_sender_lists_more_members(listed, knows_more):
     request = newcomer(ring(1, 2, 4)).turn(50)[2]
-    reply = Peer(2, ring(*listed), SavedView()).on_request(51, 1, request)
+    reply = Peer(2, ring(*listed), GroupView()).on_request(51, 1, request)
     assert (reply.knows_more, reply.served, reply.incarnation) == (knows_more, NOWHERE, 50)
 
 
@@ -196,7 +196,7 @@ def test_a_write_needs_this_peers_promise_or_voters_that_are_all_still_there(vot
 
 
 def after_outage(back, size):
-    disk = SavedView(40, ring(*range(1, size + 1)), whole_at=40)
+    disk = GroupView(40, ring(*range(1, size + 1)), whole_at=40)
     members = ring(*range(1, back + 1))
     return [Peer(peer, members, disk, size) for peer in members.members]
 
@@ -223,7 +223,7 @@ def test_a_peer_polls_less_and_less_often_until_the_absent_quorum_is_forgotten()
     assert [now for now in range(51, 100) if first.turn(now)] == [53, 56, 62, 74, 98]
     assert (first.due, first.events) == (146, [WaitChanged(70, 1, [3, 4], "outage", ())])
     for peer in 3, 4:
-        first.recovery.roster.remove(100, peer, heirs=0)
+        first.recovery.roster.remove(100, peer)
     first.turn(100)
     assert first.state == State.SERVING
 
@@ -244,7 +244,7 @@ def test_the_others_poll_only_the_first_member_which_replies_once_it_serves():
     [(target, poll)] = follower.turn(53).items()
     assert (target, peers[0].on_request(54, 5, poll)) == (1, None)
     assert Peer(1, follower.ring).on_request(54, 5, poll).is_of_sponsor
-    follower.recovery.roster.remove(54, 23, heirs=0)
+    follower.recovery.roster.remove(54, 23)
     assert len(follower.turn(54)) > 1, "the outage no longer looks lasting"
 
 
@@ -282,7 +282,7 @@ def test_the_disk_shows_until_when_a_peer_had_all_its_data():
 
 
 def test_a_peer_also_waits_for_absent_peers_that_only_another_member_remembers():
-    first, second = (Peer(peer, ring(1, 2), SavedView(40, ring(1, 2, peer + 2))) for peer in (1, 2))
+    first, second = (Peer(peer, ring(1, 2), GroupView(40, ring(1, 2, peer + 2))) for peer in (1, 2))
     first.fetch(50, second)
     assert first.missing() == [3, 4]
 

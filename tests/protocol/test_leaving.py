@@ -2,8 +2,9 @@
 
 import pytest
 
+from ringscope.protocol.old_rules.store8 import PeerRoster8
 from ringscope.protocol.ring import Positions, Ring
-from ringscope.protocol.store.coordinator import NEVER
+from ringscope.protocol.store.coordinator import NEVER, StoreConfig
 from ringscope.protocol.store.decommission import Decommission
 from ringscope.protocol.store.messages import Copy, LeaveReply, LeaveTransfer
 
@@ -32,7 +33,9 @@ def test_copies_are_resent_every_three_ticks_until_all_new_replicas_confirm(leav
     assert leaving.run_due(52, RING, None) == 53
     assert sent_at(leaving, 53) == {3: transfer}
     leaving.on_reply(55, 3, STORED)
-    assert (leaving.run_due(55, RING, None), leaving.is_done, leaving.heirs) == (NEVER, True, 2)
+    assert (leaving.run_due(55, RING, None), leaving.is_done) == (NEVER, True)
+    assert PeerRoster8(4, StoreConfig(read_quorum=2)).has_enough_heirs(leaving)
+    assert not PeerRoster8(4, StoreConfig(read_quorum=3, write_quorum=3)).has_enough_heirs(leaving)
     assert sent_at(leaving, 60, RING.without([2])) == {}
 
 

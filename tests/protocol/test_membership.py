@@ -83,11 +83,11 @@ def test_merge_takes_newer_heartbeats(
         (m.REGULAR, m.LEAVING, m.LEAVING, True),
     ],
 )
-def test_hearing_from_a_member_makes_a_joining_peer_a_member(
+def test_under_old_rules_only_a_member_makes_a_joining_peer_a_member(
     kind: int, before: int, after: int, counts: bool
 ) -> None:
     me, outbox = a_peer(state=before, heartbeat=row(5, -1)), box()
-    assert m.handle_membership(me, kind, 1, row(-1, 3), outbox) == counts
+    assert membership11.handle_old_membership(me, kind, 1, row(-1, 3), outbox) == counts
     assert me.own[m.STATE] == after
     answered = kind == m.JOIN_REQUEST and before == m.MEMBER
     assert content(outbox) == ([(m.JOIN_REPLY, 0, 1)] if answered else [])
@@ -250,7 +250,7 @@ def test_all_to_all_sends_no_heartbeat_while_joining_or_leaving(state, sent) -> 
 def test_under_old_rules_an_initial_peer_asks_the_introducer_only_while_joining(state, sent):
     me, outbox = a_peer(1, state, last_seen=row(0, 0, m.REMOVED)), box()
     me.own[m.LAST_TURN] = -1
-    membership11.seek_group_by_old_rules(me, 0, outbox)
+    membership11.seek_group(me, 0, CONFIG, outbox)
     assert content(outbox) == sent
 
 
@@ -293,9 +293,8 @@ def test_a_change_spreads_in_logarithmic_time_by_gossip_and_in_constant_time_oth
 
 
 @pytest.mark.parametrize(("before", "after"), [(m.JOINING, m.MEMBER), (m.LEAVING, m.LEAVING)])
-def test_a_join_request_makes_a_late_peer_a_member_unless_it_is_leaving(before, after) -> None:
+def test_a_join_request_makes_a_peer_a_member_unless_it_is_leaving(before, after) -> None:
     me = a_peer(state=before, heartbeat=row(5, -1))
-    me.own[m.SEEKS] = True
     m.handle_membership(me, m.JOIN_REQUEST, 1, row(-1, 3), box())
     assert me.own[m.STATE] == after
 

@@ -11,7 +11,7 @@ from ringscope.events import (
     ReplicaAnswered,
 )
 from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.buggy_stores import node_class
+from ringscope.protocol.store.buggy_stores import STORES
 from ringscope.protocol.store.coordinator import RESEND_TICKS, StoreConfig
 from ringscope.protocol.store.messages import (
     Copy,
@@ -28,9 +28,8 @@ from ringscope.protocol.store.messages import (
     make_repair_version,
 )
 from ringscope.protocol.store.node import LateStart
-from ringscope.protocol.store.roster import Roster
+from ringscope.protocol.store.roster import PeerRoster
 from ringscope.protocol.store.stabilisation import NEVER
-from ringscope.scenario.rules import RULES
 
 RING = Ring(range(1, 6), 3)
 KEY = "key"
@@ -49,9 +48,9 @@ class Bench:
         self.sent: list[tuple[int, StoreMessage]] = []
         self.events: list[AnyEvent] = []
         late = LateStart(50) if is_late else None
-        roster = Roster(5, StoreConfig())
+        roster = PeerRoster(5, StoreConfig())
         roster.is_founded = True
-        make_node = node_class(store, max(RULES))
+        make_node = STORES[store]
         self.node = make_node(peer, StoreConfig(), roster, self.post, self.events.append, late)
         if not is_late:
             self.node.hand_over.found(RING, RING)

@@ -4,7 +4,7 @@ import pytest
 
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER, StoreConfig
-from ringscope.protocol.store.messages import SavedView
+from ringscope.protocol.store.messages import GroupView
 from ringscope.protocol.store.recovery import OutageRecovery, OutageWait
 from ringscope.protocol.store.roster import PeerRoster
 
@@ -23,7 +23,7 @@ def founded(size, **config):
 
 def view(*members, tick=100, **fields):
     """Return the disk of a peer that served with `members` until `tick`."""
-    return SavedView(tick, ring(*members), **{"whole_at": tick} | fields)
+    return GroupView(tick, ring(*members), **{"whole_at": tick} | fields)
 
 
 def recovering(roster, *views):
@@ -41,18 +41,18 @@ def test_the_roster_records_when_writes_may_have_too_few_holders():
     roster.add(10, 7)  # The quorum grows.
     roster.add(20, 2)
     assert (roster.smallest_group, roster.thinned, roster.count_absent(members)) == (2, 10, 2)
-    roster.remove(30, 7, heirs=3)
+    roster.remove(30, 7)
     assert (roster.highest, roster.thinned, roster.count_absent(members)) == (7, 30, 1)
     assert roster.count_absent(ring(1, 2)) == 0
 
 
 def test_removing_a_peer_before_the_store_starts_endangers_no_write():
     roster = PeerRoster(3, StoreConfig())
-    roster.remove(5, 3, heirs=0)
+    roster.remove(5, 3)
     assert roster.thinned == -NEVER
 
 
-PAIR, TRIO, WIPED = view(1, 2), view(1, 2, 3), SavedView(is_wiped=True, is_witness=False)
+PAIR, TRIO, WIPED = view(1, 2), view(1, 2, 3), GroupView(is_wiped=True, is_witness=False)
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ PAIR, TRIO, WIPED = view(1, 2), view(1, 2, 3), SavedView(is_wiped=True, is_witne
         pytest.param([view(1), PAIR], [], id="one list has a quorum"),
         pytest.param([PAIR, WIPED], [3, 4, 5], id="a lost disk"),
         pytest.param([PAIR, view(1, 2, is_witness=False)], [3, 4, 5], id="a forgotten peer"),
-        pytest.param([PAIR, SavedView(is_witness=False)], [], id="a newcomer"),
+        pytest.param([PAIR, GroupView(is_witness=False)], [], id="a newcomer"),
         pytest.param([PAIR, view(1, 2, 9)], [3, 4, 5], id="a removed member"),
     ],
 )
@@ -86,8 +86,8 @@ def test_two_of_five_peers_wait_for_all_that_may_have_served_last(views, missing
         pytest.param(4, [TRIO, TRIO], False, id="a quorum is absent"),
         pytest.param(2, [PAIR], False, id="no quorum is back"),
         pytest.param(3, [view(1, 3), WIPED], False, id="a disk is lost too"),
-        pytest.param(3, [view(1, 3), SavedView()], True, id="a newcomer needs no data"),
-        pytest.param(3, [SavedView(), SavedView()], False, id="only newcomers"),
+        pytest.param(3, [view(1, 3), GroupView()], True, id="a newcomer needs no data"),
+        pytest.param(3, [GroupView(), GroupView()], False, id="only newcomers"),
         pytest.param(3, [view(1, 3), view(2, tick=50)], False, id="too few have all data"),
         pytest.param(4, [TRIO, TRIO, view(3, 4, whole_at=50)], False, id="a member lacks data"),
         pytest.param(
@@ -124,7 +124,7 @@ def test_the_wait_follows_each_reply_hand_over_and_change_of_the_roster():
         (lambda: recovery.hear(2, TRIO), [3]),
         (recovery.begin_round, []),
         (lambda: recovery.note_hand_over(150, 4), [4]),
-        (lambda: roster.remove(160, 4, heirs=0), [3, 5]),
+        (lambda: roster.remove(160, 4), [3, 5]),
         (lambda: recovery.note_ring(190, back, is_whole=True), []),
     ]:
         change()
@@ -144,7 +144,7 @@ def test_the_wait_follows_each_reply_hand_over_and_change_of_the_roster():
 def test_a_disk_is_complete_only_with_all_data_and_a_quorum_of_peers_in_service(
     members, is_whole, whole_at, is_wiped
 ):
-    recovery = recovering(founded(2), SavedView(is_wiped=True, is_witness=False, term=7))
+    recovery = recovering(founded(2), GroupView(is_wiped=True, is_witness=False, term=7))
     recovery.note_ring(100, ring(*members), is_whole)
     assert recovery.view() == view(
         *members, whole_at=whole_at, is_wiped=is_wiped, term=7, ring_term=7

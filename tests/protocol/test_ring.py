@@ -7,6 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ringscope.protocol.old_rules.store6 import owned_ranges
 from ringscope.protocol.ranges import FULL_CIRCLE, Ranges
 from ringscope.protocol.ring import (
     CACHED_KEYS,
@@ -61,7 +62,7 @@ def test_owned_ranges_cover_exactly_the_keys_of_a_peer(
 ) -> None:
     ring = Ring(members, replicas, nodes)
     for peer in range(1, 31):
-        places = [*zip(peer_positions(peer, nodes), ring.owned_ranges(peer), strict=True)]
+        places = [*zip(peer_positions(peer, nodes), owned_ranges(ring, peer), strict=True)]
         for key in KEYS:
             within = [(place - key_position(key)) % FULL_CIRCLE < reach for place, reach in places]
             assert sum(within) == (peer in ring.replicas(key))
@@ -140,7 +141,7 @@ def test_neighbours_share_the_ranges_of_their_common_replica_sets() -> None:
     ],
 )
 def test_owned_ranges_reach_back_over_the_keys_of_a_peer(peers, nodes, peer, lengths) -> None:
-    assert Ring(peers, 2, nodes, BY_HAND).owned_ranges(peer) == lengths
+    assert owned_ranges(Ring(peers, 2, nodes, BY_HAND), peer) == lengths
 
 
 @pytest.mark.parametrize("nodes", [1, 2])

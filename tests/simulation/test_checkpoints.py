@@ -7,6 +7,7 @@ from hypothesis import strategies as st
 from ringscope.faults.registry import parse_action
 from ringscope.protocol.store.buggy_stores import STORES
 from ringscope.scenario import load_scenario, parse_scenario, shipped
+from ringscope.scenario.rules import RULES
 from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints, state_hash
 from ringscope.simulation.cluster import Cluster
 
@@ -52,6 +53,16 @@ def test_every_store_can_be_restored(store: str) -> None:
     restored = passed_by(cluster, 2 * CHECKPOINT_INTERVAL).restore(2 * CHECKPOINT_INTERVAL)
     while not cluster.finished:
         assert restored.step() == cluster.step()
+    assert state_hash(restored) == state_hash(cluster)
+
+
+@pytest.mark.parametrize("rules", RULES)
+@pytest.mark.parametrize("store", ["SOUND", "CASE-1", "CASE-5", "CASE-7"])
+def test_a_store_can_be_restored_under_all_rules(store: str, rules: int) -> None:
+    text = f"RULES: {rules}\nMAX_NNB: 3\nSTORE: {store}\nAT 20 CREATE k v VIA 1\n"
+    cluster = Cluster(parse_scenario(text, "store"))
+    restored = passed_by(cluster, CHECKPOINT_INTERVAL).restore(CHECKPOINT_INTERVAL)
+    assert restored.step() == cluster.step()
     assert state_hash(restored) == state_hash(cluster)
 
 

@@ -36,7 +36,7 @@ class Broadcast(LocalHost):
         super().__init__(offered, MemberLists(scenario.peers, scenario, scenario.ticks, seed))
         self.ports, self.exchanges, self.crashed = ports, [], []
 
-    def _new_node(self, now, peer, had_disk=False):
+    def _new_node(self, now, peer):
         return Mirror()
 
     def start_operation(self, now, coordinator, request, shown, quorum):

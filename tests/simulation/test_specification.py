@@ -37,7 +37,7 @@ BUGS = {
     ),
     "promise-kept": (Change(Replica.store, "self.contested.add(key)", "pass"), "loss"),
     "refusal-is-a-read": (
-        Change(Replica.on_request, "elif will_write or self.promises_to_refused:", "else:"),
+        Change(Replica.on_request, "elif will_write:", "else:"),
         "none",
     ),
     "repair-keeps-rank": (

@@ -100,7 +100,7 @@ BUGS: dict[str, Bug] = {
     "shrinking-quorum": bug(
         "The quorum shrinks with the member list.",
         "consistency",
-        KeyValueNode._cap_quorum,
+        KeyValueNode.start_operation,
         "self._roster.limit(quorum)",
         "min(quorum, len(ring.members))",
         faults="cut,flap",
@@ -586,8 +586,8 @@ BUGS: dict[str, Bug] = {
         "After all peers were down, each waits for a member to admit it.",
         "completeness",
         lists.handle_membership,
-        "and may_found_group:",
-        "and False:",
+        "    if me.own[STATE] == JOINING:",
+        "    if False:",
         faults="blackout",
     ),
     # --- the ring ---------------------------------------------------------------------------------

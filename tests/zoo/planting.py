@@ -16,7 +16,6 @@ import pytest
 
 from ringscope.emulnet import layer_queue
 from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.old_rules.membership11 import get_old_turn
 from ringscope.protocol.store import stabilisation
 from ringscope.simulation import member_lists
 
@@ -55,11 +54,7 @@ def planted(*changes: Change) -> Iterator[None]:
             patch.setattr(
                 member_lists,
                 "_ticks",
-                lambda name: plain(
-                    member_lists.run_ticks,
-                    turn=PROTOCOLS[name].turn,
-                    _old_turn=get_old_turn(PROTOCOLS[name]),
-                ),
+                lambda name: plain(member_lists.run_ticks, turn=PROTOCOLS[name].turn),
             )
             patch.setattr(member_lists, "LANES", 1)
             for name in ("drop_messages", "delay_messages", "clogged_mask"):

@@ -88,7 +88,7 @@ def _subject_of_solution(code: "NodeCode") -> Subject:
 
 @lru_cache(maxsize=64)
 def _equals_example(code: "NodeCode") -> bool:
-    from ringscope.nodes.loading.old_rules import is_example
+    from ringscope.nodes.loading.files import is_example
     from ringscope.testcases import LEGACY_NODES_DIR
 
     return is_example(code) or (LEGACY_NODES_DIR / f"{code.reference}.py").is_file()

@@ -74,8 +74,8 @@ def kernel_with(loop: Callable[P, R], **functions: Callable[..., object]) -> Cal
     """
     assert isinstance(loop, FunctionType)
     named = FunctionType(loop.__code__, loop.__globals__ | functions, loop.__name__)
-    modules = [function.__module__ for function in functions.values()]
-    named.__qualname__ = "-".join([loop.__name__, *modules])
+    names = [f"{function.__module__}.{function.__name__}" for function in functions.values()]
+    named.__qualname__ = "-".join([loop.__name__, *names])
     if not all(hasattr(function, "py_func") for function in functions.values()):
         return named
     return kernel(named)

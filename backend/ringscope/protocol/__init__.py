@@ -6,7 +6,5 @@ Begin with `membership.gossip` or `store.node`.
 
 The code does no I/O and reads no clock. The simulation calls it with the tick and the messages.
 
-Stored runs need older rules. Each protocol keeps these in its `legacy`, behind one seam that its
-package describes. Outside `legacy`, the few fields and methods that exist only for older rules have
-a comment that begins with "Legacy hook". You can skip them when you read today's rules.
+Stored runs need older rules. These are in `old_rules`, which the other modules do not import.
 """

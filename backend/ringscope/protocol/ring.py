@@ -201,26 +201,6 @@ class Ring:
                 arcs.append((positions[-1] + 1, FULL_CIRCLE, sets[0]))
         return self._arcs_of[peer]
 
-    # Legacy hook: of the stores, only that of rules 6 calls this.
-    def owned_ranges(self, peer: int) -> tuple[int, ...]:
-        """Return how far the keys of `peer` extend counterclockwise from each of its positions.
-
-        This includes keys for which it is not the primary. A distance stops at the peer's previous
-        position. All distances are 0 for a non-member.
-        """
-        positions = self._of_peer(peer, self._placement.virtual_nodes)
-        if peer not in self.members:
-            return (0,) * len(positions)
-        return tuple(map(self._owned_range, positions))
-
-    def _owned_range(self, position: int) -> int:
-        end = bisect_left(self._positions, position)
-        peer = self.sets[end][0]
-        index = end - 1
-        while self.sets[index][0] != peer and peer in self.sets[index]:
-            index -= 1
-        return (position - self._positions[index]) % FULL_CIRCLE or FULL_CIRCLE
-
     def replica_sets(self, peer: int) -> tuple[ReplicaSet, ...]:
         """Return the distinct replica sets that include `peer`."""
         if peer not in self._sets_of:

@@ -3,8 +3,8 @@
 The same scenario, seed and actions give the same run only under the same rules. So the number is
 stored with a run: in its id, its `.conf`, its links and its row in the database.
 
-If a change can alter runs, add a number to `RULES` and keep the old behaviour, selected by
-`Scenario.rules` at the point where the two differ. All changes of one release share a number.
+If a change can alter runs, add a number to `RULES`, and keep the old behaviour as an override in a
+module named `old_rules`. All changes of one release share a number.
 """
 
 #: Maps each version of the rules to what changed since the previous version.
@@ -61,8 +61,6 @@ OLDEST_RULES = min(RULES)
 NEWEST_RULES = max(RULES)
 #: From these rules on, a key's old replicas hand over their copies before the new replicas answer.
 HAND_OVER = 7
-#: From these rules on, a peer's member list is saved for its next start.
-SAVED_MEMBERS = 7
 #: From these rules on, the store has a roster, which determines the peers to wait for.
 ROSTER = 8
 #: From these rules on, the features that a user's node uses are detected instead of assumed, and a
@@ -99,6 +97,8 @@ STRICT_RECOVERY = 11
 REPAIRS_KEEP_RANK = 11
 #: From these rules on, all peers search for the group with `joining.seek_group`.
 ONE_SEARCH = 12
+#: From these rules on, a coordinator keeps sending a write to the replicas that missed it.
+CATCH_UP = 12
 #: From these rules on, a course test does not count the operations that a user adds on other keys.
 UNCOUNTED_OPERATIONS = 13
 

@@ -492,7 +492,7 @@ class Cluster:
         """
         is_late = peer > self.scenario.peers or self.down_states[peer - 1] != "waiting"
         # A peer that restarts or is added later has to search for the group, because the introducer
-        # may be down. Older simulation rules, which save no member lists, have no such search.
+        # may be down. A user's node that keeps its own member list does that by itself.
         seeks_group = is_late and self.group.are_saved
         # If no other peer is left, nobody could admit this one, so it founds the group again.
         is_alone = seeks_group and (

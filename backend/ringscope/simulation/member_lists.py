@@ -60,17 +60,10 @@ from ringscope.protocol.membership.lists import (
     send,
 )
 from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.old_rules.membership11 import (
-    choose_old_search,
-    get_old_turn,
-    has_old_rules,
-    seek_group_by_old_rules,
-)
 from ringscope.protocol.ring import Placement, Ring, listed_peers
 from ringscope.protocol.store.messages import SavedMembers
 from ringscope.randomness import stream_key
 from ringscope.scenario import Scenario
-from ringscope.scenario.rules import ONE_SEARCH, SAVED_MEMBERS
 
 #: The index of the membership layer in `EmulNet`.
 MEMBERSHIP = 0
@@ -110,16 +103,6 @@ def turn(
     """A placeholder for one peer's membership turn, which `run_ticks` calls.
 
     When `run_ticks` is compiled for a protocol, that protocol's function is used instead.
-    """
-
-
-@kernel
-def _old_turn(
-    me: LocalView, now: int, rules: lists.MembershipConfig, inbox: Inbox, outbox: Codes
-) -> None:
-    """A placeholder like `turn`, for the protocol's turn under rules 11 and earlier.
-
-    It is a kernel, so that `run_ticks` also compiles if only `turn` is replaced.
     """
 
 
@@ -189,12 +172,8 @@ def run_ticks(
             me = LocalView(
                 number, size, status, rows[HEARTBEAT, number], rows[LAST_SEEN, number], report
             )
-            if not has_old_rules(me):
-                turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
-                seek_group(me, now, config, borrowed(outbox))
-            else:  # Legacy hook: rules 11 and earlier take their turns in `old_rules.membership11`.
-                _old_turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
-                seek_group_by_old_rules(me, now, borrowed(outbox))
+            turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
+            seek_group(me, now, config, borrowed(outbox))
             starting = status[LAST_TURN] < status[SINCE]
             if starting or reports_differ(report, before):
                 diff_reports(number, starting, report, before, facts)
@@ -380,22 +359,21 @@ class MemberLists:
         last_seen: The tick in which each arrived. It is negative if the member is not in the list.
         state: The state of each peer, such as `MEMBER` or `DOWN`.
         last_turn: The tick of each peer's last turn.
-        are_saved: Whether a stopping peer saves its list. Simulation rules before version 7 do not.
         saved: The saved lists, by peer number (counted from 1).
     """
 
     #: Whether a built-in membership protocol maintains these lists.
     has_protocol = True
+    #: Whether a stopping peer saves its list, and searches for the group when it starts again.
+    are_saved = True
 
     def __init__(self, size: int, scenario: Scenario, ticks: int, seed: int) -> None:
         key = stream_key(seed, "gossip")
         spreads_lists = int(PROTOCOLS[scenario.membership].kind.is_list)
         self._rules = (scenario.t_fail, scenario.t_cleanup, scenario.fanout, key, spreads_lists)
-        self._has_one_search = self.has_protocol and scenario.rules >= ONE_SEARCH
         self.t_fail = scenario.t_fail
         self.placement = scenario.placement
         self._protocol = scenario.membership
-        self.are_saved = self.has_protocol and scenario.rules >= SAVED_MEMBERS
         self.saved: dict[int, SavedMembers] = {}
         self._smallest_group = min(scenario.peers, 2)
         self.size = 0
@@ -429,11 +407,14 @@ class MemberLists:
         self.last_seen = rows[LAST_SEEN, :, :size]
         self.state = self._peers[:, STATE]
         self.last_turn = self._peers[:, LAST_TURN]
-        self._ticks = _ticks(self._protocol)
+        self._ticks = self._get_loop()
         self._all_peers = np.arange(size)
         self._no_effects = compile_effects([], self._all_peers)
         self._outbox: Codes = np.zeros(64, np.int64)
         self._facts: Codes = np.zeros(64, np.int64)
+
+    def _get_loop(self) -> Callable[..., tuple[int, Codes, Codes]]:
+        return _ticks(self._protocol)
 
     def __getstate__(self) -> dict[str, object]:
         """Omit the scratch buffers, and the array views, which pickle would turn into copies."""
@@ -445,7 +426,9 @@ class MemberLists:
 
     def state_for_hash(self) -> object:
         """Return the state to include in `state_hash`."""
-        seek = self._peers[:, SEEKS].any()  # Legacy hook: hashes under rules 6 lack this column.
+        # The hashes of stored runs leave out this column while it is empty, as it is before the
+        # first peer starts, and if no built-in protocol runs.
+        seek = self._peers[:, SEEKS].any()
         peers = self._peers if seek else np.delete(self._peers, SEEKS, axis=1)
         return self._rows, peers, self._late.written, self._late.rows
 
@@ -470,8 +453,6 @@ class MemberLists:
 
     def _choose_search(self, peer: int, *, is_late: bool) -> int:
         """Return the value of `SEEKS` for `peer`. Call this before its member list is reset."""
-        if not self._has_one_search:  # Legacy hook: this makes `has_old_rules` true for the peer.
-            return choose_old_search(is_late=is_late)
         if not is_late:
             return SEEKS_AS_INITIAL
         return SEEKS_AS_NEW if self.last_seen[peer, peer] == ABSENT else SEEKS_AS_RETURNING
@@ -623,9 +604,8 @@ _NOT_PICKLED = {
 
 @lru_cache(maxsize=64)
 def _ticks(name: str) -> Callable[..., tuple[int, Codes, Codes]]:
-    """Return `run_ticks` with the turns of the membership protocol `name` filled in."""
-    protocol = PROTOCOLS[name]
-    return kernel_with(run_ticks, turn=protocol.turn, _old_turn=get_old_turn(protocol))
+    """Return `run_ticks` with the turn of the membership protocol `name` filled in."""
+    return kernel_with(run_ticks, turn=PROTOCOLS[name].turn)
 
 
 @lru_cache(maxsize=4096)

@@ -22,6 +22,7 @@ from ringscope.kernel import borrowed
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.randomness import WORD
 from ringscope.simulation import member_lists
+from ringscope.simulation.old_rules.member_lists import get_old_loop
 
 #: Operators that mean the same in both languages.
 _SIGNS = {
@@ -51,7 +52,7 @@ class TranslationError(Exception):
 def all_kernels() -> Iterator[Any]:
     """Yield the engine's inner loops (kernels), which the browser needs as JavaScript.
 
-    First come the `@kernel` functions outside `benchmarks`, then each membership protocol's loop.
+    First come the `@kernel` functions outside `benchmarks`, then each membership protocol's loops.
     """
     package = Path(__file__).parents[1]
     for path in sorted(package.rglob("*.py")):
@@ -63,6 +64,7 @@ def all_kernels() -> Iterator[Any]:
                 yield getattr(module, definition.partition("(")[0])
     for name in PROTOCOLS:
         yield member_lists._ticks(name)
+        yield get_old_loop(name)
 
 
 def translate(kernels: Iterable[Any]) -> str:

@@ -8,8 +8,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ringscope.nodes.loading.code import EARLIER_CLASS_REFERENCES, NodeCode
-from ringscope.nodes.loading.files import read_source
-from ringscope.testcases import NODES_DIR
+from ringscope.nodes.loading.files import is_example
 
 #: The earlier versions of each example, oldest first, as (rules, digest). The rules are those of
 #: the last release that had this version. The file is `testcases/nodes/legacy/NAME@DIGEST.py`.
@@ -52,9 +51,3 @@ def find_versions(code: NodeCode) -> NodeVersions | None:
         return None
     earlier = [(last, f"{code.name}@{digest}") for last, digest in EARLIER_EXAMPLES[code.name]]
     return NodeVersions(earlier, code.reference)
-
-
-def is_example(code: NodeCode) -> bool:
-    """Return whether `code` is today's version of a shipped example."""
-    path = NODES_DIR / f"{code.name}.py"
-    return path.is_file() and code.source == read_source(path)

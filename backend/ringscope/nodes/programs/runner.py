@@ -100,8 +100,8 @@ class ProgramRunner(NodeRunner):
         if self._life is None:
             variable = "" if pace.member_list == "view" else pace.member_list
             born = self._peer, len(host.peers), host.seed, now
-            birth = StartParameters(*born, pace.tick_ms, variable, self.files, host.is_faithful)
-            self._life = Incarnation(self._program, birth)
+            birth = StartParameters(*born, pace.tick_ms, variable, self.files)
+            self._life = host.make_incarnation(self._program, birth)
         asked = self._asked
         self._asked = []
         packets = [(source, packet.raw) for source, _, packet in inbox]

@@ -24,6 +24,7 @@ from ringscope.nodes.programs.life import (
     starts_at,
 )
 from ringscope.nodes.programs.machine import Machine
+from ringscope.nodes.programs.old_rules import Incarnation9
 from ringscope.nodes.programs.packet import kind_of
 from ringscope.time_limit import check_time
 
@@ -89,21 +90,26 @@ def measure(
         kills: If True, crash a peer by killing its process instead of cutting its power.
     """
     try:
-        return _measure(version, size, member_list, calls(), kills, is_faithful=True)
+        return _measure(version, size, member_list, calls(), kills, Incarnation)
     except ScenarioError as refusal:
         # Rules before 10 have fewer limits, and their stored runs cannot be opened without a
         # `Pace`.
         with suppress(ScenarioError):
-            pace = _measure(version, size, member_list, calls(), kills, is_faithful=False)
+            pace = _measure(version, size, member_list, calls(), kills, Incarnation9)
             return msgspec.structs.replace(pace, refusal=str(refusal))
         raise
 
 
 def _measure(
-    version: Version, size: int, member_list: str, calls: Calls, kills: bool, is_faithful: bool
+    version: Version,
+    size: int,
+    member_list: str,
+    calls: Calls,
+    kills: bool,
+    make_incarnation: type[Incarnation],
 ) -> Pace:
     def new_trial(tick_ms: int) -> closing[_Trial]:
-        return closing(_Trial(version, size, tick_ms, member_list, calls, is_faithful))
+        return closing(_Trial(version, size, tick_ms, member_list, calls, make_incarnation))
 
     given = version.settings.tick_ms
     with new_trial(given or USUAL_TICK) as trial:
@@ -141,7 +147,7 @@ class _Trial:
         tick_ms: int,
         member_list: str,
         calls: Calls,
-        is_faithful: bool,
+        make_incarnation: type[Incarnation],
     ) -> None:
         self._version = version
         self._tick_ms = tick_ms
@@ -151,9 +157,8 @@ class _Trial:
         self._peers = range(1, size + 1)
         self._now = 0
         self._incarnations = {
-            peer: Incarnation(
-                version,
-                StartParameters(peer, size, _SEED, 0, tick_ms, member_list, {}, is_faithful),
+            peer: make_incarnation(
+                version, StartParameters(peer, size, _SEED, 0, tick_ms, member_list, {})
             )
             for peer in self._peers
         }

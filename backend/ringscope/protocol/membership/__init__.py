@@ -4,9 +4,6 @@ Begin with `gossip`, the default protocol. `all_to_all` is a simpler alternative
 data structures and the rules that both share, and `joining` lets peers find each other. `registry`
 maps names to protocols.
 
-These modules state today's rules. Stored runs of rules 11 and earlier use the turns in `legacy`
-instead. The seam is one branch on `legacy.has_old_rules`, in `simulation.member_lists.run_ticks`.
-
 The protocols are compiled functions over rows of matrices, because plain objects were 34 to 66
 times slower.
 """

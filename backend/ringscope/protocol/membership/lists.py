@@ -45,13 +45,11 @@ DOWN = 0
 JOINING = 1
 MEMBER = 2
 LEAVING = 3
-# The values of `own[SEEKS]`, which tell `joining.seek_group` how the peer has started.
+# The values of `own[SEEKS]`, which tell `joining.seek_group` how the peer has started. The cell
+# is 0 until then.
 SEEKS_AS_INITIAL = 2  # It is one of the scenario's initial peers.
 SEEKS_AS_NEW = 3  # It was added later.
 SEEKS_AS_RETURNING = 4  # It has run before.
-# Legacy hook: these two values mark a peer that follows rules 11 or earlier.
-SEEKS_NEVER = 0
-SEEKS_ONCE = 1
 
 #: Ticks until a join request without an answer is repeated.
 JOIN_RETRY_TICKS = 5
@@ -219,8 +217,7 @@ def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox
             me.last_seen[source] = REMOVED
         return False
     if kind == JOIN_REQUEST:
-        may_found_group = me.own[SEEKS] != SEEKS_NEVER  # Legacy hook: always true from rules 12 on.
-        if me.own[STATE] == JOINING and may_found_group:
+        if me.own[STATE] == JOINING:
             me.own[STATE] = MEMBER
         if me.own[STATE] != MEMBER:  # Only members can admit others.
             return False

@@ -1,8 +1,8 @@
 """The membership protocols of rules 11 and earlier, which stored runs need.
 
-Do not change their behaviour, because those runs must stay reproducible. If a peer `has_old_rules`,
-the simulation calls the turn from `get_old_turn` and then `seek_group_by_old_rules`. These replace
-the protocol's `turn` and `joining.seek_group`, and differ as follows:
+Do not change their behaviour, because those runs must stay reproducible. The turn from
+`get_old_turn` replaces the protocol's `turn`, and `seek_group` replaces `joining.seek_group`. They
+differ as follows:
 
 - A peer that starts for the first time asks one peer at a time (`send_join_request`). While it is
   joining, it ignores the join requests of others.
@@ -30,8 +30,6 @@ from ringscope.protocol.membership.lists import (
     REGULAR,
     REMOVED,
     SEEKS,
-    SEEKS_NEVER,
-    SEEKS_ONCE,
     SINCE,
     STATE,
     Inbox,
@@ -50,18 +48,9 @@ from ringscope.protocol.membership.lists import (
 )
 from ringscope.randomness import draw_below
 
-# --- the seam ------------------------------------------------------------------------------------
-
-
-def choose_old_search(*, is_late: bool) -> int:
-    """Return the value of `own[SEEKS]` that makes a starting peer follow the old rules."""
-    return SEEKS_ONCE if is_late else SEEKS_NEVER
-
-
-@kernel
-def has_old_rules(me: LocalView) -> bool:
-    """Return whether this peer follows the rules of this module."""
-    return bool(me.own[SEEKS] <= SEEKS_ONCE)
+# The values of `own[SEEKS]`: the peer is one of the first, or it has restarted or joined late.
+SEEKS_NEVER = 0
+SEEKS_ONCE = 1
 
 
 def get_old_turn(protocol: MembershipProtocol) -> Callable[..., None]:
@@ -74,7 +63,7 @@ def get_old_turn(protocol: MembershipProtocol) -> Callable[..., None]:
 
 
 @kernel
-def seek_group_by_old_rules(me: LocalView, now: int, outbox: Codes) -> None:
+def seek_group(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
     """Send the join requests that are due after this peer's turn."""
     if me.own[SEEKS] == SEEKS_ONCE:
         seek_group_once(me, now, outbox)
@@ -86,6 +75,16 @@ def seek_group_by_old_rules(me: LocalView, now: int, outbox: Codes) -> None:
 
 
 @kernel
+def handle_old_membership(
+    me: LocalView, kind: int, source: int, report: Row, outbox: Codes
+) -> bool:
+    """Like `handle_membership`, but one of the first peers ignores join requests while it joins."""
+    if kind == JOIN_REQUEST and me.own[STATE] == JOINING and me.own[SEEKS] == SEEKS_NEVER:
+        return False
+    return handle_membership(me, kind, source, report, outbox)
+
+
+@kernel
 def _gossip_turn(
     me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox: Codes
 ) -> None:
@@ -93,7 +92,7 @@ def _gossip_turn(
     for message in inbox.messages:
         kind, index = unpack_message(message)
         report = inbox.reports[index]
-        if handle_membership(me, kind, inbox.senders[index], report, outbox):
+        if handle_old_membership(me, kind, inbox.senders[index], report, outbox):
             merge(me.heartbeat, me.last_seen, report, now)
     advance_heartbeat(me, now, rules)
     if me.own[STATE] == MEMBER:
@@ -112,7 +111,7 @@ def _all_to_all_turn(
         kind, index = unpack_message(message)
         source = inbox.senders[index]
         report = inbox.reports[index]
-        if not handle_membership(me, kind, source, report, outbox):
+        if not handle_old_membership(me, kind, source, report, outbox):
             continue
         if kind == JOIN_REPLY:
             merge(me.heartbeat, me.last_seen, report, now)

@@ -19,12 +19,15 @@ from ringscope.protocol.store.coordinator import Coordinator, PendingOperation
 from ringscope.protocol.store.messages import (
     NO_VERSION,
     TIME,
+    TRANSACTION,
     Copy,
     HandOverReply,
+    Incarnations,
     Promise,
     QueryRequest,
     Reply,
     Version,
+    WriteRequest,
 )
 from ringscope.protocol.store.replica import Replica
 from ringscope.protocol.store.settling import Settler
@@ -33,15 +36,29 @@ from ringscope.protocol.store.settling import Settler
 class Replica10(Replica):
     """The replica of protocol version 10, where even a refused write can block older writes."""
 
-    flags_replies = False
-    promises_to_refused = True
-
     __slots__ = ()
 
     def state_for_hash(self) -> tuple[object, ...]:
         copies, changed, _, *rest = super().state_for_hash()
         without_holders = {key: astuple(lease)[:3] for key, lease in self._leases.items()}
         return copies, changed, without_holders, *rest
+
+    def on_request(
+        self, source: int, request: QueryRequest, now: int, replicas: Incarnations
+    ) -> Reply | None:
+        reply = super().on_request(source, request, now, replicas)
+        if reply is None:
+            return None
+        if reply.is_promise or reply.is_preempted:  # These rules do not send the two flags.
+            return replace(reply, is_promise=False, is_preempted=False)
+        if OPERATIONS[request.kind].writes and not request.repairs:  # The write is refused.
+            before = self.promises.get(request.key, Promise())
+            exclusive = request.version if request.exclusive else before.exclusive
+            self.promises[request.key] = Promise(max(before.newest, request.version), exclusive)
+        return reply
+
+    def reply_without_storing(self, write: WriteRequest, replicas: Incarnations) -> Reply:
+        return replace(super().reply_without_storing(write, replicas), is_preempted=False)
 
     def _is_needless(self, repair: QueryRequest) -> bool:
         return repair.version <= self._declined.get(repair.key, NO_VERSION)
@@ -65,8 +82,8 @@ class Coordinator10(Coordinator):
 
     __slots__ = ()
 
-    def _is_preemption(self, reply: Reply, asked: Version) -> bool:
-        return reply.asked != asked
+    def _is_preempted(self, operation: PendingOperation, reply: Reply) -> bool:
+        return reply.asked > operation.version and reply.asked != operation.request.version
 
     def _on_preempted(self, operation: PendingOperation, reply: Reply, now: int) -> None:
         if operation.request.repairs and reply.declines_repair:
@@ -107,7 +124,9 @@ class Coordinator10(Coordinator):
 class Settler10(Settler):
     """Rewrites doubtful copies in the background with the current time (protocol version 10)."""
 
-    def _make_repair_version(self, now: int, newest: Version, write: int) -> Version:
+    def _make_repair_version(self, now: int, key: str) -> Version:
+        newest = self._replica.newest_version(key)
+        write = self._replica.copies[key].version[TRANSACTION]
         return max(now, newest[TIME] + 1), write, self._peer
 
 

@@ -10,6 +10,7 @@ Do not change its behaviour, because stored runs must stay reproducible. It diff
 - When a replica deletes such a reservation, it no longer rejects writes that are older than it.
 """
 
+from bisect import bisect_left
 from collections.abc import Sequence
 from operator import gt
 
@@ -45,6 +46,27 @@ from ringscope.protocol.store.stabilisation import (
     UNDECIDED_TICKS,
     without,
 )
+
+
+def owned_ranges(ring: Ring, peer: int) -> tuple[int, ...]:
+    """Return how far the keys of `peer` extend counterclockwise from each of its positions.
+
+    This includes keys for which it is not the primary. A distance stops at the peer's previous
+    position. All distances are 0 for a non-member.
+    """
+    positions = ring._of_peer(peer, ring._placement.virtual_nodes)
+    if peer not in ring.members:
+        return (0,) * len(positions)
+    return tuple(_owned_range(ring, position) for position in positions)
+
+
+def _owned_range(ring: Ring, position: int) -> int:
+    end = bisect_left(ring._positions, position)
+    peer = ring.sets[end][0]
+    index = end - 1
+    while ring.sets[index][0] != peer and peer in ring.sets[index]:
+        index -= 1
+    return (position - ring._positions[index]) % FULL_CIRCLE or FULL_CIRCLE
 
 
 class Replica6(Replica10):
@@ -102,6 +124,13 @@ class Replica6(Replica10):
         return False
 
 
+class PendingOperation6(PendingOperation, gc=False):
+    """An unfinished operation under protocol version 6, where no copy is contested."""
+
+    def is_settled(self, newest: Copy | None) -> bool:
+        return sum(copy == newest for copy in self.held.values()) >= self.quorum
+
+
 class Coordinator6(Coordinator8):
     """Runs client operations under protocol version 6.
 
@@ -119,6 +148,11 @@ class Coordinator6(Coordinator8):
             number: dict(zip(names, astuple(operation), strict=False))
             for number, operation in pending
         }
+
+    def start(self, request: QueryRequest, quorum: int, now: int) -> None:
+        super().start(request, quorum, now)
+        started = self.pending[request.transaction]
+        self.pending[request.transaction] = PendingOperation6(*astuple(started))
 
     def _count(self, operation: PendingOperation, source: int, reply: Reply) -> None:
         operation.held[source] = reply.copy
@@ -199,7 +233,10 @@ class Stabiliser6(Stabiliser9):
         super().on_write(key)
 
     def on_digest(self, source: int, digest: Digest, send: SendMessage) -> None:
-        """Compare `digest` with this peer's. An equal digest shows that no copy is missing."""
+        """Compare `digest` with this peer's. An equal digest shows that no copy is missing.
+
+        If `digest.confirm` is set, the sender gets a reply even if the digests are equal.
+        """
         ring = self.ring
         if ring is None or digest.replicas not in ring.replica_sets(self._peer):
             return
@@ -233,12 +270,12 @@ class Stabiliser6(Stabiliser9):
         if ring is None:
             self.is_late = True
             return
-        reach = ring.owned_ranges(self._peer)
+        reach = owned_ranges(ring, self._peer)
         if self.ring is None:
             self._complete_range = (0,) * len(reach) if self.is_late else reach
         # A peer that was alone had no other replica to confirm its ranges.
         elif not self._unconfirmed and len(self.ring.members) > 1:
-            self._complete_range = self.ring.owned_ranges(self._peer)
+            self._complete_range = owned_ranges(self.ring, self._peer)
             self.was_down = False
         self._unconfirmed = {}
         if any(map(gt, reach, self._complete_range, strict=False)):
@@ -283,9 +320,7 @@ class KeyValueNode6(KeyValueNode7):
     ) -> None:  # fmt: skip
         super().__init__(peer, config, roster, post, emit)
         self._handlers[Reply] = self._on_reply
-        if late is not None:
-            self.stabiliser.is_late = True
-            self.stabiliser.was_down = late.had_copies
+        self.stabiliser.is_late = late is not None
 
     def state_for_hash(self) -> tuple[object, ...]:
         return super().state_for_hash()[:5]

@@ -21,6 +21,7 @@ from ringscope.protocol.store.messages import (
     HandOverReply,
     HandOverRequest,
     Promise,
+    QueryRequest,
     SavedMembers,
     SendMessage,
     StoreEnvelope,
@@ -103,15 +104,22 @@ class KeyValueNode7(KeyValueNode8):
         late: LateStart | None = None,
     ) -> None:  # fmt: skip
         super().__init__(peer, config, roster, post, emit, late)
-        self.hand_over.saved = (late or LateStart()).saved
-        self._max_members = int.from_bytes(self.hand_over.saved.bits).bit_count()
+        self._max_members = 0
+
+    def restore_members(self, saved: SavedMembers) -> None:
+        """Load the member list that this peer had when it crashed."""
+        self.hand_over.saved = saved
+        self._max_members = int.from_bytes(saved.bits).bit_count()
 
     def state_for_hash(self) -> tuple[object, ...]:
         expire_at, _, *rest = super().state_for_hash()
         return expire_at, self._max_members, *rest
 
-    def _cap_quorum(self, quorum: int, ring: Ring) -> int:
-        return effective_quorum(quorum, max(self._max_members, len(ring.members)))
+    def start_operation(
+        self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
+    ) -> int:
+        quorum = effective_quorum(quorum, max(self._max_members, len(ring.members)))
+        return self._coordinate(now, request, shown, ring, quorum)
 
     def turn(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
         if ring and ring is not self.stabiliser.ring:

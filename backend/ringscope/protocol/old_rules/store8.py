@@ -12,7 +12,9 @@ Do not change its behaviour, because stored runs must stay reproducible. It diff
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Iterable, Mapping
+from typing import Any
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from ringscope.protocol.old_rules.store9 import Stabiliser9
@@ -25,11 +27,13 @@ from ringscope.protocol.store.coordinator import (
     PendingOperation,
     StoreConfig,
 )
+from ringscope.protocol.store.decommission import Decommission
 from ringscope.protocol.store.hand_over import HandOver, State
 from ringscope.protocol.store.messages import (
     GroupView,
     HandOverReply,
     HandOverRequest,
+    Incarnations,
     LeaveTransfer,
     QueryRequest,
     Reply,
@@ -49,12 +53,16 @@ _REMOVAL_TICKS = 2
 class Replica8(Replica10):
     """The replica of protocol version 8, where a repair does not wait for a write in transit."""
 
-    shows_promises = False
-
     __slots__ = ()
 
     def state_for_hash(self) -> tuple[object, ...]:
         return super().state_for_hash()[:-1]  # These rules do not have `_write_due`.
+
+    def on_request(
+        self, source: int, request: QueryRequest, now: int, replicas: Incarnations
+    ) -> Reply | None:
+        reply = super().on_request(source, request, now, replicas)
+        return replace(reply, promise=None) if reply and reply.promise else reply
 
     def _take_turn(self, request: QueryRequest, will_write: bool, now: int) -> bool:
         return self._take_lease(request, will_write, now)
@@ -90,14 +98,20 @@ class PeerRoster8(PeerRoster):
         super().add(now, peer)
         self.started[peer] = now
 
-    def remove(self, now: int, peer: int, heirs: int) -> None:
-        before = self.thinned
-        super().remove(now, peer, heirs)
-        if heirs >= self._quorum:
-            self.thinned = before
+    def has_enough_heirs(self, decommission: Decommission) -> bool:
+        """Return whether a quorum has confirmed each copy of a peer that has left."""
+        return all(len(peers) >= self._quorum for peers in decommission._stored.values())
 
     def _thin(self, now: int) -> None:
         self.thinned = now
+
+
+class GroupView8(GroupView, frozen=True, gc=False):
+    """A view without terms and witnesses. The unset fields are left out of the state hash."""
+
+    term: Any = UNSET
+    ring_term: Any = UNSET
+    is_witness: Any = UNSET
 
 
 class OutageRecovery8(OutageRecovery):
@@ -112,7 +126,8 @@ class OutageRecovery8(OutageRecovery):
     def __init__(
         self, peer: int, view: GroupView | None, roster: PeerRoster, patience: int
     ) -> None:
-        super().__init__(peer, view or GroupView(), roster, patience)
+        super().__init__(peer, view or GroupView8(), roster, patience)
+        self.term = 0
         #: If this peer was isolated and has not served since: its last members, and the tick in
         #: which it last heard from them.
         self._last_heard: tuple[tuple[int, ...], int] = (), 0

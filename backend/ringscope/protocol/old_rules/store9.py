@@ -15,7 +15,7 @@ from ringscope.protocol.old_rules.store10 import KeyValueNode10
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.hand_over import HandOver
 from ringscope.protocol.store.messages import GroupView, HandOverReply
-from ringscope.protocol.store.recovery import OutageRecovery, was_admitted
+from ringscope.protocol.store.recovery import OutageRecovery
 from ringscope.protocol.store.roster import PeerRoster
 from ringscope.protocol.store.stabilisation import Stabiliser
 
@@ -62,11 +62,11 @@ class OutageRecovery9(OutageRecovery):
             view: What `peer` last knew about the group, or None if it is an accepted member.
             is_sponsor: Whether `peer` is an established member that approves the join.
         """
-        if view is None or was_admitted(view):
+        if view is None or view.is_witness:
             self._witnesses.add(peer)
         self._has_sponsor |= is_sponsor
         self.hear(peer, view)
-        witnesses = len(self._witnesses) + was_admitted(self._view)
+        witnesses = len(self._witnesses) + self._view.is_witness
         return self._has_sponsor and witnesses >= self.roster.smallest_group
 
     def looks_lasting(self, ring: Ring) -> bool:

@@ -11,9 +11,6 @@ of the `messages` to one of its parts:
 
 `buggy_stores` has deliberately broken variants for teaching.
 
-These modules state today's rules. Stored runs of earlier rules use the subclasses in `legacy`
-instead. The seam is `versions`, which maps each rules number to a node class.
-
 Each entry below gives our term, its source in the literature, and how Ringscope differs:
 
 - query, write, write-back (`coordinator`): The two phases of ABD (Attiya, Bar-Noy and Dolev). ABD

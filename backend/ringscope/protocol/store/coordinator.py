@@ -89,6 +89,11 @@ class PendingOperation(msgspec.Struct, gc=False):
     #: The replicas whose promises the write relies on. See `WriteRequest`.
     voters: Incarnations = msgspec.field(default_factory=dict)
 
+    @property
+    def version(self) -> Version:
+        """The version that the messages of the current round carry."""
+        return self.goal.version if self.goal else self.request.version
+
     def newest(self) -> Copy | None:
         """Return the newest copy reported in this round, or None if no replica reported one.
 
@@ -115,8 +120,7 @@ class PendingOperation(msgspec.Struct, gc=False):
         holders = 0
         replies = self.replies
         for peer, copy in self.held.items():
-            # Legacy hook: only under rules 6 can `peer` be missing from `replies`.
-            holders += copy == newest and not (peer in replies and replies[peer].is_contested)
+            holders += copy == newest and not replies[peer].is_contested
         return holders >= self.quorum
 
     @property
@@ -246,14 +250,13 @@ class Coordinator:
                 return self._give_up_repair(operation, now)
             return self._decide(operation, now)
         # Any other reply belongs to an earlier round, unless it reports a newer version.
-        is_newer = reply.asked > (proposal.version if proposal else asked)
-        if is_newer and self._is_preemption(reply, asked) and not operation.writes:
+        if self._is_preempted(operation, reply) and not operation.writes:
             self._on_preempted(operation, reply, now)
         return None
 
-    def _is_preemption(self, reply: Reply, asked: Version) -> bool:
-        # Legacy hook: rules 10 and earlier have no such flag, and compare with `asked`.
-        return reply.is_preempted
+    def _is_preempted(self, operation: PendingOperation, reply: Reply) -> bool:
+        """Return whether `reply` refuses the current round, because its version is too old."""
+        return reply.is_preempted and reply.asked > operation.version
 
     def _declines_query(self, reply: Reply, asked: Version) -> bool:
         """Return whether `reply` refuses to rewrite the key's value with the version `asked`."""

@@ -47,15 +47,6 @@ class Decommission:
         )  # fmt: skip
         return {name: getattr(self, name) for name in names}
 
-    # Legacy hook: only rules 8 and earlier use the result.
-    @property
-    def heirs(self) -> int:
-        """The number of acknowledgements that each of this peer's copies has at least received.
-
-        If this peer has no copies, it is the very large number `NEVER`.
-        """
-        return min(map(len, self._stored.values()), default=NEVER)
-
     def on_reply(self, now: int, source: int, reply: LeaveReply) -> None:
         """Record which copies `source` has stored, or that `source` is leaving too."""
         if reply.since != self._since:

@@ -110,6 +110,11 @@ class GroupView(msgspec.Struct, frozen=True, gc=False):
         met: The last tick in which this peer sent its data to each new replica, by peer.
         whole_at: The last tick in which the peer could answer requests for all its keys.
         is_wiped: Whether the peer has lost its disk, and has not fetched all its data again.
+        term: The latest term that the peer has heard of. A *term* is like an epoch. One begins when
+            the group gives up waiting for missing peers.
+        ring_term: The term in which `ring` was in use.
+        is_witness: False for a peer that is newly added or has lost its disk, until the group
+            admits it.
     """
 
     tick: int = -1
@@ -117,21 +122,6 @@ class GroupView(msgspec.Struct, frozen=True, gc=False):
     met: Mapping[int, int] = {}
     whole_at: int = -1
     is_wiped: bool = False
-
-
-# Legacy hook: this is a subclass because rules 8 and earlier save a plain `GroupView`.
-class SavedView(GroupView, frozen=True, gc=False):
-    """What a peer keeps on its disk about the group, including its terms.
-
-    A *term* is like an epoch. One begins when the group gives up waiting for missing peers.
-
-    Attributes:
-        term: The latest term that the peer has heard of.
-        ring_term: The term in which the saved `ring` was in use.
-        is_witness: False for a peer that is newly added or has lost its disk, until the group
-            admits it.
-    """
-
     term: int = 0
     ring_term: int = 0
     is_witness: bool = True
@@ -273,7 +263,7 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
     Attributes:
         until: The last tick whose writes are included.
         is_reply: True in the answer to a digest that differed. The receiver does not compare again.
-        confirm: Whether to reply even if the digests are equal.
+        confirm: Always False. It stays because the state hashes of stored runs include it.
     """
 
     kind: ClassVar = "digest"
@@ -283,7 +273,7 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
     value: int
     until: int
     is_reply: bool = False
-    confirm: bool = False  # Legacy hook: only rules 6 use it.
+    confirm: bool = False
 
 
 class Offer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
@@ -381,8 +371,7 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
     saved: GroupView | None
     copies: tuple[tuple[str, Copy], ...] = ()
     promises: tuple[tuple[str, Promise], ...] = ()
-    # Legacy hook: rules 10 and earlier send it unset.
-    contested: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
+    contested: tuple[str, ...] = ()
 
     @property
     def is_of_sponsor(self) -> bool:
@@ -435,13 +424,14 @@ class LeaveTransfer(msgspec.Struct, frozen=True, gc=False):
 
     Attributes:
         since: The tick in which the sender began to leave. The reply echoes it.
-        group: The sender's member list. It is empty if the sender is not admitted to the group.
+        group: The sender's member list. It is empty if the sender is not admitted to the group. The
+            receiver ignores it, but the state hashes of stored runs include it.
     """
 
     kind: ClassVar = "leave-transfer"
     transaction: ClassVar = 0
     since: int
-    group: tuple[int, ...]  # Legacy hook: only rules 8 and earlier read it.
+    group: tuple[int, ...]
     copies: tuple[tuple[str, Copy], ...]
 
     @property

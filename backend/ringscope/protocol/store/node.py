@@ -8,7 +8,6 @@ the messages that it posts and the events that it emits.
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
-from msgspec import UNSET
 from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
@@ -46,7 +45,6 @@ from ringscope.protocol.store.messages import (
     QueryRequest,
     Relay,
     Reply,
-    SavedMembers,
     StoreEnvelope,
     StoreMessage,
     TermNotice,
@@ -70,14 +68,10 @@ class LateStart(NamedTuple):
     """The initial state of a peer that starts in `tick`, when the store is already in use.
 
     Attributes:
-        saved: Its member list when it crashed.
-        had_copies: Whether it had copies when it crashed.
         view: What it last knew about the group, from its disk.
     """
 
     tick: int = 0
-    saved: SavedMembers = SavedMembers()  # Legacy hook: only rules 7 read it.
-    had_copies: bool = False  # Legacy hook: only rules 6 read it.
     view: GroupView | None = None
 
 
@@ -177,13 +171,15 @@ class KeyValueNode:
         """Return the data that represents this object in the hash of a run's state."""
         parts = self.replica, self.coordinator, self.stabiliser
         changes = self.hand_over, self.decommission, self._parked
-        # Legacy hook: an idle catch-up is left out, because rules 11 and earlier have none.
+        # The hashes of stored runs leave out an idle catch-up.
         catch_up = [self._catch_up] if self._catch_up.writes else []
         return self._expire_at, self._settler, *parts, changes, *catch_up
 
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
-        """Return whether this peer would reply to a query for `key` that was sent to `replicas`."""
-        # Legacy hook: only rules 6 and a buggy store read `replicas`.
+        """Return whether this peer would reply to a query for `key` that was sent to `replicas`.
+
+        The correct store ignores `replicas`, but a buggy store compares them with its ring.
+        """
         return self.decommission is None and bool(self.hand_over.replica_set(key))
 
     def leave(self, now: int, deadline: int) -> None:
@@ -212,8 +208,13 @@ class KeyValueNode:
             ring: This peer's current ring.
             quorum: The configured quorum. It is lowered if fewer peers are in service.
         """
+        return self._coordinate(now, request, shown, ring, self._roster.limit(quorum))
+
+    def _coordinate(
+        self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
+    ) -> int:
+        """Do the work of `start_operation`, with a `quorum` that is already lowered."""
         request = self._complete_query(now, request, ring.replicas(request.key))
-        quorum = self._cap_quorum(quorum, ring)
         self._emit(
             OperationStarted(
                 now,
@@ -230,14 +231,9 @@ class KeyValueNode:
         self.coordinator.start(request, quorum, now)
         return self.coordinator.due
 
-    def _cap_quorum(self, quorum: int, ring: Ring) -> int:
-        # Legacy hook: rules 7 and earlier count the members of `ring` instead.
-        return self._roster.limit(quorum)
-
     def _complete_query(
         self, now: int, request: QueryRequest, replicas: ReplicaSet
     ) -> QueryRequest:
-        # Legacy hook: rules 6 set no deadline.
         return replace(request, replicas=replicas, deadline=now + self._timeout)
 
     def turn(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
@@ -273,7 +269,7 @@ class KeyValueNode:
         """
         for repair in self._settler.repairs(now, ring):
             if repair.transaction not in self.coordinator.pending:
-                self.coordinator.start(repair, self._cap_quorum(self._write_quorum, ring), now)
+                self.coordinator.start(repair, self._roster.limit(self._write_quorum), now)
         return self._settler.due
 
     def _receive(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
@@ -459,7 +455,6 @@ class KeyValueNode:
 
     def _inherit(self, now: int, reply: HandOverReply) -> None:
         self._adopt(now, reply.copies)
-        assert reply.contested is not UNSET
         contested = set(reply.contested)
         uncontested = {key: copy for key, copy in reply.copies if key not in contested}
         for key, promise in reply.promises:

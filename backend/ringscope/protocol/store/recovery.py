@@ -31,7 +31,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.messages import GroupView, SavedView
+from ringscope.protocol.store.messages import GroupView
 from ringscope.protocol.store.roster import PeerRoster
 
 
@@ -80,9 +80,8 @@ class OutageRecovery:
         self.roster = roster
         self.patience = patience
         self._peer = peer
-        self._view = view or SavedView()
-        # Legacy hook: only under rules 8 and earlier is a view not a `SavedView`.
-        self.term = self._view.term if isinstance(self._view, SavedView) else 0
+        self._view = view or GroupView()
+        self.term = self._view.term
         self._met = dict(self._view.met)
         #: The views of the peers that have replied and are not admitted either.
         self._views: dict[int, GroupView] = {}
@@ -209,13 +208,13 @@ class OutageRecovery:
 
     def _examine(self, ring: Ring, views: Mapping[int, GroupView]) -> Findings:
         # A peer that the group left behind may have the latest tick, but not the latest term.
-        last_term = max(map(_ring_term, views.values()))
-        current = {peer: view for peer, view in views.items() if _ring_term(view) == last_term}
+        last_term = max(view.ring_term for view in views.values())
+        current = {peer: view for peer, view in views.items() if view.ring_term == last_term}
         # A list can briefly lack a newcomer or a suspected peer, so we use all recent lists.
         since = max(view.tick for view in current.values()) - self.patience
         last, has_served = self._last_members(views.values(), since)
         wiped = sorted(peer for peer, view in views.items() if view.is_wiped)
-        was_forgotten = any(view.ring and not was_admitted(view) for view in views.values())
+        was_forgotten = any(view.ring and not view.is_witness for view in views.values())
         is_known = has_served and not (wiped or was_forgotten)
         needed = self._count_needed(views.values())
         lacks_no_write = self._lacks_no_write(ring, len(wiped), last, current, needed)
@@ -271,15 +270,3 @@ class OutageRecovery:
         whole = {peer for peer in ring.members if whole_at.get(peer, -1) > roster.thinned}
         have_served = len(whole) >= needed and last & ring.listed <= whole
         return have_served and unaccounted < roster.smallest_group <= len(ring.members)
-
-
-def was_admitted(view: GroupView) -> bool:
-    """Return whether `view` was saved by an established member of the group.
-
-    A peer that is newly added or has lost its disk is not established until the group admits it.
-    """
-    return isinstance(view, SavedView) and view.is_witness
-
-
-def _ring_term(view: GroupView) -> int:
-    return view.ring_term if isinstance(view, SavedView) else 0

@@ -70,14 +70,6 @@ class Replica:
         promises: For each key, the minimum versions that this replica still accepts.
     """
 
-    # Legacy hook: only rules 10 and earlier change these three switches.
-    #: Whether it fills in `Reply.promise`.
-    shows_promises = True
-    #: Whether it fills in `Reply.is_promise` and `Reply.is_preempted`.
-    flags_replies = True
-    #: Whether a writer gets a promise even if the copy here refuses its operation.
-    promises_to_refused = False
-
     __slots__ = (
         "_answered",
         "_answered_earlier",
@@ -151,16 +143,16 @@ class Replica:
             )
             if stored > version or rival > version:
                 version = max(stored, newest)
-                is_preempted = self.flags_replies
+                is_preempted = True
             elif not self._take_turn(request, will_write, now):
                 self._waiting.setdefault(key, {})[request.transaction] = now, source, request
                 return None
-            elif will_write or self.promises_to_refused:
+            elif will_write:
                 self.promises[key] = Promise(newest, version if exclusive else promise.exclusive)
-                is_promise = self.flags_replies
+                is_promise = True
         is_contested = key in self.contested
         is_superseded = promise.newest > stored
-        is_shown = is_superseded and self.shows_promises and promise.newest != request.version
+        is_shown = is_superseded and promise.newest != request.version
         return Reply(
             request.transaction, version, held, replicas, is_contested, is_superseded,
             promise if is_shown else None, is_promise, is_preempted,
@@ -172,7 +164,7 @@ class Replica:
         is_contested = self.is_contested(write.key)
         return Reply(
             write.transaction, newest, self.copies.get(write.key), replicas, is_contested,
-            is_preempted=self.flags_replies and newest > write.copy.version,
+            is_preempted=newest > write.copy.version,
         )  # fmt: skip
 
     def _declines(self, repair: QueryRequest, now: int) -> bool:

@@ -65,12 +65,8 @@ class PeerRoster:
         self.highest = max(self.highest, peer)
         self.changes += 1
 
-    def remove(self, now: int, peer: int, heirs: int) -> None:
-        """Remove `peer` from the roster.
-
-        `heirs` is the fewest peers that any of its copies has reached.
-        """
-        # Legacy hook: only rules 8 and earlier read `heirs`.
+    def remove(self, now: int, peer: int) -> None:
+        """Remove `peer` from the roster."""
         self.peers.discard(peer)
         self.changes += 1
         self._thin(now)

@@ -81,11 +81,10 @@ class Settler:
             else:
                 self._waits[key] = new_wait  # The repair may fail, so we plan the next one.
                 write = replica.copies[key].version[TRANSACTION]
-                version = self._make_repair_version(now, newest, write)
+                version = self._make_repair_version(now, key)
                 yield QueryRequest(
                     "read", write, key, None, version, replicas, NEVER, repairs=True, settles=True
                 )
 
-    def _make_repair_version(self, now: int, newest: Version, write: int) -> Version:
-        # Legacy hook: rules 10 and earlier take the version from the clock and from `write`.
-        return make_repair_version(newest, now, -self._peer)
+    def _make_repair_version(self, now: int, key: str) -> Version:
+        return make_repair_version(self._replica.newest_version(key), now, -self._peer)

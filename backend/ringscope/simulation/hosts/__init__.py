@@ -10,17 +10,16 @@ from typing import Any
 
 from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import PeerKind
-from ringscope.scenario.rules import ROSTER, TERMS
+from ringscope.scenario.rules import CATCH_UP, FAITHFUL_SYSTEM
 from ringscope.simulation.hosts.store_host import StoreHost
 
 
 def _store_host(scenario: Scenario) -> type:
-    if scenario.rules >= TERMS:
+    if scenario.rules >= CATCH_UP:
         return StoreHost
-    from ringscope.simulation.old_rules.store_host7 import StoreHost7
-    from ringscope.simulation.old_rules.store_host8 import StoreHost8
+    from ringscope.simulation.old_rules.store_hosts import OLD_STORE_HOSTS
 
-    return StoreHost8 if scenario.rules >= ROSTER else StoreHost7
+    return OLD_STORE_HOSTS[scenario.rules]
 
 
 def _node_host(scenario: Scenario) -> type:
@@ -38,7 +37,11 @@ def _cpp_host(scenario: Scenario) -> type:
 def _program_host(scenario: Scenario) -> type:
     from ringscope.simulation.hosts.program_host import ProgramHost  # Only programs need this.
 
-    return ProgramHost
+    if scenario.rules >= FAITHFUL_SYSTEM:
+        return ProgramHost
+    from ringscope.simulation.old_rules.program_host9 import ProgramHost9
+
+    return ProgramHost9
 
 
 #: Maps each kind of peer to a function that returns the host class for a scenario.

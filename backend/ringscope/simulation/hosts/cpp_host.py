@@ -44,9 +44,8 @@ from ringscope.scenario import Scenario, course_driver
 from ringscope.scenario.rules import FINE_CLOCK
 from ringscope.scenario.with_node import limit_scale
 from ringscope.simulation.hosts.course_host import CourseHost
-from ringscope.simulation.hosts.host import Host, Inbox, Ports
+from ringscope.simulation.hosts.host import Host, Inbox, Ports, get_lists_class
 from ringscope.simulation.hosts.logged_lists import LoggedLists
-from ringscope.simulation.member_lists import MemberLists
 
 #: The course's tests accept a coordinator's "fail" up to this many ticks after the request.
 _COURSE_ANSWER_TICKS = course_driver.TEST_TICKS[3] - course_driver.TEST_TICKS[2]
@@ -127,13 +126,13 @@ class CppHost(CourseHost[CppPeer]):
     """
 
     follows_rings = False
-    lists: type[MemberLists] = LoggedLists
     _runs_mp1 = True
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         code = scenario.code
         assert isinstance(code, CppCode)
-        group = self.lists(scenario.peers, scenario, scenario.ticks, seed)
+        lists = LoggedLists if self._runs_mp1 else get_lists_class(scenario)
+        group = lists(scenario.peers, scenario, scenario.ticks, seed)
         super().__init__(scenario, group)
         self._settings = _Settings.of(scenario, code, seed)
         self._ports = ports
@@ -170,7 +169,7 @@ class CppHost(CourseHost[CppPeer]):
         self._settings = self._settings._replace(limit_scale=0)
         self.launch = Launch(is_patient=True)
 
-    def _new_node(self, now: int, peer: int, had_disk: bool = False) -> CppPeer:
+    def _new_node(self, now: int, peer: int) -> CppPeer:
         return CppPeer(self, peer)
 
     def stop(self, now: int, peer: int) -> None:
@@ -453,7 +452,6 @@ class CppStoreHost(CppHost):
     arrives in the tick in which it was sent.
     """
 
-    lists = MemberLists
     _runs_mp1 = False
     new_network = staticmethod(Host.new_network)  # type: ignore[assignment]
 

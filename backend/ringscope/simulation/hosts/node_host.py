@@ -32,10 +32,9 @@ from ringscope.protocol.store.messages import QueryRequest
 from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import features_under
 from ringscope.scenario.with_node import limit_scale
-from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
+from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports, get_lists_class
 from ringscope.simulation.hosts.node_claims import ClaimChecker
 from ringscope.simulation.hosts.node_lists import NodeLists, known_ring
-from ringscope.simulation.member_lists import MemberLists
 
 
 class NodeHost(LocalHost[NodeRunner]):
@@ -53,7 +52,7 @@ class NodeHost(LocalHost[NodeRunner]):
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         code = cast(NodeCode, scenario.code)
-        lists = NodeLists if scenario.membership == "NODE" else MemberLists
+        lists = NodeLists if scenario.membership == "NODE" else get_lists_class(scenario)
         group = lists(scenario.peers, scenario, scenario.ticks, seed)
         super().__init__(scenario.capabilities, group)
         self.code = code
@@ -104,7 +103,7 @@ class NodeHost(LocalHost[NodeRunner]):
         has_no_protocol = scenario.membership == "NODE"  # Then no built-in protocol sends messages.
         return SmallNet(scenario.peers) if has_no_protocol else cls.new_network(scenario)
 
-    def _new_node(self, now: int, peer: int, had_disk: bool = False) -> NodeRunner:
+    def _new_node(self, now: int, peer: int) -> NodeRunner:
         if peer not in self.peers:
             self.peers = range(1, peer + 1)
             for runner in self.nodes:

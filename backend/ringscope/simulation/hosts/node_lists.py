@@ -28,6 +28,7 @@ class NodeLists(MemberLists):
     """
 
     has_protocol = False
+    are_saved = False
 
     def __init__(self, size: int, scenario: Scenario, ticks: int, seed: int) -> None:
         self._are_kept = scenario.capabilities.has_member_lists
@@ -48,6 +49,9 @@ class NodeLists(MemberLists):
         """
         super().start(peer, now, founder or not self._are_kept)
         self._views[peer + 1] = set(), set()
+
+    def _choose_search(self, peer: int, *, is_late: bool) -> int:
+        return 0  # No built-in protocol searches for the group.
 
     def leave(self, peer: int) -> None:
         """Mark `peer` as leaving. Notifying the other peers is up to the user's node."""

@@ -9,9 +9,9 @@ from ringscope.faults.fault import Fault
 from ringscope.faults.peers import Kill
 from ringscope.nodes.claims import Claim
 from ringscope.nodes.node import Node
+from ringscope.nodes.programs.life import Incarnation
 from ringscope.nodes.programs.runner import ProgramRunner
 from ringscope.scenario import Scenario
-from ringscope.scenario.rules import FAITHFUL_SYSTEM
 from ringscope.simulation.hosts.host import Inbox, Ports
 from ringscope.simulation.hosts.node_claims import ClaimChecker
 from ringscope.simulation.hosts.node_host import NodeHost
@@ -46,6 +46,7 @@ class ProgramHost(NodeHost):
         bytes_sent: The number of bytes that all peers have sent in the current tick.
     """
 
+    make_incarnation = Incarnation
     bytes_sent = 0
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
@@ -53,8 +54,6 @@ class ProgramHost(NodeHost):
         self.make_runner = ProgramRunner
         self.claims = _ViewClaims(self.code)
         self._last_tick = scenario.ticks - 1
-        self.rules = scenario.rules
-        self.is_faithful = scenario.rules >= FAITHFUL_SYSTEM
         self.exited_peers: dict[int, ProgramRunner] = {}
         self._fault: Fault | None = None
 
@@ -73,10 +72,10 @@ class ProgramHost(NodeHost):
         """Stop `peer`, simulating either a power cut or the exit of its process.
 
         After an exit, the machine stays up to close and refuse connections. A `KILL` fault is such
-        an exit. From version 10 of the simulation rules, so is a program that ends by itself.
+        an exit. So is a program that ends by itself.
         """
         runner = cast(ProgramRunner, self.nodes[peer - 1])
-        ends = self._fault is None and runner.is_ending and self.rules >= FAITHFUL_SYSTEM
+        ends = self._exits_by_itself(runner)
         if ends or isinstance(self._fault, Kill):
             runner.kill()
             self.exited_peers[peer] = runner
@@ -86,6 +85,9 @@ class ProgramHost(NodeHost):
         else:
             runner.close()
         super().stop(now, peer)
+
+    def _exits_by_itself(self, runner: ProgramRunner) -> bool:
+        return self._fault is None and runner.is_ending
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
         """Give each peer in `inboxes` a turn, and return (peer, tick of its next turn) pairs.
@@ -104,7 +106,7 @@ class ProgramHost(NodeHost):
         This may also report the bytes sent in the tick. After the last tick, it stops all
         processes.
         """
-        if self.bytes_sent and self.is_watched and self.rules >= FAITHFUL_SYSTEM:
+        if self.bytes_sent and self.is_watched:
             self.emit(BytesSent(now, self.bytes_sent))
         self.bytes_sent = 0
         if now == self._last_tick:

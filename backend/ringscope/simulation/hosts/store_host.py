@@ -5,26 +5,15 @@ from collections.abc import Mapping, Sequence
 from msgspec.structs import replace
 
 from ringscope.protocol.store.coordinator import StoreConfig
-from ringscope.protocol.store.messages import GroupView, Promise, SavedMembers, SavedView
+from ringscope.protocol.store.messages import GroupView, Promise
 from ringscope.protocol.store.node import KeyValueNode, LateStart
 from ringscope.protocol.store.roster import PeerRoster
 from ringscope.scenario import Scenario
-from ringscope.scenario.rules import NEWEST_RULES
-from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports
-from ringscope.simulation.member_lists import MemberLists
+from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports, get_lists_class
 
 #: The number of peers needed to initialise the store, so that it can survive two crashes from its
 #: first tick on.
 FOUNDERS = 3
-
-
-def _class_of_nodes(scenario: Scenario) -> type[KeyValueNode]:
-    if (scenario.store, scenario.rules) == (Scenario.store, NEWEST_RULES):
-        return KeyValueNode
-    # This import also loads the stores of all older rules, so we avoid it if possible.
-    from ringscope.protocol.store.buggy_stores import node_class
-
-    return node_class(scenario.store, scenario.rules)
 
 
 class StoreHost(LocalHost[KeyValueNode]):
@@ -37,11 +26,11 @@ class StoreHost(LocalHost[KeyValueNode]):
     make_roster = PeerRoster
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
-        group = MemberLists(scenario.peers, scenario, scenario.ticks, seed)
+        group = get_lists_class(scenario)(scenario.peers, scenario, scenario.ticks, seed)
         super().__init__(scenario.capabilities, group)
         self.follows_rings = self._is_in_use = False
         self._ports = ports
-        self._node_class = _class_of_nodes(scenario)
+        self._node_class = self._get_node_class(scenario)
         self._config = StoreConfig(
             scenario.operation_timeout,
             scenario.replicas,
@@ -60,12 +49,16 @@ class StoreHost(LocalHost[KeyValueNode]):
             None  # The tick of the first attempt to found the store.
         )
 
-    def _new_node(self, now: int, peer: int, had_disk: bool = False) -> KeyValueNode:
-        late = None
+    def _get_node_class(self, scenario: Scenario) -> type[KeyValueNode]:
+        if scenario.store == Scenario.store:
+            return KeyValueNode
+        from ringscope.protocol.store.buggy_stores import STORES  # Few runs need these.
+
+        return STORES[scenario.store]
+
+    def _new_node(self, now: int, peer: int) -> KeyValueNode:
         ports = self._ports
-        if self._is_in_use:
-            saved = self.group.saved.get(peer, SavedMembers())
-            late = LateStart(now, saved, had_disk, self._views.get(peer))
+        late = LateStart(now, self._views.get(peer)) if self._is_in_use else None
         return self._node_class(peer, self._config, self._roster, ports.post, ports.emit, late)
 
     def disks_for_hash(self) -> object:
@@ -105,13 +98,12 @@ class StoreHost(LocalHost[KeyValueNode]):
         elif peer not in roster.peers:  # The operator is putting the peer into service.
             is_new = peer > roster.highest
             if has_disk:
-                view = self._views.get(peer, SavedView())
+                view = self._views.get(peer, GroupView())
             else:
-                view = SavedView(is_wiped=not is_new)
-            assert isinstance(view, SavedView)
+                view = GroupView(is_wiped=not is_new)
             self._views[peer] = replace(view, is_witness=False)
         elif peer in self.disks and not keep:
-            self._views[peer] = SavedView(is_wiped=True, is_witness=False)
+            self._views[peer] = GroupView(is_wiped=True, is_witness=False)
 
     def was_alone(self, peer: int, keep: bool) -> bool:
         """Return whether the disk of a restarting peer says that it was the only member.
@@ -133,14 +125,14 @@ class StoreHost(LocalHost[KeyValueNode]):
         if peer in self.disks:
             self._promises[peer] = node.replica.promises, sorted(node.replica.contested)
         elif node.decommission:
-            self._roster.remove(now, peer, node.decommission.heirs)
+            self._roster.remove(now, peer)
         super().stop(now, peer)
 
     def forget(self, now: int, peer: int) -> str | None:
         """Take a crashed peer out of service for good. Return an error message, or None."""
         if peer not in self._roster.peers:
             return f"Peer {peer} has already been forgotten."
-        self._roster.remove(now, peer, heirs=0)
+        self._roster.remove(now, peer)
         return None
 
     def roster_watchers(self) -> Sequence[int]:

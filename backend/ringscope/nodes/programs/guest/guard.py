@@ -8,7 +8,7 @@ import sys
 from collections.abc import Collection
 from typing import Any
 
-from .journal import FIRST_FD, RULES, tolerate, unsupported
+from .journal import FIRST_FD, tolerate, unsupported
 
 #: Libraries whose C code has sockets, clocks or threads of its own.
 REFUSED_LIBRARIES = (
@@ -90,7 +90,7 @@ class Guard:
         if action := _REFUSED.get(event):
             unsupported(action)
         elif event == "ctypes.dlsym":
-            if arguments[1] == "PyThreadState_SetAsyncExc" and RULES.is_faithful:
+            if arguments[1] == "PyThreadState_SetAsyncExc":
                 unsupported("raise an exception in another thread")
         elif event in _CONTROLLING:
             if arguments[0] >= FIRST_FD:
@@ -125,7 +125,7 @@ def _check_opening_virtual(file: str | int) -> None:
     if file in ("/dev/stdin", 0):
         # This is harmless unless the program needs the typed input.
         tolerate("open a socket or its input as a file")
-    elif RULES.is_faithful:
+    else:
         unsupported("open a socket or its input as a file")
 
 

@@ -44,20 +44,6 @@ class UnsupportedError(OSError):
     """Raised when a program uses a feature that Ringscope's virtual system lacks."""
 
 
-class Rules:
-    """Selects how closely the virtual system follows Linux, so that old runs still replay.
-
-    Attributes:
-        is_faithful: True if the run uses version 10 or later of the simulation rules. If False,
-            each call must behave exactly as in release 0.10.
-    """
-
-    is_faithful = True
-
-
-RULES = Rules()
-
-
 class Pipe:
     """The peer's end of the pipe to Ringscope.
 
@@ -152,11 +138,9 @@ def describe_limit(action: str, fix: str = _DEFAULT_FIX) -> str:
 def note_limit(sentence: str, where: str | None = None) -> None:
     """Tell the user that the program needs a feature that Ringscope lacks, but let it continue.
 
-    `sentence` is the message, and `where` is its `file:line`. Nothing is reported under simulation
-    rules before version 10.
+    `sentence` is the message, and `where` is its `file:line`.
     """
-    if RULES.is_faithful:
-        observe(LIMIT, f"{sentence[0].upper()}{sentence[1:]}.", where)
+    observe(LIMIT, f"{sentence[0].upper()}{sentence[1:]}.", where)
 
 
 def is_called_by_user() -> bool:
@@ -208,9 +192,8 @@ def unsupported_with_note(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
 def tolerate(action: str) -> None:
     """Allow `action`, which Ringscope cannot simulate, for the user's code but not for libraries.
 
-    The user gets a warning, and a library gets `UnsupportedError`. Old runs (simulation rules
-    before version 10) allow the action silently for both.
+    The user gets a warning, and a library gets `UnsupportedError`.
     """
-    if RULES.is_faithful and not is_called_by_user():
+    if not is_called_by_user():
         raise UnsupportedError(describe_limit(action))
     note_limit(describe_limit(action))

@@ -6,7 +6,7 @@ import struct
 from operator import index
 from typing import Any
 
-from .journal import RULES, failure, observe, refuse, unsupported_with_note
+from .journal import failure, observe, refuse, unsupported_with_note
 
 #: The options that the virtual system implements, each with its default on Linux.
 _IMPLEMENTED_OPTIONS: dict[str, Any] = {
@@ -62,10 +62,10 @@ _REFUSED_FLAGS = _flags("OOB", "ERRQUEUE", "FASTOPEN")
 def check_flags(flags: int, is_stream: bool) -> None:
     """End the run if `send` or `recv` got a flag that Ringscope cannot simulate, like `MSG_OOB`.
 
-    `is_stream` is True for TCP. Simulation rules before version 10 ignore such flags.
+    `is_stream` is True for TCP.
     """
     refused = _REFUSED_FLAGS | (_socket.MSG_TRUNC if is_stream else _MORE)
-    if RULES.is_faithful and (others := index(flags) & refused):
+    if others := index(flags) & refused:
         names = (flag for flag in dir(_socket) if flag.startswith("MSG_"))
         name = next((flag for flag in names if getattr(_socket, flag) & others), others)
         refuse(f"use the flag {name}")

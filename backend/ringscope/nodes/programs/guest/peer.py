@@ -65,8 +65,7 @@ class Peer:
         SCHEDULER.on_error = self._on_error
         tcp.Stream.timeout = max(tcp.Stream.timeout, 3 * self._length)
         NETWORK.configure(setup)
-        if NETWORK.is_faithful and (platform := sys.modules.get("platform")):
-            vars(platform)["_uname_cache"] = None  # The cache may hold the template's host name.
+        _forget_host_name()
         self._lists = MemberLists(setup["member_list"])
         self._make_home()
         vars(os)["_exit"] = self._exit
@@ -216,7 +215,7 @@ class Peer:
 
         This runs in its own thread, because the method may block.
         """
-        wait(lambda: self._has_begun if NETWORK.is_faithful else hasattr(self, "_adapter"))
+        self._await_start()
         try:
             answer = getattr(self._adapter, name)(*arguments)
             if isinstance(answer, CoroutineType):
@@ -230,6 +229,9 @@ class Peer:
         except Exception as error:  # The outcome of the operation is unknown.
             give_up_if_unsupported(error)
             RECORDS.append(("unknown", client, place_of(error), describe(error)))
+
+    def _await_start(self) -> None:
+        wait(lambda: self._has_begun)
 
     def _leave(self) -> None:
         self._is_leaving = wait(lambda: hasattr(self, "_adapter"))
@@ -355,6 +357,12 @@ class Peer:
             RECORDS.append((tag, value))
 
 
+def _forget_host_name() -> None:
+    """Clear the cache of the module `platform`, which may hold the template's host name."""
+    if platform := sys.modules.get("platform"):
+        vars(platform)["_uname_cache"] = None
+
+
 def _receive(peer: int, packet: Packet) -> None:
     if packet[0] != "refused":
         NETWORK.note_packet()
@@ -365,9 +373,7 @@ def _receive(peer: int, packet: Packet) -> None:
 
 
 def _spawn(function: Callable[[], object], title: str, daemon: bool = True) -> None:
-    thread: Any = threading.Thread(
-        target=function, name=HELPER if NETWORK.is_faithful else None, daemon=daemon
-    )
+    thread: Any = threading.Thread(target=function, name=HELPER, daemon=daemon)
     thread.start()
     thread._task_.title = title
 

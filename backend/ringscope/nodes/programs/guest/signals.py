@@ -7,7 +7,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from .journal import RULES, failure, unsupported_with_note
+from .journal import failure, unsupported_with_note
 from .threads import wait
 
 _HANDLERS = {_signal.SIGINT: _signal.default_int_handler, _signal.SIGPIPE: _signal.SIG_IGN}
@@ -21,8 +21,6 @@ def get_handler(number: int) -> Any:
 
 
 def _set_handler(number: int, handler: Any) -> Any:
-    if not RULES.is_faithful:
-        return _signal.SIG_DFL
     if getattr(getcurrent(), "title", "main") != "main":
         raise ValueError("signal only works in main thread of the main interpreter")
     if not callable(handler) and handler not in (_signal.SIG_IGN, _signal.SIG_DFL):

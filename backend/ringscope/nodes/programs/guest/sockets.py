@@ -17,7 +17,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
-from . import old_rules, options
+from . import options
 from .errors import mark_exempt
 from .journal import (
     FIRST_FD,
@@ -49,6 +49,7 @@ from .signals import get_handler
 from .tcp import Stream
 from .threads import SCHEDULER, note_progress, wait
 
+ONLY_IPV4 = "a peer has only UDP and TCP over IPv4, which is a limit of Ringscope"
 _MAX_DATAGRAM = 65_507
 #: The bytes that one `send` accepts even if `SO_SNDBUF` is smaller.
 _SEGMENT = 65_536
@@ -101,19 +102,15 @@ def _address(address: Any) -> Address:
 
 
 def _new_end(family: int, type: int, proto: int) -> End:
-    if not NETWORK.is_faithful:
-        type = type & 0xF
-        proto = 0
-    elif (type, proto) == (TCP, _MULTIPATH_TCP):
+    if (type, proto) == (TCP, _MULTIPATH_TCP):
         proto = _socket.IPPROTO_TCP
     is_known = type in _PROTOCOLS and proto in (0, *_PROTOCOLS.values())
     if family != _socket.AF_INET or not is_known:
-        reason = "a peer has only UDP and TCP over IPv4, which is a limit of Ringscope"
-        if family != _socket.AF_INET6 or not NETWORK.is_faithful:
-            raise UnsupportedError(errno.EAFNOSUPPORT, reason)
+        if family != _socket.AF_INET6:
+            raise UnsupportedError(errno.EAFNOSUPPORT, ONLY_IPV4)
         # Many programs fall back to IPv4, as they would on a machine without IPv6.
-        NETWORK.lacks = reason, place()
-        raise mark_exempt(failure(errno.EAFNOSUPPORT), reason)
+        NETWORK.lacks = ONLY_IPV4, place()
+        raise mark_exempt(failure(errno.EAFNOSUPPORT), ONLY_IPV4)
     if proto not in (0, _PROTOCOLS[type]):
         raise failure(errno.EPROTONOSUPPORT)
     end = End() if type == UDP else Stream()
@@ -165,14 +162,16 @@ class Socket:
     def _await(self, event: int, flags: int = 0, late: int = errno.EAGAIN) -> Any:
         end = self._open
         is_ready = wait(lambda: end.events() & (event | ERROR), self._timeout_for(event, flags))
-        # Another thread has closed the socket.
-        if self._end is None and self.timeout and NETWORK.is_faithful:
-            raise failure(errno.EBADF)
+        self._check_after_wait()
         if not is_ready:
             raise TimeoutError("timed out") if self.timeout else failure(late)
         if end.error and not (event == READ and end.type == TCP and end.buffer):
             raise failure(end.take_error())
         return end
+
+    def _check_after_wait(self) -> None:
+        if self._end is None and self.timeout:  # Another thread has closed the socket.
+            raise failure(errno.EBADF)
 
     def bind(self, address: Any) -> None:
         ip, port = _address(address)
@@ -193,17 +192,12 @@ class Socket:
     def listen(self, backlog: int = 128) -> None:
         if (end := self._open).type == UDP:
             raise failure(errno.EOPNOTSUPP)
-        if end.state not in ("new", "listening") and NETWORK.is_faithful:
+        if end.state not in ("new", "listening"):
             raise failure(errno.EINVAL)
-        if not end.port:
-            end.bind()
-        for other in NETWORK.bound[TCP, end.port].sharers():
-            if other is not end and other.is_listening():
-                end.check_sharing(other)
-        end.state, end.backlog, end.at_end = "listening", max(0, index(backlog)), False
+        end.listen(backlog)
 
     def _accept(self) -> tuple[int, Address]:
-        if (end := self._open).type == UDP and NETWORK.is_faithful:
+        if (end := self._open).type == UDP:
             raise failure(errno.EOPNOTSUPP)
         if not end.is_listening() or not self._await(READ).queue:
             raise failure(errno.EINVAL)
@@ -234,7 +228,7 @@ class Socket:
                 return
             raise failure(end.take_error() or errno.ECONNABORTED)
         if end.state != "new":
-            if end.state != "over" or (end.was_open() and NETWORK.is_faithful):
+            if end.state != "over" or end.was_open():
                 raise failure(errno.EISCONN)
             end = self._renew()
         if not end.port:
@@ -242,7 +236,7 @@ class Socket:
         if NETWORK.misses(TCP, ip, port):
             raise failure(errno.ECONNREFUSED)
         end.remote = ip, port
-        end.is_pending = self.timeout is not None and NETWORK.is_faithful
+        end.is_pending = self.timeout is not None
         end.begin("connecting", NETWORK.route(TCP, ip, port), ip, port)
         if self.timeout == 0:
             raise failure(errno.EINPROGRESS)
@@ -270,8 +264,6 @@ class Socket:
         return 0
 
     def sendto(self, data: Any, *rest: Any) -> int:
-        if not NETWORK.is_faithful and self._open.type == TCP:
-            return Socket.send(self, data)
         if len(rest) not in (1, 2):
             raise TypeError(f"sendto() takes 2 or 3 arguments ({len(rest) + 1} given)")
         end = self._open
@@ -284,8 +276,7 @@ class Socket:
             options.check_flags(flags[0], is_stream=False)
         if len(data) > _MAX_DATAGRAM:
             raise failure(errno.EMSGSIZE)
-        if (end.is_shut or not port) and NETWORK.is_faithful:
-            raise failure(errno.EPIPE if port else errno.EINVAL)
+        _check_sending(end, port)
         if not end.port:
             end.bind()
         is_broadcast = ip.endswith(".255") and not NETWORK.peer_at(ip)
@@ -294,12 +285,7 @@ class Socket:
         if end.error:
             self._await(WRITE)  # This raises the error that an earlier datagram has caused.
 
-        header: tuple[int, ...] = ()
-        if NETWORK.is_faithful:
-            if is_broadcast:
-                header = BROADCAST
-            elif end.remote == (ip, port):
-                header = CONNECTED
+        header = _choose_header(end, (ip, port), is_broadcast)
         if NETWORK.misses(UDP, ip, port):
             end.error = errno.ECONNREFUSED if header else 0
             wait(None, 0)
@@ -362,7 +348,7 @@ class Socket:
                 refuse("receive the signal SIGPIPE")
             raise failure(errno.EPIPE)
         room = end.room()
-        if self.timeout is not None and "SO_SNDBUF" in end.options and NETWORK.is_faithful:
+        if self.timeout is not None and "SO_SNDBUF" in end.options:
             room = min(room, max(_SEGMENT, end.option("SO_SNDBUF")))
         if part := bytes(data[:room]):
             end.write(part)
@@ -379,18 +365,14 @@ class Socket:
         end = self._open
         if flags:
             options.check_flags(flags, end.type == TCP)
-        if index(size) < 0 and NETWORK.is_faithful:
-            raise ValueError("negative buffersize in recv")
+        _check_buffer_size(size)
         if getattr(end, "state", "") in ("new", "listening"):
             raise failure(errno.ENOTCONN)
-        if end.type == TCP and flags & _socket.MSG_WAITALL:
-            # With a timeout, Python makes the underlying socket non-blocking, so the flag is
-            # ignored.
-            if self.timeout is None or not NETWORK.is_faithful:
-                end.wanted = size
-                wait(lambda: len(end.buffer) >= size or end.at_end, self._timeout_for(READ, flags))
-                end.wanted = 0
-                flags |= _socket.MSG_DONTWAIT
+        if end.type == TCP and flags & _socket.MSG_WAITALL and _obeys_wait_all(self.timeout):
+            end.wanted = size
+            wait(lambda: len(end.buffer) >= size or end.at_end, self._timeout_for(READ, flags))
+            end.wanted = 0
+            flags |= _socket.MSG_DONTWAIT
         self._await(READ, flags)
         peeks = flags & _socket.MSG_PEEK
         data = b""
@@ -410,14 +392,14 @@ class Socket:
         return data[:size], sender
 
     def recv(self, size: int, flags: int = 0) -> bytes:
-        if index(size) == 0 and NETWORK.is_faithful:
+        if index(size) == 0:
             return b""
         return Socket.recvfrom(self, size, flags)[0]
 
     def recvfrom_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> tuple[int, Any]:
         if (room := memoryview(buffer).cast("B")).readonly:
             raise TypeError(f"a read-write bytes-like object is required, not {type(buffer)}")
-        if nbytes > len(room) and NETWORK.is_faithful:
+        if nbytes > len(room):
             raise ValueError("buffer too small for requested bytes")
         data, sender = Socket.recvfrom(self, nbytes or len(room), flags) if room else (b"", None)
         room[: len(data)] = data
@@ -428,8 +410,7 @@ class Socket:
 
     def shutdown(self, how: int) -> None:
         end = self._open
-        is_valid = index(how) in (_socket.SHUT_RD, _socket.SHUT_WR, _socket.SHUT_RDWR)
-        if not is_valid and NETWORK.is_faithful:
+        if index(how) not in (_socket.SHUT_RD, _socket.SHUT_WR, _socket.SHUT_RDWR):
             raise failure(errno.EINVAL)
         state = getattr(end, "state", "open" if end.remote or end.partner else "new")
         stops_reading = how != _socket.SHUT_WR
@@ -485,8 +466,6 @@ class Socket:
         return options.name_of(level, number)
 
     def getsockopt(self, level: int, number: int, size: int = 0) -> Any:
-        if not NETWORK.is_faithful:
-            return old_rules.get_option(self._open, level, number)
         end = self._open
         name = self._option(level, number, errno.EOPNOTSUPP)
         facts = {
@@ -498,9 +477,6 @@ class Socket:
         return options.encode(name, (options.DEFAULTS | end.options | facts).get(name), size)
 
     def setsockopt(self, level: int, number: int, value: Any, *_: int) -> None:
-        if not NETWORK.is_faithful:
-            old_rules.set_option(self._open, level, number, value)
-            return
         end = self._open
         name = self._option(level, number, errno.ENOPROTOOPT)
         end.options[name] = options.decode(name, value)
@@ -521,9 +497,32 @@ class Socket:
         return self.timeout != 0
 
 
+def _check_sending(end: End, port: int) -> None:
+    if not port:
+        raise failure(errno.EINVAL)
+    if end.is_shut:
+        raise failure(errno.EPIPE)
+
+
+def _choose_header(end: End, target: Address, is_broadcast: bool) -> tuple[int, ...]:
+    if is_broadcast:
+        return BROADCAST
+    return CONNECTED if end.remote == target else ()
+
+
+def _check_buffer_size(size: int) -> None:
+    if index(size) < 0:
+        raise ValueError("negative buffersize in recv")
+
+
+def _obeys_wait_all(timeout: float | None) -> bool:
+    # With a timeout, Python makes the underlying socket non-blocking, so `MSG_WAITALL` is ignored.
+    return timeout is None
+
+
 def _on_cut_datagram(length: int, size: int, flags: int) -> None:
     """Report that a datagram of `length` bytes does not fit into a buffer of `size` bytes."""
-    if flags & _socket.MSG_TRUNC and NETWORK.is_faithful:
+    if flags & _socket.MSG_TRUNC:
         refuse("use the flag MSG_TRUNC")
     if not flags & _socket.MSG_PEEK:
         observe(
@@ -542,12 +541,6 @@ def _bytes(data: Any) -> bytes:
 def socketpair(
     family: int = _socket.AF_UNIX, type: int = TCP, proto: int = 0
 ) -> tuple[Socket, ...]:
-    if not NETWORK.is_faithful:  # Release 0.10 always created a TCP connection.
-        listener = Socket()
-        client = Socket()
-        listener.listen()
-        client.connect((LOOPBACK, listener.getsockname()[1]))
-        return client, Socket(fileno=listener._accept()[0])
     if family != _socket.AF_UNIX:
         raise failure(errno.EOPNOTSUPP)
     other = Socket(type=type, proto=proto)
@@ -568,8 +561,6 @@ def socketpair(
 def getaddrinfo(
     host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
 ) -> list[Any]:
-    if not NETWORK.is_faithful:
-        return old_rules.getaddrinfo(host, port, family, type, flags)
     if family not in (_socket.AF_UNSPEC, _socket.AF_INET):
         error = _socket.gaierror(_socket.EAI_FAMILY, "ai_family not supported")
         raise mark_exempt(error, describe_limit("use IPv6", "use IPv4 addresses"))
@@ -614,8 +605,6 @@ def _address_entries(type: int, proto: int, name: str, address: Address) -> list
 
 
 def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
-    if not NETWORK.is_faithful:
-        return old_rules.find_host(name)
     ip = NETWORK.resolve(name)
     peer = NETWORK.peer_at(ip)
     if not peer:
@@ -628,15 +617,11 @@ def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
 
 
 def gethostbyname_ex(name: str) -> tuple[str, list[str], list[str]]:
-    if not NETWORK.is_faithful:
-        return old_rules.find_host(name)
     ip = NETWORK.resolve(name)
     return (name, [], [ip]) if name == ip or not NETWORK.peer_at(ip) else gethostbyaddr(ip)
 
 
 def getnameinfo(address: Address, flags: int) -> tuple[str, str]:
-    if not NETWORK.is_faithful:
-        return old_rules.find_host(address[0])[0], str(address[1])
     host, port = _address(address)
     wants_name = not flags & _socket.NI_NUMERICHOST
     if wants_name and (NETWORK.peer_at(host) or flags & _socket.NI_NAMEREQD):
@@ -677,12 +662,10 @@ class Poll:
         self._wanted: dict[int, int] = {}
 
     def register(self, file: Any, events: int = READ | WRITE) -> None:
-        if not NETWORK.is_faithful:
-            events &= ~_READ_HANG_UP
         self._wanted[_fd(file)] = events | ERROR | HANG_UP | _INVALID
 
     def modify(self, file: Any, events: int) -> None:
-        if _fd(file) not in self._wanted and NETWORK.is_faithful:
+        if _fd(file) not in self._wanted:
             raise failure(errno.ENOENT)
         self.register(file, events)
 
@@ -717,13 +700,12 @@ def select(
     """Implement `select.select`. The third result is always empty, as there is no urgent data."""
     to_read = [(file, _fd(file)) for file in readers]
     to_write = [(file, _fd(file)) for file in writers]
-    if NETWORK.is_faithful:
-        to_ignore = [(file, _fd(file)) for file in others]
-        if timeout is not None and timeout < 0:
-            raise ValueError("timeout must be non-negative")
-        for _, fd in to_read + to_write + to_ignore:
-            if fd >= FIRST_FD and fd not in NETWORK.open:
-                raise failure(errno.EBADF)
+    to_ignore = [(file, _fd(file)) for file in others]
+    if timeout is not None and timeout < 0:
+        raise ValueError("timeout must be non-negative")
+    for _, fd in to_read + to_write + to_ignore:
+        if fd >= FIRST_FD and fd not in NETWORK.open:
+            raise failure(errno.EBADF)
 
     def ready(also: int = 0) -> tuple[list[Any], list[Any]]:
         readable = [file for file, fd in to_read if events_of(fd) & (READ | ERROR | HANG_UP | also)]
@@ -732,5 +714,5 @@ def select(
 
     wait(lambda: any(ready()), timeout)
     # Another thread may have closed a socket during the wait, which also counts as ready.
-    readable, writable = ready(_INVALID if NETWORK.is_faithful else 0)
+    readable, writable = ready(_INVALID)
     return readable, writable, []

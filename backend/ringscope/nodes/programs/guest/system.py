@@ -41,9 +41,10 @@ from .threads import SCHEDULER, Lock, note_progress, wait
 #: The values of the wall clock and the monotonic clock at the start of a run, in seconds.
 EPOCH = 1_760_000_000
 _UPTIME = 86_400
-#: The ids of Linux clocks that Python has no constants for, such as the coarse and alarm clocks.
-_MORE_WALL_CLOCKS = (5, 8, 11)
-_MORE_STEADY_CLOCKS = (6, 9)
+#: The ids of the clocks. Python has no constants for some, such as Linux's coarse and alarm clocks.
+_WALL_CLOCKS = (time.CLOCK_REALTIME, 5, 8, 11)
+_STEADY_NAMES = ("CLOCK_MONOTONIC", "CLOCK_MONOTONIC_RAW", "CLOCK_BOOTTIME")
+_STEADY_CLOCKS = (*(getattr(time, name, None) for name in _STEADY_NAMES), 6, 9)
 #: The name of the threads that Ringscope starts in a peer.
 HELPER = "Ringscope"
 #: The seeded generator that replaces the system's source of randomness.
@@ -111,40 +112,36 @@ def _guard_times_of_files() -> None:
             )
 
 
+def wall() -> float:
+    """Return the time of the peer's wall clock, as `time.time` does."""
+    return EPOCH + SCHEDULER.skew + SCHEDULER.clock()
+
+
+def monotonic() -> float:
+    """Return the time of the peer's monotonic clock, as `time.monotonic` does."""
+    return _UPTIME + SCHEDULER.clock()
+
+
+def _read_clock(which: int) -> float:
+    if which in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
+        return SCHEDULER.busy_clock()
+    if which not in (*_WALL_CLOCKS, *_STEADY_CLOCKS):
+        refuse(f"read the clock {which}")
+    return monotonic() if which in _STEADY_CLOCKS else wall()
+
+
 def _install_time() -> None:
-    def wall() -> float:
-        return EPOCH + SCHEDULER.skew + SCHEDULER.clock()
-
-    def monotonic() -> float:
-        return _UPTIME + SCHEDULER.clock()
-
     def sleep(seconds: float) -> None:
         if not seconds >= 0:
             raise ValueError("sleep length must be non-negative")
         wait(None, seconds)
 
-    def busy() -> float:
-        return SCHEDULER.busy_clock() if NETWORK.is_faithful else SCHEDULER.clock()
-
-    def by_number(which: int) -> float:
-        if not NETWORK.is_faithful:
-            return monotonic() if which else wall()
-        if which in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
-            return busy()
-        if which not in (time.CLOCK_REALTIME, *_MORE_WALL_CLOCKS, *steady):
-            refuse(f"read the clock {which}")
-        return monotonic() if which in steady else wall()
-
     def at_now(real: Callable[[float], object], at: float | None = None) -> object:
         return real(wall() if at is None else at)
 
+    busy = SCHEDULER.busy_clock
     clocks = {"time": wall, "monotonic": monotonic, "perf_counter": monotonic}
     clocks |= dict.fromkeys(("process_time", "thread_time"), busy)
-    steady = [
-        getattr(time, f"CLOCK_{suffix}", None)
-        for suffix in ("MONOTONIC", "MONOTONIC_RAW", "BOOTTIME")
-    ]
-    steady += _MORE_STEADY_CLOCKS
     # Use static methods, because a built-in that is stored in a class does not bind `self` either.
     for name, clock in clocks.items():
         in_ns = staticmethod(lambda clock=clock: int(clock() * 1e9))
@@ -156,7 +153,7 @@ def _install_time() -> None:
     _set(
         time,
         sleep=staticmethod(sleep),
-        clock_gettime=by_number,
+        clock_gettime=_read_clock,
         clock_settime=lambda *_: _deny("set the clock"),
         clock_settime_ns=lambda *_: _deny("set the clock"),
         clock_gettime_ns=lambda which: int(time.clock_gettime(which) * 1e9),
@@ -178,6 +175,11 @@ def _install_time() -> None:
     )
     clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache
     clear_caches()
+
+
+def _list_threads() -> list[Any]:
+    # Threads without a title are Ringscope's own helpers.
+    return [task.thread for task in SCHEDULER.tasks if task.title]
 
 
 def _install_threads() -> None:
@@ -216,9 +218,6 @@ def _install_threads() -> None:
             note_limit(describe_limit("trace its threads"))
         real(func)
 
-    def threads() -> list[Any]:  # Threads without a title are Ringscope's own helpers.
-        return [task.thread for task in SCHEDULER.tasks if task.title or not NETWORK.is_faithful]
-
     main: Any = threading.main_thread()
     _set(numbered(threading.Thread), start=start, join=join)
     _set(threading.Thread, is_alive=lambda self: hasattr(self, "_task_") and not self._task_.dead)
@@ -233,8 +232,8 @@ def _install_threads() -> None:
         current_thread=lambda: getattr(getcurrent(), "thread", main),
         get_ident=lambda: getattr(getcurrent(), "thread", main)._ident,
         get_native_id=lambda: threading.get_ident(),
-        enumerate=threads,
-        active_count=lambda: len(threads()),
+        enumerate=_list_threads,
+        active_count=lambda: len(_list_threads()),
         settrace=partial(set_hook, threading.settrace),
         setprofile=partial(set_hook, threading.setprofile),
     )
@@ -282,6 +281,13 @@ def _install_network() -> None:
         vars(select).pop(name, None)
 
 
+def _call_without_sockets(name: str, real: Any, /, *given: Any, **options: Any) -> Any:
+    is_socket = given and given[0] in NETWORK.open and given[0] >= FIRST_FD
+    if is_socket:  # asyncio catches this error and uses a fallback.
+        raise UnsupportedError(describe_limit(f"call os.{name} on a socket"))
+    return real(*given, **options)
+
+
 def _install_process() -> None:
     seed = random.Random.seed
     listdir = os.listdir
@@ -301,12 +307,6 @@ def _install_process() -> None:
             wait(lambda: sockets.events_of(fd) & READ)
         return read(fd, size)
 
-    def without_sockets(name: str, real: Any, /, *given: Any, **options: Any) -> Any:
-        is_socket = given and given[0] in NETWORK.open and given[0] >= FIRST_FD
-        if is_socket and NETWORK.is_faithful:  # asyncio catches this error and uses a fallback.
-            raise UnsupportedError(describe_limit(f"call os.{name} on a socket"))
-        return real(*given, **options)
-
     _set(random.Random, seed=seeded)
     _set(random, _urandom=CHANCE.randbytes, seed=vars(random)["_inst"].seed)
     _set(
@@ -325,7 +325,7 @@ def _install_process() -> None:
         fsync=lambda fd: None,  # A simulated crash never loses written data.
     )
     for name in _FD_FUNCTIONS:
-        setattr(os, name, staticmethod(partial(without_sockets, name, getattr(os, name))))
+        setattr(os, name, staticmethod(partial(_call_without_sockets, name, getattr(os, name))))
     _set(sys, stdin=TERMINAL, stdout=Terminal(1), stderr=Terminal(2))
     _set(sys, __stdin__=sys.stdin, __stdout__=sys.stdout, __stderr__=sys.stderr)
 
@@ -364,15 +364,13 @@ def _share_semaphores(module: Any) -> None:
     module._multiprocessing.SemLock = SemLock
 
 
+def _set_async_exception(*_: object) -> int:
+    unsupported("raise an exception in another thread")
+
+
 def _guard_async_exceptions(module: Any) -> None:
     """Patch `ctypes` so that `PyThreadState_SetAsyncExc` can be looked up, but not called."""
-
-    def set_async_exception(*_: object) -> int:
-        if NETWORK.is_faithful:
-            unsupported("raise an exception in another thread")
-        return 0  # The real function would not find a virtual thread either.
-
-    _set(module.pythonapi, PyThreadState_SetAsyncExc=set_async_exception)
+    _set(module.pythonapi, PyThreadState_SetAsyncExc=_set_async_exception)
 
 
 #: The patch to apply to each module after it has been imported.
@@ -395,6 +393,11 @@ _AFTER_IMPORT: dict[str, Callable[[Any], object]] = {
 }
 
 
+def _can_await_import(task: Any) -> bool:
+    # Helper threads do not wait, because a client operation may import a module that runs forever.
+    return task is not SCHEDULER.hub and task.thread.name != HELPER
+
+
 def _install_loader() -> None:
     execute = SourceFileLoader.exec_module
     # The thread that is currently importing each of the user's modules.
@@ -406,11 +409,8 @@ def _install_loader() -> None:
 
         This replaces Python's import lock, which sees all virtual threads as one real thread.
         """
-        task: Any = getcurrent()
-        # Helper threads do not wait, because a client operation may import a module that runs
-        # forever.
-        may_wait = task is not SCHEDULER.hub and task.thread.name != HELPER and NETWORK.is_faithful
-        if may_wait and importers.get(name, task) not in (task, *awaiting):
+        task = getcurrent()
+        if _can_await_import(task) and importers.get(name, task) not in (task, *awaiting):
             awaiting.add(task)
             wait(lambda: name not in importers)
             awaiting.remove(task)
@@ -439,6 +439,10 @@ def _install_loader() -> None:
     _set(builtins, _on_caught_=on_caught)
 
 
+def _input_timeout() -> float | None:
+    return None if os.get_blocking(0) else 0
+
+
 class _Keyboard(End):
     def events(self) -> int:
         return READ if self.queue else 0
@@ -463,8 +467,7 @@ class Terminal(io.TextIOBase):
 
     def readline(self, size: int = -1) -> str:  # type: ignore[override]
         """Wait for the next input line. Return "" if the input is non-blocking and has no line."""
-        is_blocking = os.get_blocking(0) or not NETWORK.is_faithful
-        if not wait(self._typed.events, None if is_blocking else 0):
+        if not wait(self._typed.events, _input_timeout()):
             return ""
         note_progress()
         line: str = self._typed.queue.popleft()

@@ -6,9 +6,9 @@ connection.
 """
 
 import errno
-import sys
 from collections import deque
 from math import inf
+from operator import index
 
 from .journal import place
 from .network import ANY, ERROR, HANG_UP, LOOPBACK, NETWORK, READ, TCP, WRITE, End, Packet
@@ -76,13 +76,26 @@ class Stream(End):
         return readable | writable | hung_up | (ERROR if self.error else 0)
 
     def room(self) -> int:
-        """Return the free bytes in the send buffer. When replaying old runs, there is no limit."""
-        if not NETWORK.is_faithful:
-            return sys.maxsize
+        """Return the free bytes in the send buffer."""
         if not self._unconfirmed:
             return _SEND_BUFFER_BYTES
         first_unconfirmed, _ = self._unconfirmed[0]
         return _SEND_BUFFER_BYTES - (self._written - first_unconfirmed)
+
+    def listen(self, backlog: int) -> None:
+        """Start accepting connections. Raises `EADDRINUSE` if another socket listens there."""
+        if not self.port:
+            self.bind()
+        for other in NETWORK.bound[TCP, self.port].sharers():
+            if other is not self and other.is_listening():
+                self.check_sharing(other)
+        self.backlog = max(0, index(backlog))
+        self.state = "listening"
+        self.at_end = False
+
+    def is_backlog_full(self) -> bool:
+        """Return whether so many connections wait to be accepted that new ones are ignored."""
+        return len(self.queue) > self.backlog
 
     def is_listening(self) -> bool:
         """Return whether the socket accepts connections."""
@@ -91,18 +104,17 @@ class Stream(End):
     def has_finished(self) -> bool:
         """Return whether both sides have shut down the connection, and all sent data has arrived.
 
-        This is always False for a `socketpair`, and under simulation rules before version 10.
+        This is always False for a `socketpair`.
         """
         is_done = self._has_fin and self.is_shut and not self._unconfirmed
-        return is_done and not self.partner and NETWORK.is_faithful
+        return is_done and not self.partner
 
     def bind(self, host: str = ANY, port: int = 0) -> None:
         """Bind the socket to `host` and `port`. Raises `EADDRINUSE` if the port is taken.
 
-        From version 10 of the simulation rules on, a recently closed connection also holds its
-        port.
+        A recently closed connection also holds its port.
         """
-        if port and NETWORK.is_faithful:
+        if port:
             holders = list(_STREAMS.values())
             reserved_until, last = _ENDED.get(port, (0, self))
             if SCHEDULER.now < reserved_until:
@@ -272,8 +284,7 @@ class Stream(End):
         self._confirm(confirmed)
         if data and self._is_closed and number + len(data) > self._received:
             return self.abort(0)
-        has_room = len(self.buffer) < max(_UNREAD, self.wanted) or not NETWORK.is_faithful
-        if kind in ("data", "fin") and has_room:
+        if kind in ("data", "fin") and self._can_receive():
             self._take(number, data)
         if kind != "ack":
             self._owes_ack = True
@@ -281,6 +292,9 @@ class Stream(End):
             if self._peer == NETWORK.me:
                 self._send("ack")
         return self._end_if_done()
+
+    def _can_receive(self) -> bool:
+        return len(self.buffer) < max(_UNREAD, self.wanted)
 
     def _confirm(self, confirmed: int) -> None:
         waiting = self._unconfirmed
@@ -333,8 +347,8 @@ def receive(peer: int, packet: Packet) -> None:
     elif kind == "syn" and other in _GREETED:
         pass  # This is a duplicate. The SYN-ACK is retransmitted until it is acknowledged.
     elif kind == "syn" and (listener := _listener(peer, port)):
-        if len(listener.queue) > listener.backlog and NETWORK.is_faithful:
-            return  # The backlog is full. The other side will try again.
+        if listener.is_backlog_full():
+            return  # The other side will try again.
         stream = _GREETED[other] = Stream()
         stream.port = port
         stream._other = other

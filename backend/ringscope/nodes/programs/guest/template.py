@@ -41,7 +41,13 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
     os.set_blocking(channel_fd, True)
     signal.signal(signal.SIGALRM, lambda _, frame: _on_hang(patience, frame))
     system.install()
-    from .peer import Peer  # This imports `threading`, so it must follow `system.install`.
+    # These import `threading`, so they must follow `system.install`.
+    from .old_rules import choose_system
+    from .peer import Peer
+
+    def new_peer(setup: dict[str, Any]) -> Peer:
+        choose_system(setup)
+        return Peer(setup)
 
     sys.dont_write_bytecode = True
     GUARD.install()
@@ -72,7 +78,7 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
             PIPE.fd = fd
             PIPE.home = os.path.join(root, f"{pid}-{number}")
             GUARD.is_on = True
-            _serve(Peer, alarm, patience)
+            _serve(new_peer, alarm, patience)
         os.close(fd)
         children = {
             peer_pid for peer_pid in (*children, child) if not os.waitpid(peer_pid, os.WNOHANG)[0]
