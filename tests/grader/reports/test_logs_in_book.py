@@ -22,7 +22,7 @@ OWN_SOURCE = FileUse("store.cpp", False, "no Makefile", is_own_work=True)
 @pytest.fixture
 def found(monkeypatch):
     """The log sets in a student's folder. Each log in a set earns 45 points."""
-    sets = [LogSet("ann", "mp2", {"read": LOG})]
+    sets = [LogSet("ann", "mp2").with_logs({"read": LOG})]
 
     def grade_log_set(logs, edition):
         uses = [FileUse(f"ann/None/{name}.log", True, "a log") for name in logs.logs]
@@ -80,7 +80,7 @@ def test_log_that_cannot_be_read_is_a_doubt(found):
 
 
 def test_each_assignment_gets_the_grade_of_its_logs(found):
-    found.append(LogSet("ann", "mp1", {"singlefailure": LOG, "multifailure": LOG}))
+    found.append(LogSet("ann", "mp1").with_logs({"singlefailure": LOG, "multifailure": LOG}))
     partial, full = count(True, doubt="an archive cannot be opened")
     assert (partial.kind, partial.points, partial.max, partial.built) == ("mp2", 45, 90, True)
     assert (partial.passed, partial.verdict, bool(partial.doubt)) == (False, "fail", True)
@@ -89,7 +89,7 @@ def test_each_assignment_gets_the_grade_of_its_logs(found):
 
 
 def test_several_logs_count_beside_unused_sources(found):
-    found[:] = [LogSet("ann", "mp2", {"read": LOG, "update": LOG})]
+    found[:] = [LogSet("ann", "mp2").with_logs({"read": LOG, "update": LOG})]
     assert count(True, uses=(OWN_SOURCE,))[0].points == 90
 
 
@@ -106,7 +106,7 @@ def test_graded_log_is_listed_as_used(found):
 
 def test_graded_log_is_saved_like_the_log_of_a_run(found, tmp_path):
     (tmp_path / "read.log").write_text("the log")
-    found[:] = [LogSet("ann", "mp2", {"read": DiskFile(tmp_path / "read.log")})]
+    found[:] = [LogSet("ann", "mp2").with_logs({"read": DiskFile(tmp_path / "read.log")})]
     count(True, options=OPTIONS._replace(logs=tmp_path / "saved"))
     assert [path.read_text() for path in (tmp_path / "saved").rglob("*.log")] == ["the log"]
 
