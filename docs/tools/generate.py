@@ -308,7 +308,11 @@ def faults(on: str) -> str:
 
 def _fault(fault: FaultForm) -> tuple[str, str]:
     """Return the shortest line of a fault, as a link to its scenario, and its effect."""
-    line = fault.line({field.name: field.example for field in fault.fields if not field.optional})
+    parts = [fault.words]
+    for field in fault.fields:
+        if not field.optional and field.example:
+            parts += [field.before, field.example]
+    line = " ".join(filter(None, [*parts, fault.last_words]))
     # GitHub and the site have no common way to escape a bar between backticks.
     line = f"<code>{line.replace('|', '&#124;')}</code>" if "|" in line else f"`{line}`"
     if fault.demo:
