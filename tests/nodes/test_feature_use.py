@@ -73,7 +73,10 @@ def test_use_of_members_ring_and_disk_is_detected_or_declared(body, features):
         "class Tool:\n members = replicas = disk = 3\n def save(node): node.disk['a'] = 1\n"
         f" def place(node, key): node.replicas(key)\nclass D(rs.Node):\n {body}"
     )
-    assert " ".join(name for name in code.features._fields[:4] if getattr(code, name)) == features
+    assert (
+        " ".join(name for name in code.features._fields[:4] if getattr(code.features, name))
+        == features
+    )
 
 
 def test_members_that_are_set_unexpectedly_get_advice():
