@@ -70,8 +70,7 @@ class _Describer:
             case type() | FunctionType() if self._is_library(value.__module__):
                 return [value.__module__, value.__qualname__]
             case type():
-                attributes = [item for item in vars(value).items() if item[0] not in _IGNORED]
-                return [*value.__bases__, *attributes]
+                return [*value.__bases__, *_attributes_to_hash(value).items()]
             case FunctionType():
                 cells = closure_values(value)
                 global_values = self._globals(value.__code__, value.__globals__)
@@ -115,3 +114,15 @@ class _Describer:
         folders = Path(getattr(sys.modules.get(package), "__file__", None) or "").parts
         is_installed = "site-packages" in folders or "dist-packages" in folders
         return is_installed or package == "ringscope" or package in sys.stdlib_module_names
+
+
+def _attributes_to_hash(cls: type) -> dict[str, object]:
+    attributes = {name: value for name, value in vars(cls).items() if name not in _IGNORED}
+    if issubclass(cls, Measure):
+        # The fingerprints in stored sweeps include `on_event` under two names, even if it is
+        # inherited, and have `__new__` after them. Any other list would make a sweep start over.
+        attributes.setdefault("see", cls.on_event)
+        attributes.setdefault("on_event", cls.on_event)
+        if "__new__" in attributes:
+            attributes["__new__"] = attributes.pop("__new__")
+    return attributes
