@@ -40,10 +40,10 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 
 BENCHMARKS = ("tests/benchmarks/", "tests/cli/test_bench.py")
 #: All tests in these places are marked as slow, unless they are `WORTH_THE_WAIT`.
-SLOW_BY_PLACE = ("tests/browser/", "tests/cpp/", *BENCHMARKS)
+SLOW_BY_PATH = ("tests/browser/", "tests/cpp/", *BENCHMARKS)
 #: What the tests in these places need and Windows lacks; it cannot even import some of them.  A
 #: single test says so with `@pytest.mark.posix("what it needs")`.
-POSIX_BY_PLACE = {
+POSIX_BY_PATH = {
     "C++": ("tests/cpp/",),
     "programs with sockets": ("tests/programs/",),
     "the sandbox": tuple(
@@ -92,18 +92,18 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
         return None
     is_marked = b"pytestmark = pytest.mark.slow" in collection_path.read_bytes().splitlines()
     path = Path(os.path.relpath(collection_path, config.rootpath)).as_posix()
-    return is_marked or is_slow_by_place(path) or None  # False would override --ignore.
+    return is_marked or is_slow_by_path(path) or None  # False would override --ignore.
 
 
-def is_slow_by_place(path: str) -> bool:
-    return path.startswith(SLOW_BY_PLACE) and not path.startswith(WORTH_THE_WAIT)
+def is_slow_by_path(path: str) -> bool:
+    return path.startswith(SLOW_BY_PATH) and not path.startswith(WORTH_THE_WAIT)
 
 
 def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:
     """On Windows, skip the files that need POSIX by their place."""
     if IS_WINDOWS and isinstance(collector, pytest.Module):
-        for need, places in POSIX_BY_PLACE.items():
-            if collector.nodeid.startswith(places):
+        for need, locations in POSIX_BY_PATH.items():
+            if collector.nodeid.startswith(locations):
                 reason = str(collector.path), 1, f"needs POSIX, for {need}"
                 return pytest.CollectReport(collector.nodeid, "skipped", reason, [])
     return None
@@ -118,7 +118,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     """Mark the tests that are slow by their place."""
-    if is_slow_by_place(item.nodeid):
+    if is_slow_by_path(item.nodeid):
         item.add_marker("slow")
 
 
@@ -140,7 +140,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     """Apply `--shard`, and move each group of journeys to the start of a worker's share."""
     if shard := config.getoption("shard"):
         items[:] = select_shard(items, shard)
-    groups = [[item for item in items if item.nodeid.startswith(places)] for places in JOURNEYS]
+    groups = [
+        [item for item in items if item.nodeid.startswith(locations)] for locations in JOURNEYS
+    ]
     share = -(-len(items) // int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", len(groups))))
     items[:] = [item for item in items if not item.nodeid.startswith(sum(JOURNEYS, ()))]
     for number, group in enumerate(groups):

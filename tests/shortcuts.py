@@ -4,16 +4,16 @@ Imports are inside the functions, so that a test loads only the parts of Ringsco
 """
 
 
-def judge_seed(scenario, seed):
+def check_seed(scenario, seed):
     """Run `scenario` with `seed`, and return the verdict and the status of each property."""
-    from ringscope.cli.run import JudgedRun
-    from ringscope.course.run_verdict import RunJudge
+    from ringscope.cli.run import CheckedRun
+    from ringscope.course.run_verdict import RunChecker
     from ringscope.simulation.inputs import RunInputs
 
     inputs = RunInputs.of(scenario, seed)
-    judge = RunJudge(inputs)
-    found = judge.play()
-    return JudgedRun(scenario.name, seed, inputs.run_id, found, judge.verdict(found))
+    checker = RunChecker(inputs)
+    found = checker.run()
+    return CheckedRun(scenario.name, seed, inputs.run_id, found, checker.verdict(found))
 
 
 def parse_injected(line, tick, scenario, done=()):

@@ -101,7 +101,7 @@ def imports() -> Iterator[tuple[str, str]]:
 
 
 def test_no_module_imports_a_higher_layer() -> None:
-    above = {name: LAYERS[place + 1 :] for place, name in enumerate(LAYERS)}
+    above = {name: LAYERS[index + 1 :] for index, name in enumerate(LAYERS)}
     assert [
         (module, other) for module, other in imports() if layer(other) in above[layer(module)]
     ] == []

@@ -104,7 +104,7 @@ def patched(text: str, diff: str) -> str:
         for other in "+-"
     )
     if diff.startswith("-"):
-        at = next(place for place, letter in enumerate(before) if after[place] != letter)
+        at = next(index for index, letter in enumerate(before) if after[index] != letter)
         before, after = before[at - 12 : at], after[at - 12 : at + len(after) - len(before)]
     if after in text:
         return text

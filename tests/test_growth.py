@@ -77,13 +77,13 @@ def test_snapshots_of_a_growing_node_attribute_take_linear_time(empty, grow):
             for number in range(20):
                 grow(self.state, (self.now, number))
 
-    def play(ticks):
+    def simulate(ticks):
         cluster = Cluster(rs.load(f"MAX_NNB: 1\nTICKS: {ticks}", node=Hoarder), trace=False)
         while not cluster.finished:
             cluster.step()
             cluster.snapshot()
 
-    assert_linear(play, 20)
+    assert_linear(simulate, 20)
 
 
 @pytest.mark.slow
@@ -128,11 +128,11 @@ def test_a_saved_run_without_operations_is_computed_once():
 def test_many_faults_on_single_messages_take_linear_time():
     seeds = iter(range(3))  # a text that was parsed before would come from the cache
 
-    def play(count: int) -> None:
+    def simulate(count: int) -> None:
         lines = (
             f"AT {20 + n % 20} DROP MESSAGE {('read', 'gossip')[n % 2]} NUMBER {1 + n // 20}\n"
             for n in range(count)
         )
         rs.judge_run(rs.load(f"MAX_NNB: 5\nTICKS: 60\nSEED: {next(seeds)}\n" + "".join(lines)))
 
-    assert_linear(play, 100)
+    assert_linear(simulate, 100)

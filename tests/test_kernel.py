@@ -192,8 +192,8 @@ def test_without_a_c_compiler_numbas_cache_is_filled_instead(
 ) -> None:
     monkeypatch.setenv("CC", "false")
     program = "try: build_extension(calls)\nexcept CannotBuildError as why: print(why)\n"
-    said = result(CALLS + program + "fill_cache(calls); raise SystemExit", step=1, times=2)
-    assert said in ("there is no C++ compiler", "Python's C headers are not installed")
+    output = result(CALLS + program + "fill_cache(calls); raise SystemExit", step=1, times=2)
+    assert output in ("there is no C++ compiler", "Python's C headers are not installed")
     assert result(TOLD, step=1, times=2) == "21"
 
 

@@ -98,7 +98,7 @@ class Doors:
 
     def __init__(self, peers: Peers, url: str) -> None:
         self.peers, self.url = peers, url
-        self._played: dict[str, dict] = {}
+        self._runs: dict[str, dict] = {}
         given = {"node": peers.node, "membership": peers.membership}
         self.values = {name: value for name, value in given.items() if value}
         self.options = [
@@ -130,12 +130,12 @@ class Doors:
     def rest(self, path: str, **sent: object):
         return json.loads(self.text(path, **sent))
 
-    def played(self, scenario: str = "passed") -> dict:
+    def finished_run(self, scenario: str = "passed") -> dict:
         """Return a finished run of a served scenario. The cells of a row share it."""
-        if scenario not in self._played:
+        if scenario not in self._runs:
             run = self.rest("runs", scenario=scenario, seed=SEED, tick=200, paused=True)
-            self._played[scenario] = run
-        return self._played[scenario]
+            self._runs[scenario] = run
+        return self._runs[scenario]
 
 
 def shell(*words: str):
@@ -201,9 +201,9 @@ def seeds(doors: Doors) -> None:
 
 def why(doors: Doors) -> None:
     asked = [word for name, value in doors.question.items() for word in (f"--{name}", value)]
-    told = json.loads(doors.shell("why", *asked, "--seed", SEED, "--json").stdout)
+    answer = json.loads(doors.shell("why", *asked, "--seed", SEED, "--json").stdout)
     query = "&".join(f"{name}={value}" for name, value in doors.question.items())
-    served = doors.rest(f"runs/{doors.played()['id']}/why?{query}")
+    served = doors.rest(f"runs/{doors.finished_run()['id']}/why?{query}")
     named = {
         "what" if name == "operation" else name: value for name, value in doors.question.items()
     }
@@ -211,12 +211,14 @@ def why(doors: Doors) -> None:
     assert "What happened" in explanation._repr_html_()
     steps = [step.text for step in explanation.steps]
     assert steps
-    assert steps == [step["text"] for step in told["steps"]] == [s["text"] for s in served["steps"]]
+    assert (
+        steps == [step["text"] for step in answer["steps"]] == [s["text"] for s in served["steps"]]
+    )
 
 
 def saved_page(doors: Doors) -> None:
     exported = doors.shell("export", "--format", "html", "--seed", SEED).stdout
-    for page in exported, doors.text(f"runs/{doors.played()['id']}/run.html"):
+    for page in exported, doors.text(f"runs/{doors.finished_run()['id']}/run.html"):
         info = saved(page)["info"]
         assert info["run_id"] == rs.run(info["conf"]).id == doors.run.id
 
@@ -234,7 +236,7 @@ def export(doors: Doors) -> None:
 
 
 def story(doors: Doors) -> None:
-    lesson = json.loads(doors.text(f"runs/{doors.played()['id']}/story").splitlines()[-1])
+    lesson = json.loads(doors.text(f"runs/{doors.finished_run()['id']}/story").splitlines()[-1])
     assert len(lesson["steps"]) > 1
 
 
@@ -259,31 +261,31 @@ def sweep(doors: Doors) -> None:
     options = "--measure", "traffic", "--seeds", f"{SEED}-{SEED}", "--jobs", 1
     columns, row = (line.split(",") for line in doors.shell("sweep", *options).stdout.split())
     scenario = doors.run.scenario
-    RunInputs.of(scenario).play([traffic := rs.measures.traffic(scenario)], trace=True)
+    RunInputs.of(scenario).run([traffic := rs.measures.traffic(scenario)], trace=True)
     measured = {name: str(value) for name, value in traffic.result().items() if value is not None}
     assert measured.items() <= dict(zip(columns, row, strict=True)).items()
 
 
 def verify(doors: Doors) -> None:
-    module, played = import_module("ringscope.cli.run"), []
+    module, simulated = import_module("ringscope.cli.run"), []
 
     def compare(*folders: Path, real=module.first_difference):
-        played.extend(rs.run(load_run(folder / "events.jsonl")).id for folder in folders)
+        simulated.extend(rs.run(load_run(folder / "events.jsonl")).id for folder in folders)
         return real(*folders)
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(module, "first_difference", compare)
         assert doors.shell("verify", "--seed", SEED).exit_code == 0
-    assert played == [doors.run.id] * 2
+    assert simulated == [doors.run.id] * 2
 
 
 def link(doors: Doors) -> None:
-    conf = doors.text(f"runs/{doors.played()['id']}/run.conf")
+    conf = doors.text(f"runs/{doors.finished_run()['id']}/run.conf")
     assert doors.rest("runs", text=conf, run_id=doors.run.id, paused=True)["run_id"] == doors.run.id
 
 
 def serve(doors: Doors) -> None:
-    assert doors.played()["run_id"] == doors.run.id
+    assert doors.finished_run()["run_id"] == doors.run.id
     sent = {"text": Path("passed.conf").read_text(), "seed": SEED, "paused": True} | doors.values
     if code := doors.run.scenario.code:
         sent["node"] = code.name
@@ -304,12 +306,12 @@ def live(doors: Doors) -> None:
 
 
 def debug(doors: Doors):
-    place = "--tick", "75", "--peer", "2", "--debugger", "none"
-    if (result := doors.shell("debug", "--seed", SEED, *place)).exit_code == 2:
+    options = "--tick", "75", "--peer", "2", "--debugger", "none"
+    if (result := doors.shell("debug", "--seed", SEED, *options)).exit_code == 2:
         return result
-    command = doors.rest(f"runs/{doors.played()['id']}/debug")["command"]
+    command = doors.rest(f"runs/{doors.finished_run()['id']}/debug")["command"]
     _, _, *words = shlex.split(command)
-    assert shell("debug", *words, *place).stdout == result.stdout
+    assert shell("debug", *words, *options).stdout == result.stdout
     assert run_id_of(shlex.join(["ringscope", "run", *words])) == [doors.run.id]
     return None
 
@@ -331,19 +333,22 @@ def verdict(doors: Doors) -> None:
         is_harmless = doors.peers.timelines == OF_LISTS or not doors.peers.serves_minority
         expected = "undecided" if name == "failed" and is_harmless else name
         graded = doors.shell("grade", *at, "--json", conf=conf)
-        judged = doors.shell("run", *at, "--properties", "--json", conf=conf)
+        checked = doors.shell("run", *at, "--properties", "--json", conf=conf)
         many = doors.shell("run", "--properties", "--json", "--seeds", SEED, conf=conf)
-        codes = [result.exit_code for result in (graded, judged, many)]
+        codes = [result.exit_code for result in (graded, checked, many)]
         assert (name, codes) == (name, [int(name != "passed")] * 3)
         grading = doors.rest("grade", scenario=name, seed=SEED, wait=PATIENCE)
         junit = ElementTree.fromstring(doors.text(f"grade/{grading['job']}/junit.xml"))
         outcomes = json.loads(graded.stdout)["verdict"], grading["verdict"], junit.get("verdict")
         assert outcomes == (expected,) * 3
         whole = doors.library(conf).verdict
-        for report in json.loads(judged.stdout)[0], json.loads(many.stdout):
+        for report in json.loads(checked.stdout)[0], json.loads(many.stdout):
             assert report["verdict"]["outcome"] == whole.of_properties == name
         page = saved(doors.shell("export", "--format", "html", *at, conf=conf).stdout)
-        for report in doors.rest(f"runs/{doors.played(name)['id']}/grade"), page["grades"][-1]:
+        for report in (
+            doors.rest(f"runs/{doors.finished_run(name)['id']}/grade"),
+            page["grades"][-1],
+        ):
             assert report["verdict"] == json.loads(msgspec.json.encode(whole))
         assert (whole.outcome, whole.summary) == (expected, grading["summary"])
         assert json.loads(graded.stdout)["tolerance"] == {name: report["verdict"]["tolerance"]}

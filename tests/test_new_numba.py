@@ -176,16 +176,16 @@ def test_notice_for_an_installation_is_not_repeated_by_a_later_process(
 ):
     monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path))
     for message, cause in ("first", "a"), ("second", "b"), ("first", "c"):
-        monkeypatch.setattr(_notices, "_said", set())
-        _notices.say_once_per_installation(message, ValueError(cause))
+        monkeypatch.setattr(_notices, "_printed", set())
+        _notices.print_once_per_installation(message, ValueError(cause))
     assert capsys.readouterr().err == "first (a)\nsecond (b)\n"
 
 
 def test_notice_is_given_once_in_each_process_if_no_file_can_be_written(monkeypatch, capsys):
     monkeypatch.setattr(_notices, "cache_folders", list)
-    monkeypatch.setattr(_notices, "_said", set())
+    monkeypatch.setattr(_notices, "_printed", set())
     for cause in "a\nwith details", "b":
-        _notices.say_once_per_installation("first", ValueError(cause))
+        _notices.print_once_per_installation("first", ValueError(cause))
     assert capsys.readouterr().err == "first (a)\n"
 
 
@@ -194,7 +194,7 @@ def test_kernel_that_numba_cannot_compile_runs_as_plain_python(monkeypatch, caps
     def refuse(_types):
         raise NotImplementedError("a new numba")
 
-    monkeypatch.setattr(_notices, "_said", set())
+    monkeypatch.setattr(_notices, "_printed", set())
     kernels = [Kernel(lambda number: number + 1), Kernel(lambda number: number + 2)]
     for kernel in kernels:
         kernel.jitted = SimpleNamespace(compile=refuse)
@@ -206,7 +206,7 @@ def test_kernel_that_numba_cannot_compile_runs_as_plain_python(monkeypatch, caps
 def test_a_kernel_that_numba_cannot_compile_does_not_hold_back_the_others(tmp_path, monkeypatch):
     """The server uses machine code only once `is_compiled` is true."""
     monkeypatch.setenv("NUMBA_CACHE_DIR", str(tmp_path))
-    monkeypatch.setattr(_notices, "_said", set())
+    monkeypatch.setattr(_notices, "_printed", set())
     refused = Kernel(lambda number: number)
     refused.jitted = None
     accepted = Kernel(lambda number: -number)
@@ -221,7 +221,7 @@ def test_a_kernel_that_numba_cannot_compile_does_not_hold_back_the_others(tmp_pa
 
 @needs_numba
 def test_outdated_prebuilt_code_and_an_unusable_numba_give_one_notice(monkeypatch, capsys):
-    monkeypatch.setattr(_notices, "_said", set())
+    monkeypatch.setattr(_notices, "_printed", set())
     monkeypatch.setattr("ringscope.kernel.extension.installed", SimpleNamespace)
     monkeypatch.setattr("ringscope.kernel.load_numba", lambda: False)
     assert [Kernel(lambda number: number)(number) for number in (1, 2)] == [1, 2]

@@ -12,7 +12,7 @@ import click
 import msgspec
 import pytest
 from tests.programs.conftest import own_cache as own_cache
-from tests.programs.conftest import play as play
+from tests.programs.conftest import run_program as run_program
 from tests.programs.conftest import write as write
 
 import ringscope as rs
@@ -173,9 +173,9 @@ def test_documented_members_exist(expression):
 
 @pytest.mark.slow
 @pytest.mark.posix("a program with sockets")
-def test_documented_members_exist_inside_a_program(write, play):
+def test_documented_members_exist_inside_a_program(write, run_program):
     prepare = "def prepare(self): print(*dir(self), sep='\\n')"
-    printed = play(write("input()", prepare)).printed
+    printed = run_program(write("input()", prepare)).printed
     assert set(INSIDE_PROGRAM.split()) - set(printed) == set()
 
 

@@ -102,9 +102,9 @@ def story(name: str, without: str = "") -> Story:
     text = load_scenario(shipped()[name]).text
     if without:
         text = re.sub(rf"^AT \d+ {without}\b.*\n", "", text, flags=re.MULTILINE)
-    told = Story()
-    told.cluster = run(parse_scenario(text, name), observers=[told])
-    return told
+    reported = Story()
+    reported.cluster = run(parse_scenario(text, name), observers=[reported])
+    return reported
 
 
 def by_all(beliefs: Beliefs, member: int) -> list[int]:
@@ -164,10 +164,10 @@ ALL_SUCCEED = [
 @pytest.mark.parametrize("name", [*OUTCOMES, *ALL_SUCCEED])
 @pytest.mark.slow
 def test_operations_succeed_unless_another_outcome_is_listed(name: str) -> None:
-    told = story(name).outcomes
+    reported = story(name).outcomes
     promised = OUTCOMES.get(name, {})
-    assert told == {asked: promised.get(asked, "success") for asked in told}
-    assert set(promised) <= set(told)
+    assert reported == {asked: promised.get(asked, "success") for asked in reported}
+    assert set(promised) <= set(reported)
 
 
 #: Those in which all peers live and nobody is ever suspected.
@@ -186,82 +186,86 @@ def test_harmless_fault_scenario_causes_no_suspicion(name: str) -> None:
 
 
 def test_crashed_peer_is_suspected_at_71_removed_at_81_and_its_key_copied_at_83() -> None:
-    told = story("crash")
-    assert (len(by_all(told.suspected, 7)), min(by_all(told.suspected, 7))) == (9, 71)
-    assert (len(by_all(told.removed, 7)), min(by_all(told.removed, 7))) == (9, 81)
-    assert (83, 10, "green", "stabilisation") in told.copies
-    assert {peer for tick, peer, _ in told.answers if tick == 111} == {4, 8, 10}
+    reported = story("crash")
+    assert (len(by_all(reported.suspected, 7)), min(by_all(reported.suspected, 7))) == (9, 71)
+    assert (len(by_all(reported.removed, 7)), min(by_all(reported.removed, 7))) == (9, 81)
+    assert (83, 10, "green", "stabilisation") in reported.copies
+    assert {peer for tick, peer, _ in reported.answers if tick == 111} == {4, 8, 10}
 
 
 def test_amnesia_leaves_no_copy() -> None:
-    told = story("amnesia")
-    assert told.removed == []
-    assert told.fewest == {"tea": 0}
-    assert told.cluster.snapshot().keys == []
-    assert [(peer, value) for tick, peer, value in told.answers if tick == 111] == [
+    reported = story("amnesia")
+    assert reported.removed == []
+    assert reported.fewest == {"tea": 0}
+    assert reported.cluster.snapshot().keys == []
+    assert [(peer, value) for tick, peer, value in reported.answers if tick == 111] == [
         (4, None), (7, None), (8, None),
     ]  # fmt: skip
 
 
 def test_a_kept_disk_is_not_trusted_at_first_and_saves_the_key_later() -> None:
-    told = story("kept-disk")
-    assert (64, 4, "green", "disk") in told.copies
-    assert [(peer, value) for tick, peer, value in told.answers if tick == 67] == [
+    reported = story("kept-disk")
+    assert (64, 4, "green", "disk") in reported.copies
+    assert [(peer, value) for tick, peer, value in reported.answers if tick == 67] == [
         (4, "black"), (7, "black"), (8, "black"),
     ]  # fmt: skip
-    assert told.ended[66, "read", 1] == (68, "success", "black")
-    assert (66, 4, "black", "stabilisation") in told.copies
-    assert {(peer, cause) for tick, peer, _, cause in told.copies if tick == 114} == {
+    assert reported.ended[66, "read", 1] == (68, "success", "black")
+    assert (66, 4, "black", "stabilisation") in reported.copies
+    assert {(peer, cause) for tick, peer, _, cause in reported.copies if tick == 114} == {
         (4, "disk"), (7, "disk"), (8, "disk"),
     }  # fmt: skip
 
 
 def test_leaving_peer_is_removed_at_once_and_keys_move_on_leave_and_join() -> None:
-    told = story("leave-and-join")
-    assert by_all(told.removed, 7) == [64] * 9
-    assert (61, 10, "green", "stabilisation") in told.copies
-    assert told.fewest == {"tea": 3}
-    assert (103, 11, "green", "stabilisation") in told.copies
-    assert (104, 10) in told.drops
-    assert (143, 7, "green", "stabilisation") in told.copies
+    reported = story("leave-and-join")
+    assert by_all(reported.removed, 7) == [64] * 9
+    assert (61, 10, "green", "stabilisation") in reported.copies
+    assert reported.fewest == {"tea": 3}
+    assert (103, 11, "green", "stabilisation") in reported.copies
+    assert (104, 10) in reported.drops
+    assert (143, 7, "green", "stabilisation") in reported.copies
 
 
 def test_paused_peer_is_removed_only_after_a_long_pause() -> None:
-    told = story("paused-peer")
-    assert min(by_all(told.suspected, 4)) == 71
-    assert set(by_all(told.trusted, 4)) <= {77, 78}
-    assert (76, 4, "black", "write") in told.copies
-    assert told.ended[65, "update", 1][0] == 69
-    assert min(by_all(told.removed, 4)) == 121
-    assert (124, 10, "white", "stabilisation") in told.copies
-    assert (150, 4, "white", "write") in told.copies
-    assert {tick for tick, _, member in told.joined if member == 4 and tick > 60} <= {151, 152, 153}
-    assert not [member for _, observer, member in told.suspected if observer == 4]
+    reported = story("paused-peer")
+    assert min(by_all(reported.suspected, 4)) == 71
+    assert set(by_all(reported.trusted, 4)) <= {77, 78}
+    assert (76, 4, "black", "write") in reported.copies
+    assert reported.ended[65, "update", 1][0] == 69
+    assert min(by_all(reported.removed, 4)) == 121
+    assert (124, 10, "white", "stabilisation") in reported.copies
+    assert (150, 4, "white", "write") in reported.copies
+    assert {tick for tick, _, member in reported.joined if member == 4 and tick > 60} <= {
+        151,
+        152,
+        153,
+    }
+    assert not [member for _, observer, member in reported.suspected if observer == 4]
 
 
 def test_a_slow_peer_is_suspected_again_and_again_and_never_removed() -> None:
-    told = story("slow-peer")
-    assert min(tick for tick, _, _ in told.suspected) > 100
-    assert told.removed == []
-    per_observer = [sum(a == peer for _, a, _ in told.suspected) for peer in (1, 2, 3)]
+    reported = story("slow-peer")
+    assert min(tick for tick, _, _ in reported.suspected) > 100
+    assert reported.removed == []
+    per_observer = [sum(a == peer for _, a, _ in reported.suspected) for peer in (1, 2, 3)]
     assert all(times >= 3 for times in per_observer)
-    assert told.ended[80, "read", 4][:2] == (84, "success")
-    assert told.ended[120, "read", 4][:2] == (126, "success")
-    assert told.ended[122, "read", 1][:2] == (124, "success")
+    assert reported.ended[80, "read", 4][:2] == (84, "success")
+    assert reported.ended[120, "read", 4][:2] == (126, "success")
+    assert reported.ended[122, "read", 1][:2] == (124, "success")
 
 
 def test_write_with_a_fast_clock_wins_after_the_partition_heals() -> None:
-    told, right = story("wrong-clock"), story("wrong-clock", without="SKEW")
-    assert told.ended[125, "update", 2][1] == told.ended[155, "update", 9][1] == "success"
-    assert told.ended[240, "read", 1][2] == "red"
+    reported, right = story("wrong-clock"), story("wrong-clock", without="SKEW")
+    assert reported.ended[125, "update", 2][1] == reported.ended[155, "update", 9][1] == "success"
+    assert reported.ended[240, "read", 1][2] == "red"
     assert right.ended[240, "read", 1][2] == "black"
 
 
 @pytest.mark.slow
 def test_churn_leaves_every_key_at_least_two_copies() -> None:
-    told = story("endless-churn")
-    assert [tick for tick, _ in told.crashes] == list(range(60, 260, 25))
-    assert told.fewest == {"tea": 2, "oak": 2, "apple": 2}
+    reported = story("endless-churn")
+    assert [tick for tick, _ in reported.crashes] == list(range(60, 260, 25))
+    assert reported.fewest == {"tea": 2, "oak": 2, "apple": 2}
     for ticks, left in ((2, 3), (1, 0)):
         text = load_scenario(shipped()["endless-churn"]).text
         faster = parse_scenario(text.replace("EVERY 25", f"EVERY {ticks}"), "faster")
@@ -272,24 +276,26 @@ def test_churn_leaves_every_key_at_least_two_copies() -> None:
 
 
 def test_a_lossy_link_gives_one_answer_in_time_where_two_are_needed() -> None:
-    told = story("lossy-link")
-    assert [peer for tick, peer, _ in told.answers if 70 < tick <= 80] == [8]
+    reported = story("lossy-link")
+    assert [peer for tick, peer, _ in reported.answers if 70 < tick <= 80] == [8]
 
 
 def test_one_way_loss_only_makes_operations_late() -> None:
-    told = story("one-way-loss")
-    assert [told.ended[tick, "read", 3][0] - tick for tick in (80, 100, 130)] == [8, 5, 2]
+    reported = story("one-way-loss")
+    assert [reported.ended[tick, "read", 3][0] - tick for tick in (80, 100, 130)] == [8, 5, 2]
 
 
 def test_peer_that_cannot_send_is_removed_by_all_but_removes_nobody() -> None:
-    told = story("one-way-cut")
-    assert min(by_all(told.suspected, 3)) == 71
-    assert (len(by_all(told.removed, 3)), max(by_all(told.removed, 3))) == (9, 83)
-    assert not [member for _, observer, member in told.removed if observer == 3]
-    doubts = sorted((tick, member) for tick, observer, member in told.suspected if observer == 3)
+    reported = story("one-way-cut")
+    assert min(by_all(reported.suspected, 3)) == 71
+    assert (len(by_all(reported.removed, 3)), max(by_all(reported.removed, 3))) == (9, 83)
+    assert not [member for _, observer, member in reported.removed if observer == 3]
+    doubts = sorted(
+        (tick, member) for tick, observer, member in reported.suspected if observer == 3
+    )
     assert {tick for tick, _ in doubts} <= {82, 83}
-    assert {tick for tick, observer, _ in told.trusted if observer == 3} == {91}
-    back = [tick for tick, _, member in told.joined if member == 3 and tick > 60]
+    assert {tick for tick, observer, _ in reported.trusted if observer == 3} == {91}
+    back = [tick for tick, _, member in reported.joined if member == 3 and tick > 60]
     assert (len(back), min(back), max(back)) == (9, 111, 113)
 
 
@@ -299,19 +305,19 @@ def test_read_across_a_cut_link_is_answered_by_only_one_replica() -> None:
 
 
 def test_partitioned_halves_continue_separately_and_the_newer_write_wins() -> None:
-    told = story("split-halves")
-    assert min(tick for tick, _, _ in told.removed) == 80
-    assert told.ended[110, "read", 1][2] == "black"
-    assert told.ended[110, "read", 10][2] == "white"
-    assert told.ended[180, "read", 1][2] == "white"
-    assert max(tick for tick, _, _ in told.joined) <= 125
+    reported = story("split-halves")
+    assert min(tick for tick, _, _ in reported.removed) == 80
+    assert reported.ended[110, "read", 1][2] == "black"
+    assert reported.ended[110, "read", 10][2] == "white"
+    assert reported.ended[180, "read", 1][2] == "white"
+    assert max(tick for tick, _, _ in reported.joined) <= 125
 
 
 def test_the_minority_that_has_the_replicas_goes_on_writing() -> None:
-    told = story("split-majority")
-    assert told.ended[64, "update", 10][1] == "success"
-    assert {peer for tick, peer, _ in told.answers if tick == 101} == {5, 2, 3}
-    assert told.ended[180, "read", 1][2] == "newer"
+    reported = story("split-majority")
+    assert reported.ended[64, "update", 10][1] == "success"
+    assert {peer for tick, peer, _ in reported.answers if tick == 101} == {5, 2, 3}
+    assert reported.ended[180, "read", 1][2] == "newer"
 
 
 @pytest.mark.parametrize(
@@ -325,50 +331,50 @@ def test_coordinator_gets_answers_only_from_reachable_replicas(
 
 
 def test_growing_delay_slows_operations_then_causes_timeouts_then_false_suspicions() -> None:
-    told = story("delay")
-    assert told.ended[70, "read", 1][0] == 76
-    assert {peer for tick, peer, _ in told.answers if tick == 106} == {4, 7, 8}
-    assert min(tick for tick, _, _ in told.suspected) == 129
-    assert told.removed == []
+    reported = story("delay")
+    assert reported.ended[70, "read", 1][0] == 76
+    assert {peer for tick, peer, _ in reported.answers if tick == 106} == {4, 7, 8}
+    assert min(tick for tick, _, _ in reported.suspected) == 129
+    assert reported.removed == []
 
 
 def test_jitter_lets_a_newer_write_run_between_the_rounds_of_an_older_write() -> None:
-    told = story("jitter")
-    raced = [(tick, peer, value) for tick, peer, value, _ in told.copies if tick > 70]
+    reported = story("jitter")
+    raced = [(tick, peer, value) for tick, peer, value, _ in reported.copies if tick > 70]
     assert raced[:3] == [(80, 8, "black"), (82, 4, "black"), (82, 7, "black")]
     assert raced[3:] == [(82, 7, "white"), (85, 4, "white"), (85, 8, "white")]
-    assert [told.ended[70, "update", 1][0], told.ended[72, "update", 2][0]] == [84, 87]
+    assert [reported.ended[70, "update", 1][0], reported.ended[72, "update", 2][0]] == [84, 87]
 
 
 def test_duplicated_messages_do_not_change_the_results() -> None:
-    told, plain = story("duplicates"), story("duplicates", without="DUPLICATE")
+    reported, plain = story("duplicates"), story("duplicates", without="DUPLICATE")
     for what in ("suspected", "removed", "joined", "copies", "drops", "answers", "ended"):
-        assert getattr(told, what) == getattr(plain, what), what
+        assert getattr(reported, what) == getattr(plain, what), what
 
 
 def test_replicas_apply_writes_in_the_same_order_despite_reordered_queries() -> None:
-    told = story("reordering")
-    written = [(tick, peer, value) for tick, peer, value, _ in told.copies if tick > 70]
+    reported = story("reordering")
+    written = [(tick, peer, value) for tick, peer, value, _ in reported.copies if tick > 70]
     turns = ["black", "white", "red"]
     assert written == [(73, peer, value) for peer in (4, 7, 8) for value in turns]
-    assert [told.ended[70, "update", peer][0] for peer in (1, 2, 3)] == [74, 74, 74]
-    assert told.cluster.snapshot().keys[0].stale == []
+    assert [reported.ended[70, "update", peer][0] for peer in (1, 2, 3)] == [74, 74, 74]
+    assert reported.cluster.snapshot().keys[0].stale == []
 
 
 def test_a_clogged_write_is_carried_out_long_after_its_timeout() -> None:
-    told = story("clogged-link")
-    assert told.ended[65, "update", 1][:2] == (75, "timeout")
-    assert told.released == [(100, 3 * 3)]
-    assert told.ended[90, "read", 2][2] == "green"
-    assert [(tick, peer) for tick, peer, value, _ in told.copies if value == "black"] == [
+    reported = story("clogged-link")
+    assert reported.ended[65, "update", 1][:2] == (75, "timeout")
+    assert reported.released == [(100, 3 * 3)]
+    assert reported.ended[90, "read", 2][2] == "green"
+    assert [(tick, peer) for tick, peer, value, _ in reported.copies if value == "black"] == [
         (100, 4), (100, 7), (100, 8),
     ]  # fmt: skip
-    assert told.ended[110, "read", 2][2] == "black"
+    assert reported.ended[110, "read", 2][2] == "black"
 
 
 def test_flapping_peer_is_suspected_when_away_for_longer_than_t_fail_but_not_removed() -> None:
-    told = story("flapping-peer")
-    assert min(tick for tick, _, _ in told.suspected) > 150
-    assert len(by_all(told.suspected, 4)) == len(by_all(told.trusted, 4)) == 3 * 9
-    assert len([1 for _, observer, _ in told.suspected if observer == 4]) == 3 * 9
-    assert told.removed == []
+    reported = story("flapping-peer")
+    assert min(tick for tick, _, _ in reported.suspected) > 150
+    assert len(by_all(reported.suspected, 4)) == len(by_all(reported.trusted, 4)) == 3 * 9
+    assert len([1 for _, observer, _ in reported.suspected if observer == 4]) == 3 * 9
+    assert reported.removed == []

@@ -134,12 +134,12 @@ class Named(NamedTuple):
 
     Attributes:
         word: The text that refers to this file on a command line.
-        remark: A note for the user on which file was chosen, if the name was ambiguous.
+        note: A note for the user on which file was chosen, if the name was ambiguous.
     """
 
     path: Path
     word: str
-    remark: str = ""
+    note: str = ""
 
     def each_assignment(self, has_mp1: bool = True) -> "list[Named]":
         """Split a student's repository into its assignments: return its MP1 and MP2 folders.
@@ -151,7 +151,7 @@ class Named(NamedTuple):
         if len(found) == 1:
             return [self]
         folders = found if has_mp1 else found[1:]
-        return [look_up(folder)._replace(remark=self.remark) for folder in folders]
+        return [look_up(folder)._replace(note=self.note) for folder in folders]
 
 
 def look_up(given: PathLike[str] | str) -> Named:
@@ -199,8 +199,8 @@ def _find_shipped_for_path(path: Path) -> Named | None:
     if path.is_dir() and is_node_file(shipped_file):
         return None  # A student's unfinished folder must not get the points of our example.
     found = _prefer_users_file(word, shipped_file)
-    remark = f"There is no file {word}, so Ringscope uses its built-in {word}."
-    return found._replace(remark=found.remark or remark)
+    note = f"There is no file {word}, so Ringscope uses its built-in {word}."
+    return found._replace(note=found.note or note)
 
 
 def _prefer_users_file(word: str, shipped_file: Path) -> Named:

@@ -128,7 +128,7 @@ def _renewed(
         return block[0]
     if _VARYING.sub("", new) == _VARYING.sub("", block[part]):
         return block[0]
-    start, end = (place - block.start() for place in block.span(part))
+    start, end = (offset - block.start() for offset in block.span(part))
     return block[0][:start] + new + block[0][end:]
 
 

@@ -220,11 +220,11 @@ The guest with the most bytes loses its oldest unwatched run. Without one, the s
 | stored scenarios | {stored_scenarios} | The server refuses to store more. |
 | stored lectures | {lectures:,} | The oldest are deleted. |
 | lessons with a short address | {lessons:,} | The server refuses to store more. |
-| the staff's classes | {class_room:,} bytes in total | \
+| the staff's classes | {class_capacity:,} bytes in total | \
 A new class is refused (409) until you delete one. |
-| all guests' classes | {guest_classes:,}, with {guest_class_room:,} bytes in total | \
+| all guests' classes | {guest_classes:,}, with {guest_class_capacity:,} bytes in total | \
 A guest's new class is refused (409). |
-| other uploads of logs or programs | {log_gradings}, with {log_room:,} bytes in total | \
+| other uploads of logs or programs | {log_gradings}, with {log_capacity:,} bytes in total | \
 The oldest are deleted. Guests' uploads are counted separately. |
 | connections | {connections:,} | The client with the most connections loses a connection. |
 
@@ -316,8 +316,8 @@ def _fault(fault: FaultForm) -> tuple[str, str]:
     # GitHub and the site have no common way to escape a bar between backticks.
     line = f"<code>{line.replace('|', '&#124;')}</code>" if "|" in line else f"`{line}`"
     if fault.demo:
-        place = "faults/" * (ROOT / f"testcases/faults/{fault.demo}.conf").exists()
-        line = f"[{line}](../../testcases/{place}{fault.demo}.conf)"
+        folder = "faults/" * (ROOT / f"testcases/faults/{fault.demo}.conf").exists()
+        line = f"[{line}](../../testcases/{folder}{fault.demo}.conf)"
     return line, first_sentence(fault.paragraph)
 
 

@@ -102,11 +102,11 @@ def some_action(draw: st.DrawFn) -> Action:
     """Any action that there is, whatever is said about it."""
     kind, tick = draw(st.sampled_from(list(VERBS.values()))), draw(st.integers(0, 10**6))
     values = VALUES | {"200": st.integers(tick + 1, tick + 1000)}
-    said = {}
+    reported = {}
     for field in kind.parameters():
         value = values[field.kind.example]
-        said[field.name] = draw(st.just(field.default) | value if field.is_optional else value)
-    return kind(tick, **said)
+        reported[field.name] = draw(st.just(field.default) | value if field.is_optional else value)
+    return kind(tick, **reported)
 
 
 actions = some_action()

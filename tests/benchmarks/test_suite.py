@@ -140,15 +140,15 @@ class Scripted(Reference):
 @pytest.fixture
 def seeds(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Our own runs take half a second and one for a thousand creates; the value: their seeds."""
-    played: list[int] = []
+    simulated: list[int] = []
 
     def write_run(scenario: whole_runs.Scenario, seed: int, folder: Path, **_: object) -> None:
         assert isinstance(bench.clock, FakeClock)
         bench.clock.now += 0.5 + scenario.keys / 1000
-        played.append(seed)
+        simulated.append(seed)
 
     monkeypatch.setattr(whole_runs, "write_run", write_run)
-    return played
+    return simulated
 
 
 @pytest.mark.slow
@@ -262,7 +262,7 @@ def test_without_the_courses_scenarios_nothing_is_graded(
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         ("'--enable-optimizations' '--with-lto=full'", "3.11.7 with PGO and LTO"),
         ("'--enable-optimizations'", "3.11.7 with PGO"),
@@ -271,8 +271,8 @@ def test_without_the_courses_scenarios_nothing_is_graded(
     ],
 )
 def test_the_interpreters_build_is_named(
-    monkeypatch: pytest.MonkeyPatch, arguments: str | None, said: str
+    monkeypatch: pytest.MonkeyPatch, arguments: str | None, message: str
 ) -> None:
     monkeypatch.setattr("platform.python_version", lambda: "3.11.7")
     monkeypatch.setattr("sysconfig.get_config_var", {"CONFIG_ARGS": arguments}.get)
-    assert suite.interpreter() == said
+    assert suite.interpreter() == message

@@ -169,5 +169,7 @@ def test_operation_sent_while_a_branch_opens_is_refused_with_a_message(
     page.locator("button.play").evaluate(
         "(play, field) => { play.click(); field.form.requestSubmit(); }", field.element_handle()
     )
-    told = "“read coffee” was not added, because Ringscope was still opening a branch. Try again."
-    expect(page.get_by_text(told)).to_be_visible()
+    message = (
+        "“read coffee” was not added, because Ringscope was still opening a branch. Try again."
+    )
+    expect(page.get_by_text(message)).to_be_visible()

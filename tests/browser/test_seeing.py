@@ -140,26 +140,28 @@ def test_focus_stays_in_the_page_if_a_step_arrives_after_why_is_closed(page, spl
 
 
 def test_why_shows_its_headline_and_pictures_and_folds_the_proof_and_the_steps(page, split):
-    told = page.request.get(page.url.replace("/nowhere", f"/api{split}/why?operation=3")).json()
+    explanation = page.request.get(
+        page.url.replace("/nowhere", f"/api{split}/why?operation=3")
+    ).json()
     visit(page, f"{split}?why=operation%3D3")
     why = page.locator("[aria-labelledby=why-title]")
-    expect(why.get_by_role("status").first).to_have_text(told["headline"])
+    expect(why.get_by_role("status").first).to_have_text(explanation["headline"])
     expect(why.locator("[data-other-run] [data-caption]")).to_be_in_viewport()
     proof, steps = (
-        why.get_by_text(told["answer"]),
+        why.get_by_text(explanation["answer"]),
         why.locator("ol > li:visible"),
     )
     expect(proof).to_be_hidden()
     expect(steps).to_have_count(0)
     page.keyboard.press("ArrowUp")
     expect(proof).to_be_visible()
-    expect(steps).to_have_count(len(told["steps"]))
+    expect(steps).to_have_count(len(explanation["steps"]))
     expect(why.locator("[aria-current=step]")).to_be_focused()
 
 
 def test_an_explanation_without_a_headline_shows_its_answer_and_notes_are_not_folded(page, split):
-    told = {"question": "Why?", "answer": "Because.", "steps": [], "notes": ["Mend it."]}
-    page.route("**/why?*", lambda route: route.fulfill(json=told))
+    explanation = {"question": "Why?", "answer": "Because.", "steps": [], "notes": ["Mend it."]}
+    page.route("**/why?*", lambda route: route.fulfill(json=explanation))
     visit(page, f"{split}?why=operation%3D3")
     expect(page.get_by_text("Because.")).to_be_visible()
     expect(page.get_by_text("Mend it.")).to_be_in_viewport()

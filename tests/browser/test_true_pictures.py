@@ -73,7 +73,7 @@ class Truth(NamedTuple):
     has_cut: bool
 
 
-def play(scenario):
+def simulate(scenario):
     """Return the truth by tick, the operations by transaction, and one operation for each tick."""
     truths, operations, shown, rounds, replicas, messages = (
         {},
@@ -205,7 +205,7 @@ LESSONS_WITH_OPERATIONS = [
 )
 def test_the_ring_agrees_with_the_events_at_every_tick_with_an_operation(page, run_at, name):
     scenario = scenario_of(name)
-    truths, _, shown = play(scenario)
+    truths, _, shown = simulate(scenario)
     path = run_at(scenario.ticks, RunInputs.of(scenario).conf)
     visit(page, path)
     expect(page.locator("[data-picture=ring]")).to_be_visible()
@@ -251,7 +251,7 @@ def test_arrows_and_quorum_circles_equal_the_number_in_why(page, run_at, lines, 
 @pytest.mark.parametrize("name", LESSONS_WITH_OPERATIONS)
 def test_each_step_of_a_lesson_agrees_with_the_events(open_page, name):
     lesson = get_lesson(name)
-    truths, operations, _ = play(rs.load(lesson.conf))
+    truths, operations, _ = simulate(rs.load(lesson.conf))
     page = open_page(f"/learn/{name}", reduced_motion="reduce")
     for index, step in enumerate(lesson.steps):
         named = {highlight.kind: highlight.what for highlight in reversed(step.highlights)}

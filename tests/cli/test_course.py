@@ -198,11 +198,11 @@ def test_summary_shows_pass_rates_and_the_first_failing_seeds(
 ) -> None:
     reports = [report(1, 3, 3), report(2, 3, 0), report(3, 0, 0), report(4, 0, 0)]
     print_summary(reports)
-    said = capsys.readouterr().out
-    assert "2/4 = 50.0%" in said
-    assert "seed 3: saw 0" in said
-    assert "1/4 = 25.0%" in said
-    assert "seed 2: saw 0" in said
+    output = capsys.readouterr().out
+    assert "2/4 = 50.0%" in output
+    assert "seed 3: saw 0" in output
+    assert "1/4 = 25.0%" in output
+    assert "seed 2: saw 0" in output
 
 
 def test_checks_with_the_same_id_get_distinct_labels() -> None:

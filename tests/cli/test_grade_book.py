@@ -77,9 +77,9 @@ def test_grade_book_of_a_canvas_download_meets_the_canvas_import_rules(invoke):
     result = invoke(*ONCE, "--roster", "roster.csv")
     assert result.exit_code == 2
     assert imported_by_canvas(book("canvas.csv"), (101, 102)) == {(101, 77): 100, (102, 77): 0}
-    for said in "stray.cpp", "Baker, Bob (103)", "dan (104)", "scaled from 90 to 100":
-        assert (said in result.output, said in book("index.html")) == (True, True)
-        assert said not in book("students/Lee__Ann_101.html")
+    for message in "stray.cpp", "Baker, Bob (103)", "dan (104)", "scaled from 90 to 100":
+        assert (message in result.output, message in book("index.html")) == (True, True)
+        assert message not in book("students/Lee__Ann_101.html")
 
 
 @pytest.mark.slow
@@ -228,8 +228,8 @@ def test_canvas_table_changes_only_the_column_of_the_graded_assignment(invoke):
     assert result.stdout.splitlines() == [
         "Student,ID,Section,Key-Value Store (501)", '"One, Ann",101,A,EX', '"Two, Bob",102,A,90',
     ]  # fmt: skip
-    for said in "column Key-Value Store (501)", "Bob (102) from 40.00 to 90", "MP1 is not in":
-        assert said in result.stderr
+    for message in "column Key-Value Store (501)", "Bob (102) from 40.00 to 90", "MP1 is not in":
+        assert message in result.stderr
     assert result.output.index("which is worth 90") < result.output.index("Student,ID")
 
 

@@ -400,11 +400,13 @@ def test_node_may_import_helpers_but_earns_nothing_with_shared_state(invoke: Inv
         "    def create(self, client, key, value): keys(self)[key] = value; self.reply(client)\n"
         "    def read(self, client, key): self.reply(client, keys(self).get(key))\n"
     )
-    for name, place in ("ann", "node.store"), ("bob", "ALL"):
+    for name, location in ("ann", "node.store"), ("bob", "ALL"):
         Path("class", name, "lib").mkdir(parents=True)
         Path("class", name, "mine.py").write_text(node)
         Path("class", name, "Makefile").write_text("test:")
-        Path("class", name, "lib/keys.py").write_text(f"ALL = {{}}\ndef keys(node): return {place}")
+        Path("class", name, "lib/keys.py").write_text(
+            f"ALL = {{}}\ndef keys(node): return {location}"
+        )
     Path("one.conf").write_text("MAX_NNB: 1\nTICKS: 50\nAT 20 CREATE a b\nAT 30 READ a\n")
     Path("tests.toml").write_text(
         'official = false\n[[test]]\nconf = "one.conf"\npoints = 7\nnodes = true'

@@ -81,7 +81,7 @@ def test_serve_hands_its_options_to_the_server(
         "trusted_proxies": (),
         "embed_from": (),
         "instance": None,
-        "play": None,
+        "demo": None,
         "files": [],
         "node_folders": (),
         "membership": None,
@@ -94,13 +94,13 @@ def test_serve_hands_its_options_to_the_server(
     }
     assert calls[0] == plain
     elsewhere = {"host": "0.0.0.0", "port": 0, "token": "secret", "instance": tmp_path}
-    assert calls[1] == plain | elsewhere | {"play": "read"}
+    assert calls[1] == plain | elsewhere | {"demo": "read"}
     assert calls[2] == plain | {
         "token": "from a file",
         "secrets": [tmp_path / "token"],
         "public_url": "https://host/ringscope",
         "embed_from": ("https://course.example",),
-        "play": "partition",
+        "demo": "partition",
     }
 
 

@@ -68,14 +68,14 @@ def test_oversized_export_is_refused_before_overwriting_the_file(tmp_path: Path)
 
 
 def test_why_prints_the_steps(conf: str) -> None:
-    told = ringscope("why", conf, "--suspect", "3", "--by", "1")
-    assert told.exit_code == 0, told.output
-    assert "* tick   25  Peer 3 crashed at tick 25 (AT 25 FAIL 3)." in told.stdout
+    result = ringscope("why", conf, "--suspect", "3", "--by", "1")
+    assert result.exit_code == 0, result.output
+    assert "* tick   25  Peer 3 crashed at tick 25 (AT 25 FAIL 3)." in result.stdout
 
 
 def test_why_explains_all_failed_operations_as_json(conf: str) -> None:
-    told = ringscope("why", conf, "--failed", "--json")
-    [answer] = [json.loads(line) for line in told.stdout.splitlines()]
+    result = ringscope("why", conf, "--failed", "--json")
+    [answer] = [json.loads(line) for line in result.stdout.splitlines()]
     assert "key milk did not exist" in answer["answer"]
     assert {"root", "effect"} <= {step["part"] for step in answer["steps"]}
 

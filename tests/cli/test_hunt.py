@@ -77,7 +77,7 @@ def test_every_option_tries_a_crash_of_each_peer_at_each_tick(invoke: Invoke, sm
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "message"),
     [
         (["--faults", "storm"], "no fault class 'storm'"),
         (["--every", "STORM"], "unknown verb 'STORM'"),
@@ -91,8 +91,8 @@ def test_every_option_tries_a_crash_of_each_peer_at_each_tick(invoke: Invoke, sm
     ],
 )
 def test_bad_input_exits_with_2_and_an_error_message(
-    invoke: Invoke, words: list[str], said: str
+    invoke: Invoke, words: list[str], message: str
 ) -> None:
     result = invoke("hunt", *words)
     assert result.exit_code == 2
-    assert said in result.stderr
+    assert message in result.stderr

@@ -24,8 +24,10 @@ def test_run_writes_three_logs_and_the_recording(
 ) -> None:
     result = invoke("run", str(small))
     assert result.exit_code == 0
-    place = re.escape(os.path.join("runs", "small", ""))
-    assert re.search(f"small: seed 7, run [0-9a-f]{{16}}, writing to {place}", result.output)
+    escaped_folder = re.escape(os.path.join("runs", "small", ""))
+    assert re.search(
+        f"small: seed 7, run [0-9a-f]{{16}}, writing to {escaped_folder}", result.output
+    )
     folder = tmp_path / "runs" / "small"
     assert {path.name for path in folder.glob("[!.]*")} == {
         "dbg.log",
@@ -144,9 +146,9 @@ def test_run_exits_with_1_if_a_property_is_violated(invoke: Invoke, tmp_path: Pa
     conf.write_text(GONE, encoding="utf-8")
     result = invoke("run", str(conf), "--properties", "--json")
     assert result.exit_code == 1
-    [judged] = json.loads(result.stdout)
-    found = {prop["name"]: prop for prop in judged["properties"]}
-    assert judged["name"] == "gone"
+    [checked] = json.loads(result.stdout)
+    found = {prop["name"]: prop for prop in checked["properties"]}
+    assert checked["name"] == "gone"
     assert (found["durability"]["standing"], found["durability"]["violated_at"]) == ("violated", 70)
     assert found["completeness"]["violated_at"] is None
 

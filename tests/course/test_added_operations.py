@@ -26,15 +26,15 @@ class Starts(list):
             self.append(event)
 
 
-def play(scenario):
+def simulate(scenario):
     """Return the text of dbg.log, and the operations."""
     log, starts = DebugLog(store=scenario.crud_test is not None), Starts()
-    RunInputs.of(scenario).play([log, starts])
+    RunInputs.of(scenario).run([log, starts])
     return log.text(), starts
 
 
 def points_of(scenario):
-    text, _ = play(scenario)
+    text, _ = simulate(scenario)
     return sum(section.total for section in grade_run(scenario, read_log(text)))
 
 
@@ -55,21 +55,21 @@ def test_a_read_of_an_own_key_costs_points_only_under_older_rules(rules, points)
 
 
 def test_the_log_marks_the_lines_of_an_added_operation():
-    text, _ = play(rs.load("read", "AT 120 READ coffee VIA 3", ticks=130, keys=2))
+    text, _ = simulate(rs.load("read", "AT 120 READ coffee VIA 3", ticks=130, keys=2))
     lines = [line for line in text.split("\n") if "coffee" in line]
     assert lines[0] == " 3.0.0.0:0 [120] READ (added) OPERATION KEY: coffee at time: 120"
     assert [" read (added) fail " in line for line in lines[1:]] == [True] * 4
 
 
 def test_an_added_operation_leaves_the_coordinators_of_the_test_unchanged():
-    _, plain = play(rs.load("read", ticks=300, keys=4))
-    _, starts = play(rs.load("read", "AT 90 CREATE coffee black", ticks=300, keys=4))
+    _, plain = simulate(rs.load("read", ticks=300, keys=4))
+    _, starts = simulate(rs.load("read", "AT 90 CREATE coffee black", ticks=300, keys=4))
     assert [start.is_uncounted for start in starts] == [True] + [False] * len(plain)
     assert [start.coordinator for start in starts[1:]] == [start.coordinator for start in plain]
 
 
 def test_the_log_of_a_scenario_without_a_course_test_has_no_marks():
-    text, _ = play(rs.load("MAX_NNB: 3\nTICKS: 30\nAT 20 CREATE tea hot"))
+    text, _ = simulate(rs.load("MAX_NNB: 3\nTICKS: 30\nAT 20 CREATE tea hot"))
     assert text.count("create success") == 4
 
 
@@ -94,7 +94,7 @@ def test_operations_cost_no_points_in_a_membership_test(test):
 @pytest.mark.parametrize("test", STORE_POINTS)
 def test_every_operation_that_costs_points_has_a_warning(test):
     premises = list_operation_premises(rs.load(test, keys=3), 425)
-    _, starts = play(rs.load(test, keys=3, ticks=300))
+    _, starts = simulate(rs.load(test, keys=3, ticks=300))
     costly = 0
     for key in {start.key for start in starts} | {"coffee"}:
         for line in f"CREATE {key} x", f"READ {key}", f"UPDATE {key} x", f"DELETE {key}":

@@ -17,7 +17,7 @@ from ringscope.course.campaign import (
 )
 from ringscope.course.official import EMPTY
 from ringscope.course.report import Check, Report
-from ringscope.course.run_verdict import RunJudge, counts_properties, run_report
+from ringscope.course.run_verdict import RunChecker, counts_properties, run_report
 from ringscope.course.stopped_run import POINTS_SO_FAR
 from ringscope.course.verdict import verdict_of
 from ringscope.events import NodeFailed
@@ -62,9 +62,11 @@ def test_the_checks_of_several_scenarios_are_combined_and_can_be_split_again():
 @pytest.mark.parametrize("text", [SINGLE, CREATE, f"{CREATE}AT 120 READ k"])
 def test_a_grading_with_a_seed_equals_the_grade_of_the_run_with_that_seed(text):
     run, yield_now = RunInputs("test", text, 7), Mock()
-    run.play((judge := RunJudge(run)).observers)
+    run.run((checker := RunChecker(run)).observers)
     report = grade_seed([run.scenario], 7, yield_now=yield_now)
-    assert [*report.mp1.checks, *report.mp2.checks] == [result.check for result in judge.results()]
+    assert [*report.mp1.checks, *report.mp2.checks] == [
+        result.check for result in checker.results()
+    ]
     assert yield_now.called or run.scenario.timeline
 
 
@@ -185,7 +187,7 @@ def test_the_first_error_of_a_node_fails_a_course_test(limits, defect):
 @pytest.mark.parametrize("text", [CREATE, SINGLE.replace("NNB: 3", "NNB: 65")])
 def test_code_that_does_not_repeat_gets_no_points(text, monkeypatch):
     monkeypatch.setattr("ringscope.course.official.complaint_after", lambda _: "COMPLAINT")
-    results = RunJudge(RunInputs("test", text, 1)).results()
+    results = RunChecker(RunInputs("test", text, 1)).results()
     assert {(r.check.points, r.check.passed, r.decided_at, r.seen) for r in results} == {
         (0, False, 0, "COMPLAINT")
     }
@@ -207,5 +209,5 @@ def test_lacking_evidence_counts_against_a_run_unless_it_is_a_course_test(
 
 
 def test_a_large_group_in_a_store_test_is_graded_by_the_rules_of_the_store():
-    judge = RunJudge(RunInputs("test", CREATE.replace("NNB: 3", "NNB: 65"), 1))
-    assert [result.check.id for result in judge.results()] == ["create.1"]
+    checker = RunChecker(RunInputs("test", CREATE.replace("NNB: 3", "NNB: 65"), 1))
+    assert [result.check.id for result in checker.results()] == ["create.1"]

@@ -8,7 +8,7 @@ from ringscope.course._result_text import describe_result
 from ringscope.course._subject import is_changed_test
 from ringscope.course.campaign import grade_seed
 from ringscope.course.verdict import verdict_of
-from ringscope.grader import causes_of_check, standing_in
+from ringscope.grader import causes_of_check, current_grade_in
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
@@ -105,7 +105,7 @@ def test_correct_code_gets_no_advice_for_points_that_the_settings_cost(settings)
     scenario = rs.load("read", node="store", keys=5, **settings)
     report = grade_seed([scenario], scenario.seed)
     assert report.mp2.total < report.mp2.max
-    assert standing_in([scenario], report).next is None
+    assert current_grade_in([scenario], report).next is None
 
 
 @pytest.mark.slow
@@ -114,7 +114,7 @@ def test_a_short_run_is_not_taken_for_a_program_that_has_stopped(tmp_path):
     scenario = rs.load("update", node=node, keys=5, ticks=200)
     report = grade_seed([scenario], scenario.seed)
     assert verdict_of([report]) == "failed"
-    assert standing_in([scenario], report).next is None
+    assert current_grade_in([scenario], report).next is None
     assert causes_of_check(RunInputs.of(scenario), "update.1") == []
 
 

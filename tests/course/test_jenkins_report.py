@@ -75,12 +75,12 @@ def test_grade_book_has_a_jenkins_report():
 
 @pytest.mark.slow
 def test_rest_has_jenkins_reports_of_scenarios_and_of_logs(tmp_path):
-    calm = "MAX_NNB: 3\nTICKS: 40\n"
+    fault_free = "MAX_NNB: 3\nTICKS: 40\n"
     with application(Config(tmp_path)) as client:
-        passed = client.post("/api/grade/jenkins.xml", json={"text": calm})
+        passed = client.post("/api/grade/jenkins.xml", json={"text": fault_free})
         assert count_problems(passed.data) == 0
 
-        undecided = client.post("/api/grade", json={"text": calm + "AT 39 FAIL 2\n"}).json
+        undecided = client.post("/api/grade", json={"text": fault_free + "AT 39 FAIL 2\n"}).json
         assert undecided["verdict"] == "undecided"
         assert count_problems(client.get(f"/api/grade/{undecided['job']}/jenkins.xml").data) == 1
 

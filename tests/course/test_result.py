@@ -5,7 +5,7 @@ from tests.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
 from tests.tolerance.stores import Mirror, store_variant
 
 import ringscope as rs
-from shortcuts import judge_seed
+from shortcuts import check_seed
 
 #: The key is on peers 4, 5 and 2.
 TEA = "MAX_NNB: 6\nTICKS: 300\nAT 40 CREATE tea green\n"
@@ -20,7 +20,7 @@ FIRST_WORDS = {"passed": "Passed", "failed": "Failed", "undecided": "Not decided
 
 def verdict_on(scenario, timeline="", **settings):
     scenario = rs.load(scenario, timeline, **settings)
-    verdict = judge_seed(scenario, scenario.seed).verdict
+    verdict = check_seed(scenario, scenario.seed).verdict
     assert verdict.answers[0].text.startswith(FIRST_WORDS[verdict.outcome])
     assert verdict.summary.startswith(verdict.outcome.capitalize())
     assert bool(verdict) == verdict.has_passed == (verdict.outcome == "passed")

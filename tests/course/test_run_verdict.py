@@ -67,17 +67,17 @@ def test_undecided_run_exits_with_1_only_with_the_properties_option(options, inv
 
 def test_properties_option_exits_with_the_result_that_it_prints(invoke):
     Path("slow.conf").write_text("MAX_NNB: 4\nKEYS: 5\nTICKS: 120\nCRUD_TEST: CREATE\nREPLICAS: 2")
-    judged = invoke("run", "slow.conf", "--properties", "--json")
-    verdict = json.loads(judged.stdout)[0]["verdict"]
-    assert (judged.exit_code, verdict["outcome"], verdict["cause"]) == (1, "failed", "points")
+    checked = invoke("run", "slow.conf", "--properties", "--json")
+    verdict = json.loads(checked.stdout)[0]["verdict"]
+    assert (checked.exit_code, verdict["outcome"], verdict["cause"]) == (1, "failed", "points")
     assert verdict["of_properties"] == "passed"
 
 
 def test_properties_option_asks_for_a_guarantee_that_the_faults_explain(invoke):
     Path("pause.conf").write_text("MAX_NNB: 4\nTICKS: 160\nAT 30 PAUSE 3 UNTIL 70")
-    judged = invoke("run", "pause.conf", "--properties", "--json")
-    verdict = json.loads(judged.stdout)[0]["verdict"]
-    assert (judged.exit_code, verdict["cause"]) == (1, "guarantee")
+    checked = invoke("run", "pause.conf", "--properties", "--json")
+    verdict = json.loads(checked.stdout)[0]["verdict"]
+    assert (checked.exit_code, verdict["cause"]) == (1, "guarantee")
     assert verdict["check"]["guarantee"] == "accuracy"
     assert "--properties" in verdict["answers"][0]["advice"]
     assert invoke("grade", "pause.conf").exit_code == 0

@@ -9,7 +9,7 @@ from tests.grader.causes.conftest import found_in_any_check
 
 from ringscope.course.campaign import grade_seed
 from ringscope.exports.debug_log import DebugLog
-from ringscope.grader import causes_of_check, standing_of
+from ringscope.grader import causes_of_check, current_grade_of
 from ringscope.grader.causes import explain
 from ringscope.grader.causes.live_cpp import LiveCppRun
 from ringscope.grader.causes.stages import LiveStage
@@ -19,7 +19,7 @@ from ringscope.simulation.inputs import RunInputs
 
 pytestmark = pytest.mark.slow
 BLANK, UNFINISHED = SOLUTION.with_name("blank"), SOLUTION.with_name("unfinished")
-MENDED = "TFAIL = 99", "TFAIL = 5"
+FIXED = "TFAIL = 99", "TFAIL = 5"
 
 
 def mp1(tmp_path: Path, *changes: tuple[str, str], source: Path = UNFINISHED) -> Path:
@@ -32,21 +32,21 @@ def mp1(tmp_path: Path, *changes: tuple[str, str], source: Path = UNFINISHED) ->
 
 
 def test_the_blank_template_gets_a_first_step(tmp_path):
-    cause = standing_of(node_code(mp1(tmp_path, source=BLANK))).next
+    cause = current_grade_of(node_code(mp1(tmp_path, source=BLANK))).next
     assert (cause.kind, cause.place, cause.function, cause.peer) == ("start", "", "recvCallBack", 1)
 
 
 def test_full_marks_leave_nothing_to_fix(tmp_path):
-    standing = standing_of(node_code(mp1(tmp_path, MENDED)))
-    assert ([scenario.points for scenario in standing.scenarios], standing.next) == (
+    current_grade = current_grade_of(node_code(mp1(tmp_path, FIXED)))
+    assert ([scenario.points for scenario in current_grade.scenarios], current_grade.next) == (
         [30, 30, 30],
         None,
     )
 
 
 def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
-    folder = mp1(tmp_path, MENDED, ("entry.id == heard.id", "entry.id = heard.id"))
-    _, warning, advice, *_ = standing_of(node_code(folder)).lines()
+    folder = mp1(tmp_path, FIXED, ("entry.id == heard.id", "entry.id = heard.id"))
+    _, warning, advice, *_ = current_grade_of(node_code(folder)).lines()
     line = line_of(folder, "entry.id = heard.id", "MP1Node.cpp")
     assert warning.startswith(
         f"The compiler gives warnings (MP1Node.cpp:{line}): This line assigns"
@@ -56,23 +56,23 @@ def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
 
 def test_compiler_warning_is_not_shown_with_full_marks(tmp_path):
     slip = "  heartbeat++;", "  if (heartbeat = heartbeat + 1) {}"
-    code = node_code(mp1(tmp_path, MENDED, slip))
-    assert (len([*standing_of(code).lines()]), code.warnings()) == (1, [])
+    code = node_code(mp1(tmp_path, FIXED, slip))
+    assert (len([*current_grade_of(code).lines()]), code.warnings()) == (1, [])
 
 
-@pytest.mark.parametrize(("call", "told"), [("same(1);", 0), ("if (same(1)) return;", 1)])
-def test_a_missing_return_is_suspected_only_if_its_result_is_used(tmp_path, call, told):
+@pytest.mark.parametrize(("call", "reported"), [("same(1);", 0), ("if (same(1)) return;", 1)])
+def test_a_missing_return_is_suspected_only_if_its_result_is_used(tmp_path, call, reported):
     folder = mp1(tmp_path, ("void MP1Node::tell", "bool MP1Node::same(int) {}\nvoid MP1Node::tell"))
     edited(folder, "MP1Node.h", "  void merge(", "  bool same(int);\n  void merge(")
     edited(
         folder, "MP1Node.cpp", "  heartbeat++;", f"  heartbeat++; if (heartbeat < 0) {{ {call} }}"
     )
-    assert len(standing_of(node_code(folder)).warnings) == told
+    assert len(current_grade_of(node_code(folder)).warnings) == reported
 
 
 @pytest.mark.parametrize("is_mp1", [True, False])
 def test_no_defect_is_detected_in_the_correct_solution(tmp_path, is_mp1):
-    for scenario in course_scenarios(node_code(mp1(tmp_path, MENDED) if is_mp1 else SOLUTION)):
+    for scenario in course_scenarios(node_code(mp1(tmp_path, FIXED) if is_mp1 else SOLUTION)):
         live = LiveCppRun(RunInputs.of(scenario))
         assert found_in_any_check(live.log, scenario, live) == set()
 
@@ -82,8 +82,8 @@ def test_observed_run_writes_the_same_log_as_the_graded_run(tmp_path):
         "  heartbeat++;",
         '  long unset[9]; heartbeat++; log->LOG(&memberNode->addr, "%ld", unset[0] % 99);',
     )
-    inputs = RunInputs.of(course_scenarios(node_code(mp1(tmp_path, MENDED, unset)))[0])
-    inputs.play([graded := DebugLog(store=inputs.scenario.crud_test is not None)])
+    inputs = RunInputs.of(course_scenarios(node_code(mp1(tmp_path, FIXED, unset)))[0])
+    inputs.run([graded := DebugLog(store=inputs.scenario.crud_test is not None)])
     assert LiveCppRun(inputs).log.lines == graded.lines
 
 
@@ -91,12 +91,12 @@ def test_advice_for_a_store_on_a_blank_mp1_points_to_mp1(tmp_path):
     folder = shutil.copytree(SOLUTION, tmp_path / "mp2")
     for name in "MP1Node.cpp", "MP1Node.h":
         shutil.copy(BLANK / name, folder)
-    assert standing_of(node_code(folder)).next.shows_at.startswith("MP1Node.cpp:")
+    assert current_grade_of(node_code(folder)).next.shows_at.startswith("MP1Node.cpp:")
 
 
 def test_heading_of_a_failed_assertion_names_only_the_function(tmp_path):
     folder = mp1(tmp_path, ("heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300);"))
-    cause, line = standing_of(node_code(folder)).next, line_of(folder, "assert", "MP1Node.cpp")
+    cause, line = current_grade_of(node_code(folder)).next, line_of(folder, "assert", "MP1Node.cpp")
     assert (cause.kind, cause.tick, cause.shows_at) == ("crash", 300, f"MP1Node.cpp:{line}")
     assert (cause.place, cause.function) == ("", "nodeLoopOps")
 
@@ -104,7 +104,7 @@ def test_heading_of_a_failed_assertion_names_only_the_function(tmp_path):
 def test_check_that_was_lost_before_a_crash_comes_first(tmp_path):
     crash = "heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300);"
     folder = mp1(tmp_path, crash, ("log->logNodeAdd(&memberNode->addr, &address);", ""))
-    cause = standing_of(node_code(folder)).next
+    cause = current_grade_of(node_code(folder)).next
     assert (cause.id, "Later the program crashes" in cause.finding) == ("join-unlogged", True)
 
 
@@ -112,26 +112,26 @@ def test_unsigned_countdown_is_blamed_for_a_crash_in_its_loop(tmp_path):
     loop = "i = list.size(); i--;", "i = list.size() - 1; i >= 0; i--"
     folder = mp1(tmp_path, loop, ("list[i].timestamp", "list.at(i).timestamp"))
     line = line_of(folder, "i >= 0", "MP1Node.cpp")
-    assert standing_of(node_code(folder)).next.place == f"MP1Node.cpp:{line}"
+    assert current_grade_of(node_code(folder)).next.place == f"MP1Node.cpp:{line}"
 
 
 def test_advice_names_an_earlier_defect_before_a_later_crash(tmp_path):
-    folder = mp1(tmp_path, MENDED, ("heartbeat++;", ""), (" && !list.empty()", ""))
-    cause = standing_of(node_code(folder)).next
+    folder = mp1(tmp_path, FIXED, ("heartbeat++;", ""), (" && !list.empty()", ""))
+    cause = current_grade_of(node_code(folder)).next
     assert cause.link == "raised"
     assert "Later the program crashes. MP1Node.cpp:42: " in cause.finding
 
 
 def test_helper_that_crashes_on_a_given_pointer_is_not_blamed(tmp_path):
     helper = "const int TFAIL", "int id_of(MemberListEntry *e) { return e->id; }\nconst int TFAIL"
-    folder = mp1(tmp_path, MENDED, helper, ("heartbeat++;", "heartbeat += id_of(nullptr);"))
-    cause = standing_of(node_code(folder)).next
+    folder = mp1(tmp_path, FIXED, helper, ("heartbeat++;", "heartbeat += id_of(nullptr);"))
+    cause = current_grade_of(node_code(folder)).next
     assert (cause.kind, cause.place, cause.shows_at) == ("crash", "", "MP1Node.cpp:4")
 
 
 def test_a_run_is_graded_only_up_to_its_first_crash(tmp_path):
     crash = "heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300 + memberNode->addr.id());"
-    scenarios = course_scenarios(node_code(mp1(tmp_path, MENDED, crash)))
+    scenarios = course_scenarios(node_code(mp1(tmp_path, FIXED, crash)))
     report = grade_seed(scenarios, 1)
     assert [check.reason.count("more error") for check in report.properties] == [0, 0, 0]
     assert grade_at_once(scenarios, 1) == report
@@ -140,33 +140,33 @@ def test_a_run_is_graded_only_up_to_its_first_crash(tmp_path):
 def test_advice_from_the_log_alone_guesses_no_location_in_its_heading(tmp_path, monkeypatch):
     of_logs = [stage for stage in explain.STAGES if not isinstance(stage, LiveStage)]
     monkeypatch.setattr(explain, "STAGES", of_logs)
-    folder = mp1(tmp_path, MENDED, ("> TREMOVE", "< -TREMOVE"))
+    folder = mp1(tmp_path, FIXED, ("> TREMOVE", "< -TREMOVE"))
     line = line_of(folder, "::nodeLoopOps", "MP1Node.cpp")
-    cause = standing_of(node_code(folder)).next
+    cause = current_grade_of(node_code(folder)).next
     assert (cause.heading, cause.shows_at) == (cause.title, f"MP1Node.cpp:{line}")
 
 
 def test_a_cause_that_only_fits_the_log_is_not_called_certain(tmp_path, monkeypatch):
     of_logs = [stage for stage in explain.STAGES if not isinstance(stage, LiveStage)]
     monkeypatch.setattr(explain, "STAGES", of_logs)
-    cause = standing_of(node_code(mp1(tmp_path))).next
+    cause = current_grade_of(node_code(mp1(tmp_path))).next
     assert (cause.reasons, "Perhaps other peers still gossip" in cause.finding) == ((), True)
 
 
 def test_remembered_grade_is_reused_until_the_code_changes(tmp_path, monkeypatch):
-    first = standing_of(code := node_code(folder := mp1(tmp_path)), remembers=True)
+    first = current_grade_of(code := node_code(folder := mp1(tmp_path)), remembers=True)
     with monkeypatch.context() as patch:
         patch.delattr(RunInputs, "cluster")
-        assert [*standing_of(code, remembers=True).lines()] == [*first.lines()]
+        assert [*current_grade_of(code, remembers=True).lines()] == [*first.lines()]
     assert first.next is not None
-    edited(folder, "MP1Node.cpp", *MENDED)
-    assert standing_of(node_code(folder), remembers=True).next is None
+    edited(folder, "MP1Node.cpp", *FIXED)
+    assert current_grade_of(node_code(folder), remembers=True).next is None
 
 
 def test_advice_names_a_make_error_first(tmp_path):
     folder = mp1(tmp_path, ("const int TFAIL", "mt19937 dice;\nconst int TFAIL"))
-    standing = standing_of(node_code(folder))
-    assert (standing.next.kind, standing.next.place, standing.scenario) == (
+    current_grade = current_grade_of(node_code(folder))
+    assert (current_grade.next.kind, current_grade.next.place, current_grade.scenario) == (
         "build", "MP1Node.cpp:4", "",
     )  # fmt: skip
 

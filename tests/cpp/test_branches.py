@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 from tests.cpp.conftest import assert_heading, edited
-from tests.cpp.test_advice import MENDED, mp1
+from tests.cpp.test_advice import FIXED, mp1
 
-from ringscope.grader import standing_of
+from ringscope.grader import current_grade_of
 from ringscope.grader.standing import with_named_branch
 from ringscope.nodes.cpp.statements import parse_functions
 from ringscope.nodes.cpp.tracing import Instrumented
@@ -20,7 +20,7 @@ END_OF_LOOP = "      list.erase(list.begin() + i);\n    }"
 
 def advice(folder: Path):
     code = node_code(folder)
-    return with_named_branch(standing_of(code), course_scenarios(code)).next
+    return with_named_branch(current_grade_of(code), course_scenarios(code)).next
 
 
 def before_the_timeout(line: str) -> list[tuple[str, str]]:
@@ -88,7 +88,7 @@ IN_MP2 = {
 @pytest.mark.parametrize("mistake", IN_MP1)
 def test_advice_names_the_faulty_branch_of_an_mp1(tmp_path: Path, mistake: str) -> None:
     words, line, *changes = IN_MP1[mistake]
-    cause = advice(folder := mp1(tmp_path, MENDED, *changes))
+    cause = advice(folder := mp1(tmp_path, FIXED, *changes))
     assert words in cause.finding
     assert_heading(cause, folder, "MP1Node.cpp", line)
 
@@ -105,7 +105,7 @@ def test_advice_names_the_faulty_branch_of_a_store(tmp_path: Path, mistake: str)
 @pytest.mark.slow
 def test_advice_stays_if_the_probes_do_not_compile(tmp_path: Path) -> None:
     clash = "const int TFAIL", "int ringscope_record;\nconst int TFAIL"
-    cause = advice(mp1(tmp_path, MENDED, clash, ("> TREMOVE", "< -TREMOVE")))
+    cause = advice(mp1(tmp_path, FIXED, clash, ("> TREMOVE", "< -TREMOVE")))
     assert (cause.id, cause.place, cause.function) == ("not-timed-out", "", "nodeLoopOps")
 
 

@@ -132,15 +132,15 @@ def test_a_repository_gets_the_points_of_both_assignments(invoke: Invoke, tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("file", "cure"), [("MP2Node.cpp", "but no MP1Node.cpp"), ("mp1_node.c", "grade-program")]
+    ("file", "fix"), [("MP2Node.cpp", "but no MP1Node.cpp"), ("mp1_node.c", "grade-program")]
 )
 def test_folder_that_cannot_run_is_refused_with_advice(
-    invoke: Invoke, tmp_path: Path, file, cure
+    invoke: Invoke, tmp_path: Path, file, fix
 ) -> None:
     (tmp_path / "mine").mkdir()
     (tmp_path / "mine" / file).write_text("int x;")
     result = invoke("grade", str(tmp_path / "mine"))
-    assert (result.exit_code, cure in result.output) == (2, True)
+    assert (result.exit_code, fix in result.output) == (2, True)
 
 
 def test_a_server_builds_at_each_save_and_keeps_old_versions(tmp_path: Path) -> None:
@@ -177,14 +177,14 @@ def test_server_runs_and_grades_a_store_on_a_built_in_membership(tmp_path: Path)
     with application(Config(tmp_path / "instance", files=(folder,), membership="gossip")) as client:
         files = client.application.extensions["ringscope"].files
         assert files.scenarios[folder].membership == "GOSSIP"
-        standing = client.get("/api/nodes/mine/standing").json
+        current_grade = client.get("/api/nodes/mine/standing").json
         assert (
-            sum(scenario["points"] for scenario in standing["scenarios"]),
-            standing["next"],
+            sum(scenario["points"] for scenario in current_grade["scenarios"]),
+            current_grade["next"],
         ) == (90, None)
         course = client.get("/api/nodes/mine/course").json
         assert [scenario["text"] for scenario in course] == [
-            scenario["text"] for scenario in standing["scenarios"]
+            scenario["text"] for scenario in current_grade["scenarios"]
         ]
 
 

@@ -17,7 +17,7 @@ from tests.server.conftest import application
 from tests.waiting import PATIENCE, wait_until
 
 from ringscope.course.campaign import grade_seed
-from ringscope.grader import standing_of
+from ringscope.grader import current_grade_of
 from ringscope.grader.confirming import confirm
 from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs.seeded_program import SeededProgram
@@ -238,8 +238,8 @@ def test_easier_scenario_in_the_folder_is_not_used(invoke: Invoke, mp1: Path) ->
 def test_application_that_does_not_build_fails(invoke: Invoke, mp1: Path) -> None:
     edited(mp1, "Application.cpp", "srand", "no C++\n  srand")
     code, lines = grade(invoke, "singlefailure")
-    place = f"Application.cpp:{line_of(mp1, 'no C++', 'Application.cpp')}"
-    assert (code, lines[0]) == (1, f"Fix next: `make` fails ({place})")
+    location = f"Application.cpp:{line_of(mp1, 'no C++', 'Application.cpp')}"
+    assert (code, lines[0]) == (1, f"Fix next: `make` fails ({location})")
     assert lines[-1].startswith("Failed (0 of 30 points).")
 
 
@@ -320,20 +320,22 @@ def test_interrupted_confirmation_is_no_pass(invoke: Invoke, mp1: Path, monkeypa
 def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, store: Path) -> None:
     with application(Config(tmp_path / "instance", files=(store,))) as client:
 
-        def standing(node: str = "mine") -> dict:
+        def current_grade(node: str = "mine") -> dict:
             client.get("/api/files")  # It waits for the build of a save.
             return client.get(f"/api/nodes/{node}/standing").json
 
         def total(found: dict) -> int:
             return sum(scenario["points"] for scenario in found["scenarios"])
 
-        first, old = standing(), client.get("/api/files").json["files"][0]["node"]
+        first, old = current_grade(), client.get("/api/files").json["files"][0]["node"]
         assert (total(first), first["confirmation"]["state"]) == (90, "pending")
         edited(store, *FREES_MEMBER)
-        replaced = standing(old)["confirmation"]
+        replaced = current_grade(old)["confirmation"]
         assert (replaced["state"], replaced["summary"]) == ("unconfirmed", _NO_FOLDER)
-        wait_until(lambda: standing()["confirmation"]["state"] != "pending", "it was confirmed")
-        last = standing()
+        wait_until(
+            lambda: current_grade()["confirmation"]["state"] != "pending", "it was confirmed"
+        )
+        last = current_grade()
         assert (total(last), last["confirmation"]["state"]) == (0, "failed")
         assert last["next"]["place"].startswith("MP1Node.cpp:")
 
@@ -346,7 +348,7 @@ def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, sto
 
 def test_official_crash_is_added_to_the_cause_of_the_live_run(invoke: Invoke, mp1: Path) -> None:
     edited(mp1, "MP1Node.cpp", OVERDUE, "if (false) " + OVERDUE)
-    live = standing_of(node_code(edited(mp1, *FREES_MEMBER)))
+    live = current_grade_of(node_code(edited(mp1, *FREES_MEMBER)))
     output = "\n".join(grade(invoke, "singlefailure")[1])
     assert f"Fix next: {live.next.title}" in output
     assert (output.count("program also crashes"), output.count("See the run")) == (1, 1)

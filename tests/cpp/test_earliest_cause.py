@@ -12,7 +12,7 @@ from ringscope.grader.causes._crash_notes import find_crash_text, with_crash_not
 from ringscope.grader.confirming.explanation import _with_crash_report
 from ringscope.grader.programs._harm import Harm
 from ringscope.grader.programs.crash import CrashReport, FaultyLine
-from ringscope.grader.standing import Standing, standing_in
+from ringscope.grader.standing import Standing, current_grade_in
 from ringscope.scenario import load_scenario, shipped
 from ringscope.scenario.with_node import course_scenarios, node_code
 
@@ -32,7 +32,7 @@ def advise(folder: Path, names: str, *changes: Change) -> Standing:
     for old, new in changes:
         edited(folder, old=old, new=new)
     scenarios = [s for s in course_scenarios(node_code(folder)) if s.name in names.split()]
-    return standing_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
+    return current_grade_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
 
 
 @pytest.mark.slow
@@ -53,9 +53,9 @@ def test_timeout_that_a_crash_prevents_is_not_blamed(tmp_path):
 def test_crash_in_read_does_not_hide_unhandled_deletes(tmp_path):
     ignores_deletes = "    else serve(", "    else if (type != DELETE) serve("
     throws = READ, "void MP2Node::clientRead(string key) { stoi(key); }"
-    standing = advise(tmp_path / "mp2", "delete read", ignores_deletes, throws)
-    assert (standing.scenario, standing.next.id) == ("delete", "delete-not-handled")
-    assert "also crashes in the scenario read" in standing.next.finding
+    current_grade = advise(tmp_path / "mp2", "delete read", ignores_deletes, throws)
+    assert (current_grade.scenario, current_grade.next.id) == ("delete", "delete-not-handled")
+    assert "also crashes in the scenario read" in current_grade.next.finding
 
 
 def test_crash_is_still_named_if_it_is_the_note_of_a_later_step():

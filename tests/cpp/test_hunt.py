@@ -8,7 +8,7 @@ from ringscope.events import OperationStarted
 from ringscope.faults.fault import Fault
 from ringscope.hunting import RandomSchedules, hunt
 from ringscope.hunting.assignment import is_contended
-from ringscope.hunting.cpp_requirements import judge_finding
+from ringscope.hunting.cpp_requirements import assess_finding
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario.recorded import load_run
 
@@ -21,7 +21,7 @@ BROKEN, ALLOWED = (
 def verdict_on(scenario) -> tuple[str, str]:
     broken = first_violation(scenario, 1)
     return broken.property, " ".join(
-        judge_finding(scenario, 1, broken.property, broken.tick, broken.excuse)
+        assess_finding(scenario, 1, broken.property, broken.tick, broken.excuse)
     )
 
 
@@ -40,9 +40,9 @@ def test_schedules_have_the_faults_and_the_clients_of_the_course(faults, verbs) 
 
 def test_a_race_with_re_replication_is_found_shrunk_and_allowed() -> None:
     [finding] = hunt(RandomSchedules(load_run(SOLUTION)), schedules=16)
-    remark = " ".join(line[2:] for line in finding.conf.splitlines() if line.startswith("#"))
-    assert "updateRing → stabilizationProtocol → send, MP2Node.cpp:8" in remark
-    assert f"{ALLOWED}, and its tests do not notice it" in remark
+    note = " ".join(line[2:] for line in finding.conf.splitlines() if line.startswith("#"))
+    assert "updateRing → stabilizationProtocol → send, MP2Node.cpp:8" in note
+    assert f"{ALLOWED}, and its tests do not notice it" in note
     assert "MAX_NNB: 10\n" in finding.conf
     assert finding.conf.count("\nAT ") == 4
 

@@ -18,10 +18,10 @@ def test_a_served_folder_is_confirmed(tmp_path):
     live = rs.serve("singlefailure", node=mp1_with_framework(tmp_path / "mine"), paused=True)
     root, _, run = live.url.partition("/runs/")
     subject = read(f"{root}/api/runs/{run}")["subject"]
-    standing = f"{root}/api/nodes/{subject['reference']}/standing"
-    wait_until(lambda: read(standing)["confirmation"]["state"] != "pending", "it is confirmed")
-    assert (subject["name"], read(standing)["confirmation"]["state"]) == ("mine/", "passed")
-    assert read(standing)["subject"] == subject
+    address = f"{root}/api/nodes/{subject['reference']}/standing"
+    wait_until(lambda: read(address)["confirmation"]["state"] != "pending", "it is confirmed")
+    assert (subject["name"], read(address)["confirmation"]["state"]) == ("mine/", "passed")
+    assert read(address)["subject"] == subject
 
 
 def test_a_served_example_is_not_called_the_users_code():

@@ -166,13 +166,13 @@ def test_a_debugger_stops_at_a_turn_at_a_message_and_at_a_crash(invoke: Invoke, 
         result = invoke("debug", "x.conf", "--node", str(faulty), "--debugger", "none", *where)
         assert result.exit_code == 0, result.output
         more = ["-batch", "-ex"] if name == "gdb" else ["--batch", "--one-line-on-crash", "f", "-o"]
-        said = subprocess.run(
+        output = subprocess.run(
             [*debugger_command(name), *more, f"p {expression}"], cwd="runs/debug", text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         ).stdout  # fmt: skip
-        if "ptrace" in said or "'A' packet" in said:
+        if "ptrace" in output or "'A' packet" in output:
             pytest.skip("this machine allows no debugger")
-        return said
+        return output
 
     now = "par->globaltime * 100 + member->addr.addr[0]"
     turn = printed(now, "--tick", "30", "--peer", "4")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from tests.cpp.conftest import SOLUTION, assert_heading, edited, line_of
-from tests.cpp.test_advice import MENDED, mp1
+from tests.cpp.test_advice import FIXED, mp1
 
 from ringscope.grader import causes_of_check
 from ringscope.grader.causes import defects, links
@@ -113,7 +113,7 @@ IN_MP1 = {
         "at position 1 of", "", ("> TREMOVE", "> TREMOVE && i"),
         ("memberNode->memberList.push_back(heard);",
          "memberNode->memberList.insert(memberNode->memberList.begin(), heard);")),
-    "multi.accuracy removed comes-back": ("and adds peer", "", MENDED[::-1]),
+    "multi.accuracy removed comes-back": ("and adds peer", "", FIXED[::-1]),
     "multi.accuracy removed not-erased": (
         "is still in the member list of peer", "::nodeLoopOps", (ERASE, "")),
     "multi.accuracy removed wrong-erased": (
@@ -226,12 +226,12 @@ IN_MP2 = {
 PROVEN = {"join-unlogged", "removal-unlogged"}
 
 
-def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> None:
-    check, link, defect = case.split()
+def assert_step(folder: Path, file: str, case: str, words: str, line: str) -> None:
+    check, step, defect = case.split()
     scenarios = course_scenarios(node_code(folder))
     scenario = next(test for test in scenarios if test.name.startswith(check.partition(".")[0]))
     (cause,) = causes_of_check(RunInputs.of(scenario), check)
-    assert (cause.link, cause.id) == (link, defect), cause.finding
+    assert (cause.link, cause.id) == (step, defect), cause.finding
     assert words in cause.finding
     assert_heading(cause, folder, file, line)
     assert (len(cause.reasons) == 1) == (defect in PROVEN)
@@ -241,12 +241,12 @@ def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> No
 @pytest.mark.parametrize("case", IN_MP1)
 def test_advice_names_the_first_broken_step_of_a_heartbeat(tmp_path, case):
     words, line, *changes = IN_MP1[case]
-    folder = mp1(tmp_path, MENDED, *changes)
+    folder = mp1(tmp_path, FIXED, *changes)
     if PINGS[0] in changes:
         edited(folder, "MP1Node.h", "GOSSIP }", "PING, ACK }")
     if any("memberNode->heartbeat" in new for _, new in changes):
         edited(folder, "Framework.h", "  Address addr;", "  Address addr;\n  long heartbeat = 0;")
-    assert_link(folder, "MP1Node.cpp", case, words, line)
+    assert_step(folder, "MP1Node.cpp", case, words, line)
 
 
 @pytest.mark.slow
@@ -255,14 +255,14 @@ def test_advice_names_the_first_broken_step_of_an_operation(tmp_path, case):
     words, line, *changes = IN_MP2[case]
     for old, new in changes:
         folder = edited(tmp_path / "mp2", old=old, new=new)
-    assert_link(folder, "MP2Node.cpp", case, words, line)
+    assert_step(folder, "MP2Node.cpp", case, words, line)
 
 
 @pytest.mark.slow
 def test_advice_blames_the_arrival_step_if_messages_stay_in_the_queue(tmp_path):
     reads_one_message = "if (auto &queue = memberNode->mp1q; !queue.empty())"
     folder = edited(
-        mp1(tmp_path, MENDED),
+        mp1(tmp_path, FIXED),
         "MP1Node.h",
         "for (auto &queue = memberNode->mp1q; !queue.empty(); queue.pop())",
         reads_one_message,
@@ -276,7 +276,7 @@ def test_advice_blames_the_arrival_step_if_messages_stay_in_the_queue(tmp_path):
 def test_advice_detects_the_return_of_a_peer_that_was_only_marked_as_removed(tmp_path):
     marks = (ERASE, "list[i].heartbeat = -1;"), ("> TREMOVE", "> TREMOVE && list[i].heartbeat >= 0")
     folder, case = mp1(tmp_path, *marks), "multi.accuracy removed comes-back"
-    assert_link(folder, "MP1Node.cpp", case, "changes from heartbeat -1", "")
+    assert_step(folder, "MP1Node.cpp", case, "changes from heartbeat -1", "")
 
 
 @pytest.mark.slow
@@ -292,9 +292,9 @@ def test_step_broken_by_a_fault_is_not_blamed_on_the_code():
 @pytest.mark.slow
 def test_advice_blames_a_join_request_without_a_sender_and_not_the_reply(tmp_path):
     folder = edited(
-        mp1(tmp_path, MENDED), "MP1Node.h", "{JOINREQ, memberNode->addr.id()}", "{JOINREQ}"
+        mp1(tmp_path, FIXED), "MP1Node.h", "{JOINREQ, memberNode->addr.id()}", "{JOINREQ}"
     )
-    assert_link(
+    assert_step(
         folder,
         "MP1Node.h",
         "single.join joined nameless-request",
@@ -309,15 +309,15 @@ def test_own_entry_that_only_one_peer_neglects_is_not_called_slow_gossip(tmp_pat
         "  for (auto &entry : list) if (entry.id == memberNode->addr.id() && entry.id != 3)"
         " entry.heartbeat = memberNode->heartbeat;\n"
     )
-    folder = mp1(tmp_path, MENDED, *OWN_ENTRY, (GOSSIP, update + GOSSIP))
+    folder = mp1(tmp_path, FIXED, *OWN_ENTRY, (GOSSIP, update + GOSSIP))
     edited(folder, "Framework.h", "  Address addr;", "  Address addr;\n  long heartbeat = 0;")
-    assert_link(folder, "MP1Node.cpp", "single.accuracy raised own-entry", "peer 3 has incr", "")
+    assert_step(folder, "MP1Node.cpp", "single.accuracy raised own-entry", "peer 3 has incr", "")
 
 
 @pytest.mark.slow
 def test_correct_log_call_is_not_blamed_for_a_wrong_list_entry(tmp_path):
-    folder = mp1(tmp_path, MENDED, ("push_back(heard);", "push_back({heard.id + 48});"))
-    assert_link(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "")
+    folder = mp1(tmp_path, FIXED, ("push_back(heard);", "push_back({heard.id + 48});"))
+    assert_step(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "")
 
 
 @pytest.mark.slow
@@ -325,7 +325,7 @@ def test_overwritten_list_entry_is_not_reported_as_removed(tmp_path):
     folder = edited(tmp_path / "mp1", "MP1Node.cpp", "entry.id == heard.id", "entry.id = heard.id")
     for file in folder.glob("MP2Node.*"):
         file.unlink()
-    assert_link(
+    assert_step(
         folder, "MP1Node.cpp", "single.join stored overwritten", "Now it contains", "::merge"
     )
 
@@ -349,7 +349,7 @@ def test_each_defect_found_by_a_step_names_its_step():
         for name in re.findall(r"defects\.([A-Z_]+)\b", text)
     }
     assert len(used) > 50
-    assert [defect.id for defect in used if defect.link is None] == []
+    assert [defect.id for defect in used if defect.step is None] == []
 
 
 @pytest.mark.slow

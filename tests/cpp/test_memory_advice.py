@@ -12,7 +12,7 @@ from tests.cpp.test_confirmation import mp1_with_framework, store_with_framework
 from ringscope.course.campaign import grade_seed
 from ringscope.grader.confirming.confirm import confirm
 from ringscope.grader.programs.seeded_program import SeededProgram
-from ringscope.grader.standing import Standing, standing_in
+from ringscope.grader.standing import Standing, current_grade_in
 from ringscope.nodes.cpp._memory_repairs import find_oversized_copies
 from ringscope.scenario.with_node import course_scenarios, node_code
 from ringscope.simulation import cpp_memory
@@ -153,16 +153,16 @@ def store_with(folder: Path, *edits: Edit) -> Path:
 
 def confirmed(folder: Path, name: str = "create") -> Standing:
     scenarios = [s for s in course_scenarios(node_code(folder)) if s.name == name]
-    live = standing_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
+    live = current_grade_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
     *_, last = confirm(live, scenarios, folder, [live.seed])
     assert last.standing.confirmation.state == "failed"
     return last.standing
 
 
-def assert_blames(standing: Standing, folder: Path, text: str) -> None:
-    cause = standing.next
+def assert_blames(current_grade: Standing, folder: Path, text: str) -> None:
+    cause = current_grade.next
     assert (cause.id, cause.place) == ("memory-error", f"{MP2}:{line_of(folder, text)}"), cause
-    assert cause.place not in [warning.place for warning in standing.warnings]
+    assert cause.place not in [warning.place for warning in current_grade.warnings]
 
 
 @pytest.fixture
@@ -206,19 +206,19 @@ def test_valgrind_names_the_unset_value_that_decides_a_check(tmp_path: Path) -> 
 @pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
 def test_one_of_several_unset_values_is_only_a_warning(tmp_path: Path) -> None:
     folder = store_with(tmp_path / "mine", TESTS_UNSET_FLAG, COUNTS_UNSET_VALUE)
-    standing = confirmed(folder)
-    places = {f"{MP2}:{line_of(folder, text)}" for text in ("*is_open == false", "*unused & 1")}
-    assert standing.next.id == "quorum-ignored"
-    assert {warning.place for warning in standing.warnings} == places
+    current_grade = confirmed(folder)
+    locations = {f"{MP2}:{line_of(folder, text)}" for text in ("*is_open == false", "*unused & 1")}
+    assert current_grade.next.id == "quorum-ignored"
+    assert {warning.place for warning in current_grade.warnings} == locations
 
 
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
 def test_unset_value_in_the_store_does_not_displace_advice_on_mp1(tmp_path: Path) -> None:
     folder = store_with(tmp_path / "mine", JOINS_IF_UNSET_FLAG, COUNTS_UNSET_VALUE)
-    standing = confirmed(folder)
-    assert standing.next.id == "not-in-group"
-    assert standing.warnings[0].place == f"{MP1}:{line_of(folder, 'may_join', MP1)}"
+    current_grade = confirmed(folder)
+    assert current_grade.next.id == "not-in-group"
+    assert current_grade.warnings[0].place == f"{MP1}:{line_of(folder, 'may_join', MP1)}"
 
 
 @pytest.mark.slow
@@ -232,8 +232,8 @@ def test_unset_value_without_a_known_line_keeps_the_advice(tmp_path: Path) -> No
 def test_harmless_memory_errors_do_not_displace_a_logic_bug(tmp_path: Path) -> None:
     harmless_copy = MP2, "  string head", "  long wide;\n  memcpy(&wide, &id, 8);\n  string head"
     folder = store_with(tmp_path / "mine", NEEDS_FOUR_REPLIES, harmless_copy, *HARMLESS_ERRORS)
-    standing = confirmed(folder)
-    assert (standing.next.id, list(standing.warnings)) == ("quorum-ignored", [])
+    current_grade = confirmed(folder)
+    assert (current_grade.next.id, list(current_grade.warnings)) == ("quorum-ignored", [])
 
 
 @pytest.mark.slow

@@ -15,7 +15,7 @@ from tests.server.conftest import application
 from tests.waiting import wait_until
 
 import ringscope as rs
-from ringscope.grader import standing_of
+from ringscope.grader import current_grade_of
 from ringscope.grader.confirming import _limits, confirm
 from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs._batch_options import BatchOptions
@@ -80,7 +80,7 @@ def grade(invoke: Invoke, *words: str) -> tuple[int, dict]:
 def confirmed(folder: Path, test: str = "delete"):
     code = node_code(folder)
     scenarios = [scenario for scenario in course_scenarios(code) if scenario.name == test]
-    live = standing_of(code)
+    live = current_grade_of(code)
     live = replace(live, scenarios=[points for points in live.scenarios if points.name == test])
     *_, last = confirm.confirm(live, scenarios, folder, [live.seed])
     return last.standing
@@ -98,11 +98,11 @@ def confirmed(folder: Path, test: str = "delete"):
     ids=["messages", "log", "time", "memory", "call"],
 )
 def test_code_that_exceeds_a_live_limit_passes_with_a_warning(tmp_path, statement, defect) -> None:
-    standing = confirmed(store_that(tmp_path / "mine", statement))
-    assert (standing.confirmation.state, standing.next) == ("passed", None)
-    assert [warning.id for warning in standing.warnings] == [defect]
-    assert [scenario.points for scenario in standing.scenarios] == [7]
-    assert "no complete live run" in standing.confirmation.summary
+    current_grade = confirmed(store_that(tmp_path / "mine", statement))
+    assert (current_grade.confirmation.state, current_grade.next) == ("passed", None)
+    assert [warning.id for warning in current_grade.warnings] == [defect]
+    assert [scenario.points for scenario in current_grade.scenarios] == [7]
+    assert "no complete live run" in current_grade.confirmation.summary
 
 
 def test_report_on_a_chatty_store_passes_and_keeps_the_reason(
@@ -181,9 +181,9 @@ def test_code_that_exceeds_an_official_limit_is_undecided(
 def test_code_that_crashes_or_never_ends_fails(tmp_path, monkeypatch, statements, faulty) -> None:
     monkeypatch.setattr(_limits, "_SEARCH_SECONDS", math.inf)
     folder = store_that(tmp_path / "mine", *statements)
-    standing = confirmed(folder)
-    assert (standing.confirmation.state, standing.scenarios[0].points) == ("failed", 0)
-    assert f"MP2Node.cpp:{line_of(folder, faulty)}" in standing.next.finding
+    current_grade = confirmed(folder)
+    assert (current_grade.confirmation.state, current_grade.scenarios[0].points) == ("failed", 0)
+    assert f"MP2Node.cpp:{line_of(folder, faulty)}" in current_grade.next.finding
 
 
 @needs_memory_limit
@@ -191,8 +191,13 @@ def test_code_that_crashes_or_never_ends_fails(tmp_path, monkeypatch, statements
 def test_mp1_that_runs_out_of_memory_after_its_points_is_no_pass(tmp_path: Path, leak) -> None:
     folder = mp1_with_framework(tmp_path / "mine")
     late_leak = f"  if (par->getcurrtime() > 200) {leak}\n  auto &list"
-    standing = confirmed(edited(folder, "MP1Node.cpp", "  auto &list", late_leak), "singlefailure")
-    assert (standing.confirmation.state, standing.confirmation.limit) == ("unconfirmed", "memory")
+    current_grade = confirmed(
+        edited(folder, "MP1Node.cpp", "  auto &list", late_leak), "singlefailure"
+    )
+    assert (current_grade.confirmation.state, current_grade.confirmation.limit) == (
+        "unconfirmed",
+        "memory",
+    )
 
 
 def test_loop_that_only_the_course_driver_reaches_fails(invoke: Invoke, tmp_path: Path) -> None:
@@ -203,9 +208,9 @@ def test_loop_that_only_the_course_driver_reaches_fails(invoke: Invoke, tmp_path
 
 def test_mistake_of_a_chatty_store_is_the_advice(tmp_path: Path) -> None:
     folder = store_that(tmp_path / "mine", BRIEFLY_CHATTY)
-    standing = confirmed(edited(folder, old="  stabilizationProtocol();\n"), "read")
-    assert (standing.confirmation.state, standing.next.kind) == ("failed", "")
-    assert [warning.id for warning in standing.warnings] == ["flood"]
+    current_grade = confirmed(edited(folder, old="  stabilizationProtocol();\n"), "read")
+    assert (current_grade.confirmation.state, current_grade.next.kind) == ("failed", "")
+    assert [warning.id for warning in current_grade.warnings] == ["flood"]
 
 
 def test_flood_that_fills_the_course_network_stays_the_advice(tmp_path: Path, monkeypatch) -> None:
@@ -219,8 +224,8 @@ def test_flood_that_fills_the_course_network_stays_the_advice(tmp_path: Path, mo
         "  for (int i = 0; i < par->FANOUT",
         f"{flood}\n  for (int i = 0; i < par->FANOUT",
     )
-    standing = confirmed(folder, "singlefailure")
-    assert (standing.confirmation.state, standing.next.id) == ("failed", "flood")
+    current_grade = confirmed(folder, "singlefailure")
+    assert (current_grade.confirmation.state, current_grade.next.id) == ("failed", "flood")
 
 
 @pytest.mark.parametrize(
@@ -247,8 +252,8 @@ def test_code_that_cannot_be_simulated_is_graded_but_not_run(invoke, tmp_path: P
 
 def test_code_that_cannot_be_simulated_can_fail_or_be_undecided(invoke, tmp_path: Path) -> None:
     folder = with_other_interface(store_that(tmp_path / "mine"))
-    standing = confirmed(edited(folder, old="  stabilizationProtocol();\n"), "read")
-    assert (standing.confirmation.state, standing.next.kind) == ("failed", "")
+    current_grade = confirmed(edited(folder, old="  stabilizationProtocol();\n"), "read")
+    assert (current_grade.confirmation.state, current_grade.next.kind) == ("failed", "")
     (folder / "Application.cpp").unlink()
     code, report = grade(invoke)
     assert (code, report["verdict"]) == (1, "undecided")
@@ -261,7 +266,7 @@ def test_compiler_error_near_our_headers_stays_an_error(invoke: Invoke, tmp_path
     assert invoke("grade", "mine").exit_code == 2
 
 
-def read_final_standing(client) -> dict:
+def read_final_grade(client) -> dict:
     def read() -> dict:
         return client.get("/api/nodes/mine/standing").json
 
@@ -276,9 +281,9 @@ def test_server_passes_code_without_a_live_run(tmp_path: Path, is_refused: bool)
     if is_refused:
         with_other_interface(folder)
     with application(Config(tmp_path / "instance", files=(folder,))) as client:
-        standing = read_final_standing(client)
-        assert (standing["confirmation"]["state"], standing["next"]) == ("passed", None)
-        assert sum(scenario["points"] for scenario in standing["scenarios"]) == 90
+        current_grade = read_final_grade(client)
+        assert (current_grade["confirmation"]["state"], current_grade["next"]) == ("passed", None)
+        assert sum(scenario["points"] for scenario in current_grade["scenarios"]) == 90
         [file] = client.get("/api/files").json["files"]
         assert (file["error"], bool(file["refusal"])) == (None, is_refused)
 
@@ -298,6 +303,6 @@ def test_server_confirms_code_whose_live_runs_time_out(tmp_path: Path, monkeypat
     monkeypatch.setattr(NodeChecks, "_run", time_out)
     folder = store_that(tmp_path / "mine")
     with application(Config(tmp_path / "instance", files=(folder,))) as client:
-        standing = read_final_standing(client)
-    assert standing["confirmation"]["state"] == "passed"
-    assert sum(scenario["points"] for scenario in standing["scenarios"]) == 90
+        current_grade = read_final_grade(client)
+    assert current_grade["confirmation"]["state"] == "passed"
+    assert sum(scenario["points"] for scenario in current_grade["scenarios"]) == 90

@@ -106,11 +106,11 @@ def test_progress_is_violated_only_by_a_fail_that_is_known_to_be_wrong(tmp_path)
     edited(folder, old="table.count(key);", new='(table.count(key) && key != "lost");')
     edited(folder, old="Fail(me, c, id, key);", new='Fail(me, c, id, key == "odd" ? "" : key);')
 
-    def standings(key: str, between: str = "") -> list[str]:
+    def statuses(key: str, between: str = "") -> list[str]:
         timeline = f"AT 100 CREATE {key} old\n{between}\nAT 115 READ {key}"
         verdicts = {prop.name: prop for prop in judge_run(scenario_of(folder, timeline, 160), 1)}
         return [verdicts[name].standing for name in ("consistency", "progress")]
 
-    assert standings("coffee", "AT 105 DELETE coffee") == ["holds", "holds"]
-    assert standings("odd", "AT 105 DELETE odd")[1] == "open"
-    assert standings("lost")[1] == "violated"
+    assert statuses("coffee", "AT 105 DELETE coffee") == ["holds", "holds"]
+    assert statuses("odd", "AT 105 DELETE odd")[1] == "open"
+    assert statuses("lost")[1] == "violated"

@@ -6,7 +6,7 @@ import pytest
 from tests.cpp.conftest import edited, events_of, line_of, scenario_of
 
 from ringscope.events import NodeFailed, NodePrinted, PeerFailed
-from ringscope.grader import standing_of
+from ringscope.grader import current_grade_of
 from ringscope.runs.cpp_replay import Recording
 from ringscope.scenario.with_node import node_code
 from ringscope.simulation.determinism import find_memory_dependence
@@ -54,13 +54,13 @@ def failures(folder: Path, key: str, more: str = "") -> list[NodeFailed]:
 
 
 def test_a_flood_is_named_with_the_message_that_multiplies(flood: Path) -> None:
-    standing = standing_of(node_code(flood))
-    cause, line = standing.next, line_of(flood, "for (auto &to", "MP1Node.cpp")
+    current_grade = current_grade_of(node_code(flood))
+    cause, line = current_grade.next, line_of(flood, "for (auto &to", "MP1Node.cpp")
     assert (cause.id, cause.place, cause.tick) == ("flood", f"MP1Node.cpp:{line}", 6)
     growth = "incoming GOSSIP. The number of new messages for each incoming message was 10"
     assert growth in cause.finding
     assert "grew from 6 in tick 1 to 30,000 in tick 6" in cause.finding
-    assert "before it is stopped" in standing.heading
+    assert "before it is stopped" in current_grade.heading
 
 
 def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:

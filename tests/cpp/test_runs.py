@@ -71,7 +71,7 @@ def test_reported_replicas_match_the_ring_of_the_solution() -> None:
                 event.peer for event in events if type(event) is kind and event.key == started.key
             }
             assert peers == {*started.replicas}
-    keys = RunInputs.of(scenario).play().snapshot().keys
+    keys = RunInputs.of(scenario).run().snapshot().keys
     assert len(keys) == 30
     assert all(sorted(key.replicas) == key.holders for key in keys)
 
@@ -112,10 +112,10 @@ def test_messages_from_update_ring_reach_later_peers_in_the_same_tick(fault: str
     assert len(plain) >= 2
     for name, source, target, _, arrival in plain:
         assert arrival == int(name.partition("s")[0]) + (source > target)
-        told = WhyMessage(name).answer(rerun)
-        assert (told.facts[1].tick, told.facts[1].peers) == (arrival, (target,))
-        assert f"Peer {target} ran checkMessages" in told.answer
-        assert "updateRing → stabilizationProtocol → send, MP2Node.cpp:8" in told.answer
+        explanation = WhyMessage(name).answer(rerun)
+        assert (explanation.facts[1].tick, explanation.facts[1].peers) == (arrival, (target,))
+        assert f"Peer {target} ran checkMessages" in explanation.answer
+        assert "updateRing → stabilizationProtocol → send, MP2Node.cpp:8" in explanation.answer
 
 
 def test_a_fault_can_name_a_kind_of_gossip() -> None:
@@ -227,7 +227,7 @@ def test_a_built_in_protocol_takes_the_place_of_a_broken_mp1(tmp_path: Path) -> 
     assert grade_seed(scenarios_to_grade([scenario]), 1).mp2.total == 90
     again = scenario_of(broken, f"MEMBERSHIP: GOSSIP\n{CREATE}AT 58 FAIL 2\nAT 110 RESTART 2", 140)
     assert not events_of(again, NodeFailed)
-    [key] = RunInputs.of(again).play().snapshot().keys
+    [key] = RunInputs.of(again).run().snapshot().keys
     assert {*key.replicas} <= {*key.holders}
 
 
@@ -259,7 +259,7 @@ def test_a_mistake_crashes_its_peer_and_quotes_the_line(faulty, key, line, error
 
 def test_log_ends_at_the_first_crash_as_in_the_course(faulty: Path) -> None:
     scenario = scenario_of(faulty, "AT 55 READ null\nAT 60 CREATE a 1")
-    RunInputs.of(scenario).play([log := DebugLog(store=True)])
+    RunInputs.of(scenario).run([log := DebugLog(store=True)])
     assert "READ OPERATION KEY: null" in log.lines[-1].text
     assert log.text().count("Node 1.0.0.0:0 joined") == 5  # each line once, by the solution
 
@@ -275,9 +275,9 @@ def test_the_end_of_the_process_crashes_all_peers(faulty: Path) -> None:
 
 def test_output_is_reported_by_peer_and_tick(faulty: Path) -> None:
     scenario = scenario_of(faulty, "AT 55 READ print VIA 2\nAT 56 READ large VIA 3", 60)
-    said = [event for event in events_of(scenario, NodePrinted, NodeSaid) if event.tick >= 55]
-    assert said[:2] == [NodePrinted(55, 2, "one line"), NodePrinted(55, 2, "and a half")]
-    assert said[2].text.startswith("The message sent at MP2Node.cpp:8 is lost: it has 4,0")
+    reported = [event for event in events_of(scenario, NodePrinted, NodeSaid) if event.tick >= 55]
+    assert reported[:2] == [NodePrinted(55, 2, "one line"), NodePrinted(55, 2, "and a half")]
+    assert reported[2].text.startswith("The message sent at MP2Node.cpp:8 is lost: it has 4,0")
 
 
 # --- repeating --------------------------------------------------------------------------------
@@ -294,7 +294,7 @@ def test_random_numbers_and_clocks_are_determined_by_the_seed(faulty: Path) -> N
         for events in (first, other)
     ]
     assert all(left != right for left, right in zip(*drawn, strict=True))
-    assert len({state_hash(RunInputs.of(scenario).play(until=57)) for _ in range(2)}) == 1
+    assert len({state_hash(RunInputs.of(scenario).run(until=57)) for _ in range(2)}) == 1
 
 
 @pytest.mark.parametrize(("rules", "readings"), [(8, 1), (9, 2)])
@@ -351,7 +351,7 @@ def test_no_process_outlives_its_run(monkeypatch: pytest.MonkeyPatch) -> None:
         return started[-1][0]
 
     monkeypatch.setattr(process.subprocess, "Popen", watched)
-    kept = [inputs.play(), inputs.play(until=10)]
+    kept = [inputs.run(), inputs.run(until=10)]
     rerun = inputs.rerun()
     for tick in 30, 20:
         with rerun.cluster_at(tick) as cluster:

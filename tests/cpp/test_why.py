@@ -4,8 +4,8 @@ from collections import Counter
 
 import pytest
 from tests.cpp.conftest import edited, line_of
-from tests.why.played import Played
-from tests.why.random_questions import false_facts, judge_facts
+from tests.why.played import SimulatedRun
+from tests.why.random_questions import check_facts, false_facts
 
 from ringscope.grader import causes_of_check
 from ringscope.scenario.with_node import node_code, parse_with_node
@@ -21,38 +21,41 @@ pytestmark = pytest.mark.slow
 
 def run_of(folder, test, ticks):
     text = f"MAX_NNB: 10\n{test}\nTICKS: {ticks}\n"
-    return Played(RunInputs.of(parse_with_node(text, "test", "test", node_code(folder))))
+    return SimulatedRun(RunInputs.of(parse_with_node(text, "test", "test", node_code(folder))))
 
 
-def checked(told, run):
-    assert not [*false_facts(told, run, Counter())]
-    return told
+def checked(explanation, run):
+    assert not [*false_facts(explanation, run, Counter())]
+    return explanation
 
 
 @pytest.mark.parametrize("seed", range(2))
 def test_no_answer_about_a_random_run_has_a_false_fact(seed):
-    assert [false for some in judge_facts("C++", seed, Counter()) for false in some] == []
+    assert [false for some in check_facts("C++", seed, Counter()) for false in some] == []
 
 
 def test_why_names_the_replicas_that_lack_the_key_and_the_defect_to_fix(tmp_path):
     folder = edited(tmp_path / "mp2", old="  stabilizationProtocol();\n")
     run = run_of(folder, "CRUD_TEST: READ\nKEYS: 3", 300)
     run.defects = ["Lost copies are not replaced"]
-    told = explain_check(run.inputs, "read.3.2", 300, advise=causes_of_check)
-    behind, defect, *_ = checked(told, run).facts
+    explanation = explain_check(run.inputs, "read.3.2", 300, advise=causes_of_check)
+    behind, defect, *_ = checked(explanation, run).facts
     assert (len(behind.detail.agreed), len(behind.detail.lacking)) == (1, 2)
     assert defect.title in run.defects
-    assert any(isinstance(step.fact, NoCopySent) for step in told.steps)
+    assert any(isinstance(step.fact, NoCopySent) for step in explanation.steps)
     later = checked(explain_check(run.inputs, "read.4", 300, advise=causes_of_check), run)
     handled = {
         run.messages[message.id].transaction for step in later.steps for message in step.messages
     }
-    assert told.transaction not in handled  # an earlier read is no attempt at a repair
+    assert explanation.transaction not in handled  # an earlier read is no attempt at a repair
     (cause,) = causes_of_check(run.inputs, "read.4")  # `invalidKey` is read in the same tick
     assert cause.peer in later.facts[0].detail.agreed  # It should have sent the copies.
-    told = checked(WhyOperation(told.transaction).answer(run.inputs.rerun()), run)
-    assert told.facts[0].lacking
-    assert (told.question.endswith("not succeed?"), told.steps[-1].fact.logged) == (True, "fail")
+    explanation = checked(WhyOperation(explanation.transaction).answer(run.inputs.rerun()), run)
+    assert explanation.facts[0].lacking
+    assert (explanation.question.endswith("not succeed?"), explanation.steps[-1].fact.logged) == (
+        True,
+        "fail",
+    )
 
 
 def test_why_names_the_line_that_adds_a_dead_peer_back_from_gossip(tmp_path):
@@ -61,9 +64,9 @@ def test_why_names_the_line_that_adds_a_dead_peer_back_from_gossip(tmp_path):
         tmp_path / "mp1", "MP1Node.cpp", removal, f"heartbeats.erase(list[i].id); {removal}"
     )
     run = run_of(folder, "SINGLE_FAILURE: 0", 170)
-    told = checked(WhyProperty("completeness").answer(run.inputs.rerun()), run)
-    assert told.without == ("AT 100 FAIL HALF",)
-    again = [step.fact for step in told.steps if isinstance(step.fact, ListChanged)][-1]
+    explanation = checked(WhyProperty("completeness").answer(run.inputs.rerun()), run)
+    assert explanation.without == ("AT 100 FAIL HALF",)
+    again = [step.fact for step in explanation.steps if isinstance(step.fact, ListChanged)][-1]
     assert again.trigger.startswith("handled GOSSIP")
     assert again.place.endswith(f"MP1Node.cpp:{line_of(folder, 'logNodeAdd', 'MP1Node.cpp')}")
 
@@ -74,6 +77,6 @@ def test_an_introducer_that_does_not_answer_is_shown_with_the_request(tmp_path):
     run = run_of(folder, "CRUD_TEST: CREATE\nKEYS: 1", 110)
     end = checked(WhyProperty("completeness").answer(run.inputs.rerun()), run).facts[1]
     assert (end.peers, end.trigger.message[:7], end.sent_nothing) == ((1,), "JOINREQ", True)
-    told = checked(WhyOperation(1).answer(run.inputs.rerun()), run)
-    assert "did not run any code" not in told.answer
-    assert "refuse" not in told.answer
+    explanation = checked(WhyOperation(1).answer(run.inputs.rerun()), run)
+    assert "did not run any code" not in explanation.answer
+    assert "refuse" not in explanation.answer

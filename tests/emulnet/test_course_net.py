@@ -38,7 +38,7 @@ def test_a_store_message_waits_for_a_paused_peer():
 
 @pytest.mark.parametrize(
     ("effect", "counts"),
-    [({"fate": LOST}, [0, 0, 0]), ({"late": (1, 1)}, [0, 0, 1]), ({"copies": 1}, [1, 1, 0])],
+    [({"outcome": LOST}, [0, 0, 0]), ({"late": (1, 1)}, [0, 0, 1]), ({"copies": 1}, [1, 1, 0])],
 )
 def test_faults_apply_to_a_message_that_would_arrive_in_the_same_tick(effect, counts):
     network = CourseNet(3)
@@ -63,7 +63,7 @@ def test_exactly_the_messages_that_survive_random_loss_arrive_in_the_same_tick()
 
 @pytest.mark.parametrize("is_by_kind", [False, True])
 @pytest.mark.parametrize(
-    ("effect", "arrival"), [({}, 6), ({"fate": LOST}, 0), ({"late": (2, 2)}, 8)]
+    ("effect", "arrival"), [({}, 6), ({"outcome": LOST}, 0), ({"late": (2, 2)}, 8)]
 )
 def test_gossip_arrives_in_the_next_tick_unless_a_fault_affects_it(effect, arrival, is_by_kind):
     network, sent, tapped = CourseNet(3), [(1, 2, PONG), (2, 3, PING)], []

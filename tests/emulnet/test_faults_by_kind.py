@@ -75,12 +75,12 @@ def test_the_draws_of_a_fault_are_those_of_release_0_12():
 @pytest.mark.parametrize(
     ("on_all", "on_kind", "outcomes"),
     [
-        ({}, {"fate": LOST}, [(LOST, 0)]),
+        ({}, {"outcome": LOST}, [(LOST, 0)]),
         ({}, {"late": (0, 0)}, [(IN_FLIGHT, 11)]),
         ({}, {"late": (2, 2)}, [(HELD, 13)]),
         ({}, {"copies": 1}, [(IN_FLIGHT, 11), (IN_FLIGHT, 11)]),
         ({}, {"copies": 1, "late": (2, 2)}, [(IN_FLIGHT, 11), (HELD, 13)]),
-        ({"fate": CUT}, {"late": (2, 2)}, [(CUT, 0)]),
+        ({"outcome": CUT}, {"late": (2, 2)}, [(CUT, 0)]),
         ({"late": (1, 1)}, {"copies": 1}, [(HELD, 12), (HELD, 12)]),
         ({"copies": 1}, {"copies": 1}, [(IN_FLIGHT, 11)] * 3),
         ({"clogged": True}, {"late": (2, 2)}, [(HELD, UNKNOWN)]),
@@ -94,7 +94,7 @@ def test_a_fault_on_a_kind_adds_to_the_faults_on_all_messages(on_all, on_kind, o
     send(network, 10, (2, 3, PING))
     assert [*network.hits["membership"]] == [*network.hits["store"]] == [0]
     for traffic in network.membership_traffic(), network.store_traffic():
-        assert [*zip(traffic.fates, traffic.arrivals, strict=True)] == outcomes
+        assert [*zip(traffic.outcomes, traffic.arrivals, strict=True)] == outcomes
         assert {*zip(traffic.kinds, traffic.sources, traffic.targets, strict=True)} == {
             ("ping", 2, 3)
         }

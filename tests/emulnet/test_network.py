@@ -47,18 +47,18 @@ def test_messages_are_lost_with_the_given_probability(probability: float, layer:
 
 
 def test_a_partition_cuts_between_groups_and_nothing_else() -> None:
-    network = network_with(6, Effect(CUT, places=np.array([0, 0, 1, 2, 2, 2])))
+    network = network_with(6, Effect(CUT, positions=np.array([0, 0, 1, 2, 2, 2])))
     pairs = [(1, 2), (1, 3), (3, 1), (2, 4), (4, 5), (3, 3)]
     expected = [IN_FLIGHT, CUT, CUT, CUT, IN_FLIGHT, IN_FLIGHT]
     for pair in pairs:
         network.post((*pair, MESSAGE))
     network.send_store(1)
     network.send_membership(1, codes(*pairs))
-    assert network.store_traffic().fates == expected
-    assert network.membership_traffic().fates == expected
+    assert network.store_traffic().outcomes == expected
+    assert network.membership_traffic().outcomes == expected
     network.rules = None
     network.send_membership(2, codes(*pairs))
-    assert network.membership_traffic().fates == [IN_FLIGHT] * len(pairs)
+    assert network.membership_traffic().outcomes == [IN_FLIGHT] * len(pairs)
 
 
 def test_messages_arrive_in_sending_order() -> None:
@@ -85,7 +85,7 @@ def test_a_peer_s_message_to_itself_cannot_be_lost() -> None:
     network.post((1, 1, MESSAGE))
     network.post((1, 2, MESSAGE))
     network.send_store(0)
-    assert network.store_traffic().fates == [IN_FLIGHT, LOST]
+    assert network.store_traffic().outcomes == [IN_FLIGHT, LOST]
 
 
 def test_loss_is_drawn_independently_for_each_message() -> None:
@@ -93,7 +93,7 @@ def test_loss_is_drawn_independently_for_each_message() -> None:
     histories = set()
     for tick in range(20):
         network.send_membership(tick, codes(*[(1, 2)] * 16))
-        histories.add(tuple(network.membership_traffic().fates))
+        histories.add(tuple(network.membership_traffic().outcomes))
     assert len(histories) == 20
 
 

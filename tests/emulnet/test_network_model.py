@@ -28,15 +28,15 @@ links = st.one_of(
 whom = st.one_of(
     links.map(lambda links: {"links": links}),
     st.permutations(range(SIZE)).map(
-        lambda places: {"places": np.array(places), "reach": 1, "circle": SIZE}
+        lambda positions: {"positions": np.array(positions), "reach": 1, "circle": SIZE}
     ),
     st.lists(st.integers(0, 2), min_size=SIZE, max_size=SIZE).map(
-        lambda groups: {"places": np.array(groups)}
+        lambda groups: {"positions": np.array(groups)}
     ),
 )
 late = st.tuples(st.integers(0, 3), st.integers(0, 3)).map(lambda two: (two[0], sum(two)))
 what = st.one_of(
-    st.sampled_from([LOST, CUT]).map(lambda fate: {"fate": fate}),
+    st.sampled_from([LOST, CUT]).map(lambda outcome: {"outcome": outcome}),
     st.sampled_from([{"copies": 1}, {"copies": 2}, {"overtaken": True}, {"clogged": True}]),
     late.map(lambda late: {"late": late}),
 )
@@ -58,7 +58,7 @@ class Tick(NamedTuple):
 
     rules: list[tuple[int, Effect]] | None
     crash: int | None
-    resting: set[int]
+    paused_or_slowed: set[int]
     messages: list[tuple[int, int]]
 
 
@@ -97,13 +97,19 @@ def test_deliveries_and_their_ticks_match_the_model(world: list[Tick]) -> None:
             model.effects = model.effects if tick.rules is None else tick.rules
             if tick.crash is not None:
                 model.crash(now, tick.crash)
-        deliver(network, models, now, tick.resting)
+        deliver(network, models, now, tick.paused_or_slowed)
         send(network, models, now, tick.messages)
 
 
-def deliver(network: EmulNet, models: list[NetworkModel], now: int, resting: set[int]) -> None:
-    mask = np.array([peer in resting for peer in range(1, SIZE + 1)]) if resting else None
-    taken, released, waiting = models[0].deliver(now, resting)
+def deliver(
+    network: EmulNet, models: list[NetworkModel], now: int, paused_or_slowed: set[int]
+) -> None:
+    mask = (
+        np.array([peer in paused_or_slowed for peer in range(1, SIZE + 1)])
+        if paused_or_slowed
+        else None
+    )
+    taken, released, waiting = models[0].deliver(now, paused_or_slowed)
     if network.membership.needs_delivery(mask):
         arrival = network.deliver_membership(now, mask)
         parts = arrival.delivered, arrival.released(now), arrival.waiting
@@ -113,7 +119,7 @@ def deliver(network: EmulNet, models: list[NetworkModel], now: int, resting: set
         assert under_way == [encode(0, m.source - 1, m.target - 1) for m in taken]
         assert not released
         assert not waiting
-    taken, released, waiting = models[1].deliver(now, resting)
+    taken, released, waiting = models[1].deliver(now, paused_or_slowed)
     envelopes = network.store_in_flight
     if network.store.needs_delivery(mask):
         arrival, envelopes = network.deliver_store(now, mask)
@@ -131,23 +137,28 @@ def send(
     for number, (source, target) in enumerate(messages):
         network.post(letter(source, target, now, number))
     network.send_store(now)
-    said = models[0].send(now, gossip), models[1].send(now, messages)
-    told = network.membership_traffic(), network.store_traffic()
-    for answers, traffic in zip(said, told, strict=True):
-        assert list(zip(traffic.fates, traffic.arrivals, strict=True)) == answers
+    reported = models[0].send(now, gossip), models[1].send(now, messages)
+    reported_traffic = network.membership_traffic(), network.store_traffic()
+    for answers, traffic in zip(reported, reported_traffic, strict=True):
+        assert list(zip(traffic.outcomes, traffic.arrivals, strict=True)) == answers
         for column in (traffic.kinds, traffic.sources, traffic.targets):
             first = len(answers) - len(traffic.copies)
             assert column[first:] == [column[original] for original in traffic.copies]
-    originals = [fate for answers, count in zip(said, (len(gossip), len(messages)), strict=True)
-                 for fate, _ in answers[:count]]  # fmt: skip
-    assert network.sent == sum(fate in (0, 3) for fate in originals)
-    assert network.lost == sum(fate in (1, 2) for fate in originals)
-    assert network.sent_by_peer(network.membership) == senders(gossip, said[0])
-    assert network.sent_by_peer(network.store) == senders(messages, said[1])
+    originals = [
+        outcome
+        for answers, count in zip(reported, (len(gossip), len(messages)), strict=True)
+        for outcome, _ in answers[:count]
+    ]
+    assert network.sent == sum(outcome in (0, 3) for outcome in originals)
+    assert network.lost == sum(outcome in (1, 2) for outcome in originals)
+    assert network.sent_by_peer(network.membership) == senders(gossip, reported[0])
+    assert network.sent_by_peer(network.store) == senders(messages, reported[1])
 
 
 def senders(links: list[tuple[int, int]], answers: list[tuple[int, int]]) -> list[int]:
-    passed = [link[0] for link, (fate, _) in zip(links, answers, strict=False) if fate in (0, 3)]
+    passed = [
+        link[0] for link, (outcome, _) in zip(links, answers, strict=False) if outcome in (0, 3)
+    ]
     return [passed.count(peer) for peer in range(1, SIZE + 1)]
 
 

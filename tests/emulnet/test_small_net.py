@@ -29,10 +29,10 @@ def some_ticks(random):
 
 
 def general_effect(random):
-    circle = {"places": np.array(random.sample(range(SIZE), SIZE)), "reach": 1, "circle": SIZE}
-    sides = {"places": np.array(random.choices(range(3), k=SIZE))}
+    circle = {"positions": np.array(random.sample(range(SIZE), SIZE)), "reach": 1, "circle": SIZE}
+    sides = {"positions": np.array(random.choices(range(3), k=SIZE))}
     whom = random.choice([circle, sides, *[{"links": some_links(random)}] * 3])
-    whats = [{"fate": LOST}, {"fate": CUT}, {"copies": 1}, {"copies": 2}, {"overtaken": True}]
+    whats = [{"outcome": LOST}, {"outcome": CUT}, {"copies": 1}, {"copies": 2}, {"overtaken": True}]
     first, other = random.choices([*whats, {"late": some_ticks(random)}, {}], k=2)
     rhythm = random.choice([(0, 1, 1), (0, 1, 1), (1, 2, 3)])
     if random.random() < 0.2:
@@ -49,7 +49,7 @@ def effect_on_a_kind(random):
     )  # fmt: skip
 
 
-def play(network, seed):
+def simulate(network, seed):
     """Yield for each tick what arrives, the counts, and the effects that have met a message."""
     random, tests = Random(seed), []
     for fault in range(random.randrange(4)):
@@ -62,8 +62,8 @@ def play(network, seed):
             tests = [network.message_test(*rule, PEERS) for rule in rules]
         if random.random() < 0.3:
             network.drop_waiting(now, random.randint(1, SIZE))
-        resting = random.choice([None, PEERS == 2, PEERS != 5])
-        yield [*network.receive_store(now, resting)[1]]
+        paused_or_slowed = random.choice([None, PEERS == 2, PEERS != 5])
+        yield [*network.receive_store(now, paused_or_slowed)[1]]
         for number in range(random.choice([0, 1, 2, 8])):
             message = SimpleNamespace(kind=random.choice(KINDS), name=(now, number))
             network.post((random.randint(1, SIZE), random.randint(1, SIZE), message))
@@ -75,7 +75,7 @@ def play(network, seed):
 @pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 200), marks=pytest.mark.slow)])
 def test_small_net_matches_emulnet_under_random_combined_faults(seeds):
     for seed in seeds:
-        assert [*play(SmallNet(SIZE), seed)] == [*play(EmulNet(SIZE, ()), seed)], seed
+        assert [*simulate(SmallNet(SIZE), seed)] == [*simulate(EmulNet(SIZE, ()), seed)], seed
 
 
 def test_a_repeated_message_arrives_again_but_only_after_its_original():

@@ -31,7 +31,7 @@ class Mute(NetworkFault):
     says, ended = "nobody hears peer {peer}", "Peer {peer} is heard again."
 
     def effect(self, peers: Peers) -> Effect:
-        return Effect(fate=CUT, links=LinkSet((self.peer,), None))
+        return Effect(outcome=CUT, links=LinkSet((self.peer,), None))
 
 
 LINE = "AT 60 MUTE 3 UNTIL 90"
@@ -77,8 +77,8 @@ def test_custom_fault_appears_in_the_palette_and_in_editor_completion(tmp_path: 
 
 
 def test_custom_fault_begins_and_ends_at_its_ticks() -> None:
-    told = [event for event in events() if isinstance(event, FaultBegan | FaultEnded)]
-    assert [(event.tick, event.fault) for event in told] == [
+    reported = [event for event in events() if isinstance(event, FaultBegan | FaultEnded)]
+    assert [(event.tick, event.fault) for event in reported] == [
         (60, Mute(60, 3, 90)),
         (90, Mute(60, 3, 90)),
     ]
@@ -101,8 +101,8 @@ def test_custom_fault_appears_in_snapshots_and_on_the_timeline() -> None:
 
 def test_why_names_a_custom_fault_as_the_cause() -> None:
     scenario = parse_scenario(f"MAX_NNB: 6\nTICKS: 120\n{LINE}\n", "mute")
-    told = WhyDetection("suspect", 1, 3).answer(RunInputs.of(scenario).rerun(120))
-    assert LINE in told.answer
+    reported = WhyDetection("suspect", 1, 3).answer(RunInputs.of(scenario).rerun(120))
+    assert LINE in reported.answer
     assert f"Starting at tick 60, nobody hears peer 3 ({LINE})." in [
-        step.text for step in told.steps
+        step.text for step in reported.steps
     ]

@@ -9,7 +9,7 @@ BOTH = "MAX_NNB: 4\nTICKS: 30\nAT 10 DROP 0.1\nAT 10 PARTITION HALVES\n"
 
 def active(text):
     return {
-        fault.line: fault.ends for fault in RunInputs("x", text, 1).play(until=25).snapshot().faults
+        fault.line: fault.ends for fault in RunInputs("x", text, 1).run(until=25).snapshot().faults
     }
 
 

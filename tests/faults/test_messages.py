@@ -54,11 +54,11 @@ def inputs(*lines):
 
 def changes(*lines):
     """What is heard only without these lines, and what only with them."""
-    calm, other = (
-        [tuple(heard) for runner in inputs(*some).play().nodes for heard in runner.node.heard]
+    fault_free, other = (
+        [tuple(heard) for runner in inputs(*some).run().nodes for heard in runner.node.heard]
         for some in ((), lines)
     )
-    missing = [heard for heard in calm if heard not in other or other.remove(heard)]
+    missing = [heard for heard in fault_free if heard not in other or other.remove(heard)]
     return missing, other
 
 
@@ -101,7 +101,7 @@ def test_several_faults_on_one_message_combine():
 
 
 def test_single_message_fault_ends_after_its_message():
-    inputs("0 DROP MESSAGE ping").play([events := Events()])
+    inputs("0 DROP MESSAGE ping").run([events := Events()])
     assert [event.tick for event in events if isinstance(event, FaultEnded)] == [6]
 
 
@@ -129,7 +129,7 @@ def test_unknown_message_kind_is_refused():
 def test_all_kinds_that_the_store_sends_can_be_named():
     lines = "20 CREATE tea a", "30 JOIN 5", "45 LEAVE 2", "50 FAIL 3", "60 UPDATE tea b"
     scenario = parse_scenario("MAX_NNB: 4\nTICKS: 120\nAT " + "\nAT ".join(lines), "all")
-    RunInputs.of(scenario).play([events := Events()], trace=True)
+    RunInputs.of(scenario).run([events := Events()], trace=True)
     sent = {kind for event in events if isinstance(event, MessagesSent) for kind in event.kinds}
     assert len(sent) > 8
     assert sent <= {*scenario.message_kinds}
@@ -139,14 +139,16 @@ def test_a_run_is_the_same_tick_by_tick_and_in_one_go():
     lines = "0 DROP MESSAGE join-reply", "20 DELAY MESSAGES gossip BY 1-9 CHANCE 0.5 UNTIL 40"
     lines += ("45 DUPLICATE MESSAGE gossip AFTER 3 NUMBER 30",)
     run = RunInputs.of(parse_scenario("MAX_NNB: 4\nTICKS: 70\nAT " + "\nAT ".join(lines), "lists"))
-    whole = run.play([at_once := Events()])
-    stepped = run.play([by_tick := Events()], yield_now=lambda: None)
+    whole = run.run([at_once := Events()])
+    stepped = run.run([by_tick := Events()], yield_now=lambda: None)
     assert [*map(repr, at_once)] == [*map(repr, by_tick)]
     assert state_hash(whole) == state_hash(stepped)
-    run.play([traced := Events()], trace=True)
+    run.run([traced := Events()], trace=True)
     sent = [event for event in traced if isinstance(event, MessagesSent)]
     hit = {
-        (kind, fate) for batch in sent for kind, fate in zip(batch.kinds, batch.fates, strict=True)
+        (kind, outcome)
+        for batch in sent
+        for kind, outcome in zip(batch.kinds, batch.fates, strict=True)
     }
     assert {pair for pair in hit if pair[1]} == {("join-reply", 1), ("gossip", 3)}
 
@@ -165,7 +167,7 @@ def test_message_explanation_offers_faults_for_the_message_and_names_an_applied_
 
 
 def test_single_messages_demo_has_the_outcomes_described_in_its_comment():
-    RunInputs.of(load_scenario(shipped()["single-messages"])).play([events := Events()])
+    RunInputs.of(load_scenario(shipped()["single-messages"])).run([events := Events()])
     ended = [event for event in events if isinstance(event, OperationEnded)]
     assert [(event.outcome, event.value) for event in ended] == [
         *(("success", value) for value in ("green", "black", "white", "white")),

@@ -59,10 +59,10 @@ def mutated(random: Random, samples: list[bytes]) -> bytes:
         if random.random() < 0.5 and (gap := re.compile(rb"\s|$").search(data, start)):
             start = random.choice(gap.span())
         end = start + random.choice((0, 0, 0, 1, 1, 4, 30))
-        other, place = random.choice(samples), random.random()
+        other, fraction = random.choice(samples), random.random()
         piece = random.choice([
             *random.sample(PIECES, 4), b"", random.randbytes(end - start),
-            data[start:end].swapcase(), other[int(place * len(other)) :][:40],
+            data[start:end].swapcase(), other[int(fraction * len(other)) :][:40],
         ])  # fmt: skip
         times = 50_000 // (len(piece) + 1) if random.random() < 0.002 else 1
         data = data[:start] + piece * times + data[end:]

@@ -69,7 +69,7 @@ def test_last_attempt_counts_whole_or_the_best_if_the_order_is_unknown(grade, pl
     points, work = ann_in(sheet := grade(*downloads))
     expected = (43, 50, True) if platform in ORDERED else (50, 43, False)
     assert (points, work.other.points, work.other.is_earlier) == expected
-    assert sum("ann" in remark for remark in sheet.remarks) == 1
+    assert sum("ann" in note for note in sheet.staff_notes) == 1
     points, work = ann_in(grade(*downloads, attempt="best"))
     assert (points, work.other) == (50, None)
 

@@ -91,7 +91,7 @@ def test_staff_are_told_of_shared_logs_and_of_work_for_the_other_assignment(tmp_
     written(tmp_path / "dee", logs("singlefailure"))
     sheet = sheet_of(grader.find_log_class(tmp_path))
     assert sheet.shared_logs == [("ann", "bob")]
-    assert ["dee" in remark for remark in sheet.remarks] == [False, True]
+    assert ["dee" in note for note in sheet.staff_notes] == [False, True]
 
 
 def test_identical_logs_without_removals_are_graded_and_say_that_no_peer_was_removed(tmp_path):

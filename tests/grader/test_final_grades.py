@@ -317,14 +317,14 @@ def test_a_broken_skeleton_is_refused_before_anybody_is_graded(invoke):
     assert "--skeleton does not build" in result.stderr
 
 
-@pytest.mark.parametrize(("headings", "row", "code", "said"), [
+@pytest.mark.parametrize(("headings", "row", "code", "message"), [
     ("Grade,Maximum grade,Grade can be changed", "5.00,20.00,No", 0, "are locked in Moodle"),
     ("Grade,Maximum grade,Marking workflow state,Grade can be changed", ",20.00,Released,No", 0,
      "are locked in Moodle"),
     ("Grade,Scale,Grade can be changed", ',"Fail\nPass",Yes', 2, "the scale 'Fail, Pass'"),
     ("Grade,Scale,Grade can be changed", ',"1\n100",Yes', 2, "the scale '1, 100'"),
 ])  # fmt: skip
-def test_moodle_export_omits_locked_rows_and_refuses_scales(invoke, headings, row, code, said):
+def test_moodle_export_omits_locked_rows_and_refuses_scales(invoke, headings, row, code, message):
     written(Path("class/Ann_201_assignsubmission_file_"), logs_of(*STORE_LOGS))
     worksheet = (
         f"Identifier,Full name,{headings},Last modified (grade)\nParticipant 201,Ann,{row},-"
@@ -332,7 +332,7 @@ def test_moodle_export_omits_locked_rows_and_refuses_scales(invoke, headings, ro
     Path("roster.csv").write_text(worksheet)
     result = invoke("grade-log", "class", "--roster", "roster.csv", "--format", "moodle")
     assert (result.exit_code, "201" in result.stdout) == (code, False)
-    assert (said in result.stderr, "this replaces" in result.stderr) == (True, False)
+    assert (message in result.stderr, "this replaces" in result.stderr) == (True, False)
 
 
 @pytest.mark.slow

@@ -48,19 +48,19 @@ def damaged(lines: Lines, chance: random.Random, changes: int) -> bytes:
     """Return a log with some lines removed, repeated, cut, joined or inserted."""
     log = [line.encode() for line in lines]
     for _ in range(changes):
-        place = chance.randrange(len(log))
+        offset = chance.randrange(len(log))
         match chance.randrange(5):
             case 0:
-                del log[place : place + chance.randrange(1, 4)]
+                del log[offset : offset + chance.randrange(1, 4)]
                 log = log or [b""]
             case 1:
-                log.insert(place, chance.choice(log))
+                log.insert(offset, chance.choice(log))
             case 2:
-                log[place] = log[place][: chance.randrange(60)]
+                log[offset] = log[offset][: chance.randrange(60)]
             case 3:
-                log[place] += chance.choice([b"\r", b"\0", b"\x85", b"\xe2\x80\xa8", b"\x9d"])
+                log[offset] += chance.choice([b"\r", b"\0", b"\x85", b"\xe2\x80\xa8", b"\x9d"])
             case _:
-                log.insert(place, chance.choice(ODD_LINES))
+                log.insert(offset, chance.choice(ODD_LINES))
     return b"\n".join(log) + chance.choice([b"", b"\n"])
 
 

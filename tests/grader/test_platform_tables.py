@@ -177,17 +177,17 @@ def test_correction_is_in_ringscope_points_and_may_be_fractional():
         assert json.loads(out.getvalue())["score"] == score
 
 
-@pytest.mark.parametrize(("platform", "title", "most", "said"), [
+@pytest.mark.parametrize(("platform", "title", "most", "message"), [
     ("Canvas", "MP2 (5)", 180, "Warning"),
     ("Moodle", "Grade", 90, "Ann. The reason is that Moodle does not import grades above"),
 ])  # fmt: skip
-def test_correction_above_the_platforms_limit_is_reported(platform, title, most, said):
+def test_correction_above_the_platforms_limit_is_reported(platform, title, most, message):
     for points in most, most + 0.5:
         corrections = [Correction("Ann", points, "bonus")]
         sheet = sheet_of([{"mp2": 9}], {title: []}, platform, "10.00", corrections=corrections)
         [table] = platform_tables(sheet)
         assert not table.problem
-        assert any(said in remark for remark in table.remarks) == (points > most)
+        assert any(message in note for note in table.remarks) == (points > most)
         assert bool(cells(sheet, table.form)) == (points == most or platform == "Canvas")
 
 
@@ -241,7 +241,7 @@ def test_corrections_can_replace_excuse_drop_and_add_grades():
         "Ann": "75", "Bob": "EX", "Dee": "88",
     }  # fmt: skip
     assert [change.before for change in platform_tables(sheet)[0].changes] == ["EX", "9"]
-    assert (sheet.problems, len(sheet.remarks)) == ([], 2)  # Ann's two rows, and the routine.
+    assert (sheet.problems, len(sheet.staff_notes)) == ([], 2)  # Ann's two rows, and the routine.
 
 
 @pytest.mark.parametrize(("platform", "id", "reason"), [
@@ -255,8 +255,8 @@ def test_table_says_why_a_submitter_outside_the_roster_has_no_row(platform, id, 
     marks = [*sheet.marks, PersonMark(*call.known[other].people[0], {"mp2": 9}, paths=["Zed"])]
     inventory = Inventory(unknown=call.unknown, left=call.left)
     sheet = MarkSheet(marks, sheet.maxima, sheet.roster, inventory=inventory)
-    [remark] = [remark for remark in platform_tables(sheet)[0].remarks if "Zed" in remark]
-    assert reason in remark
+    [note] = [note for note in platform_tables(sheet)[0].remarks if "Zed" in note]
+    assert reason in note
     assert [*cells(sheet)] == ["Ann"]
 
 

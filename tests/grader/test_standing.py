@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from tests.server.conftest import application
 
 from ringscope.cli import main
-from ringscope.grader import standing_of
+from ringscope.grader import current_grade_of
 from ringscope.scenario.with_node import node_code
 from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.server.web.factory import Config
@@ -22,9 +22,9 @@ HEARS = SENDS + "        self.members[sender] = self.now\n"
 
 def advice(tmp_path: Path, text: str):
     (file := tmp_path / "mine.py").write_text(text, "utf-8")
-    cause = standing_of(node_code(file)).next
-    place = cause.place or cause.shows_at
-    line = text.splitlines()[int(place.partition(":")[2]) - 1] if place else ""
+    cause = current_grade_of(node_code(file)).next
+    location = cause.place or cause.shows_at
+    line = text.splitlines()[int(location.partition(":")[2]) - 1] if location else ""
     return cause, line.strip()
 
 
@@ -91,15 +91,15 @@ def test_why_command_gives_the_same_advice_as_the_current_grade(tmp_path):
 def test_server_updates_the_current_grade_on_each_save(tmp_path):
     (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
     with application(Config(tmp_path / "instance", files=(file,))) as client:
-        server, said = client.application.extensions["ringscope"], []
+        server, reported = client.application.extensions["ringscope"], []
         assert client.get("/api/nodes/mine/standing").json["next"]["kind"] == "start"
         file.write_text(HEARS, "utf-8")
         server.files.refresh()
         answer = client.get("/api/nodes/mine/standing").json
         assert sum(scenario["points"] for scenario in answer["scenarios"]) == 35
         for _ in range(2):
-            server.standings.tell(said.append)
-        assert [answer["next"]["title"] in text for text in said] == [True]
+            server.current_grades.report(reported.append)
+        assert [answer["next"]["title"] in text for text in reported] == [True]
         assert client.get("/api/nodes/raft/standing").status_code == 404
 
 
@@ -126,7 +126,7 @@ def test_saving_a_file_again_cancels_the_grading_in_progress(tmp_path, monkeypat
 def test_grading_timeout_is_reported_and_not_retried(tmp_path, monkeypatch):
     (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
     with application(Config(tmp_path / "instance", files=(file,))) as client:
-        server, tries, said = client.application.extensions["ringscope"], [], []
+        server, tries, reported = client.application.extensions["ringscope"], [], []
 
         def takes_too_long(task, topic, wanted):
             tries.append(task)
@@ -134,6 +134,6 @@ def test_grading_timeout_is_reported_and_not_retried(tmp_path, monkeypatch):
 
         monkeypatch.setattr(server.workers, "results", takes_too_long)
         assert client.get("/api/nodes/mine/standing").status_code == 422
-        server.standings.tell(said.append)
+        server.current_grades.report(reported.append)
         assert len(tries) == 1
-        assert "mine.py could not be graded. The check of the node did not finish" in said[0]
+        assert "mine.py could not be graded. The check of the node did not finish" in reported[0]

@@ -14,13 +14,13 @@ class Peer(rs.Node):
 """
 
 
-def judged(tmp_path, more, name="invariant"):
+def check_property(tmp_path, more, name="invariant"):
     (path := tmp_path / "peer.py").write_text(NODE + more)
     return verdicts("", str(path), ticks=60).get(name)
 
 
 @pytest.mark.parametrize(
-    ("more", "cure"),
+    ("more", "fix"),
     [
         ("def invariant(nodes): return False", "move it into the class Peer"),
         (
@@ -48,11 +48,11 @@ def judged(tmp_path, more, name="invariant"):
     ],
 )
 def test_misdeclared_invariant_or_liveness_condition_is_unchecked_and_suggests_a_fix(
-    tmp_path, more, cure
+    tmp_path, more, fix
 ):
-    found = judged(tmp_path, more, "eventually" if "event" in more else "invariant")
+    found = check_property(tmp_path, more, "eventually" if "event" in more else "invariant")
     assert found.is_unchecked
-    assert cure in found.text
+    assert fix in found.text
 
 
 @pytest.mark.parametrize(
@@ -67,11 +67,11 @@ def test_misdeclared_invariant_or_liveness_condition_is_unchecked_and_suggests_a
 )
 def test_an_invariant_may_assert_or_return(tmp_path, body):
     more = f"    @staticmethod\n    def invariant(nodes):\n        {body}"
-    assert judged(tmp_path, more).standing == "holds"
+    assert check_property(tmp_path, more).standing == "holds"
 
 
 @pytest.mark.parametrize(
-    ("body", "standing"),
+    ("body", "status"),
     [
         ("assert all(one.count > 5 for one in nodes)", "holds"),
         ("assert all(one.count > 500 for one in nodes)", "violated"),
@@ -79,26 +79,29 @@ def test_an_invariant_may_assert_or_return(tmp_path, body):
         ("if all(one.count > 500 for one in nodes): return True", "violated"),
     ],
 )
-def test_liveness_condition_may_assert_or_return(tmp_path, body, standing):
+def test_liveness_condition_may_assert_or_return(tmp_path, body, status):
     more = f"    @staticmethod\n    def eventually(nodes):\n        {body}"
-    assert judged(tmp_path, more, "eventually").standing == standing
+    assert check_property(tmp_path, more, "eventually").standing == status
 
 
-@pytest.mark.parametrize(("name", "standing"), [("invariant", "violated"), ("eventually", "holds")])
-def test_liveness_condition_may_return_a_node_but_an_invariant_may_not(tmp_path, name, standing):
+@pytest.mark.parametrize(("name", "status"), [("invariant", "violated"), ("eventually", "holds")])
+def test_liveness_condition_may_return_a_node_but_an_invariant_may_not(tmp_path, name, status):
     body = "return next((one for one in nodes if one.count > 5), None)"
-    found = judged(tmp_path, f"    @staticmethod\n    def {name}(nodes): {body}", name)
-    assert found.standing == standing
+    found = check_property(tmp_path, f"    @staticmethod\n    def {name}(nodes): {body}", name)
+    assert found.standing == status
     assert found.kept or "the node of peer 1; return True or False" in found.text
 
 
 def test_variable_used_by_the_node_is_not_taken_for_an_invariant(tmp_path):
-    assert judged(tmp_path, "        self.invariant_checks += 1\n    invariant_checks = 0") is None
+    assert (
+        check_property(tmp_path, "        self.invariant_checks += 1\n    invariant_checks = 0")
+        is None
+    )
 
 
 def test_helper_called_by_the_node_is_not_taken_for_an_invariant(tmp_path):
     more = "        self.check_invariants()\n    def check_invariants(self): assert self.id"
-    assert judged(tmp_path, more) is None
+    assert check_property(tmp_path, more) is None
 
 
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
@@ -130,15 +133,15 @@ def is_sorted(nodes): return nodes[0].count <= nodes[-1].count + 9
 """
 
 
-def judged_claim(tmp_path, body, name="invariant"):
+def check_condition(tmp_path, body, name="invariant"):
     more = f"    @staticmethod\n    def {name}(nodes):\n        one = nodes[0]\n        {body}"
-    return judged(tmp_path, more + HELPERS, name)
+    return check_property(tmp_path, more + HELPERS, name)
 
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
 @pytest.mark.parametrize(
-    ("body", "cure"),
+    ("body", "fix"),
     [
         ("assert (one.count < 0, 'text')", "peer.py:9 that is always true, since it is a tuple"),
         ("assert one.count >= 0; assert (one.count < 0, 'text')", "it is a tuple"),
@@ -163,9 +166,9 @@ def judged_claim(tmp_path, body, name="invariant"):
         ("return len([n for n in nodes if n.count]) >= 0", "a length is never negative"),
     ],
 )
-def test_a_condition_that_is_always_true_is_not_checked(tmp_path, body, cure):
-    found = judged_claim(tmp_path, body)
-    assert (found.status, cure in found.text) == ("not checked", True), found.text
+def test_a_condition_that_is_always_true_is_not_checked(tmp_path, body, fix):
+    found = check_condition(tmp_path, body)
+    assert (found.status, fix in found.text) == ("not checked", True), found.text
 
 
 @pytest.mark.slow
@@ -187,15 +190,15 @@ def test_a_condition_that_is_always_true_is_not_checked(tmp_path, body, cure):
     ],
 )
 def test_a_condition_that_can_be_false_is_checked(tmp_path, body):
-    assert judged_claim(tmp_path, body).standing == "holds"
+    assert check_condition(tmp_path, body).standing == "holds"
 
 
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
 def test_real_assertion_beside_a_vacuous_assertion_can_still_be_violated(tmp_path, name):
     body = "assert (one.count < 0, 'text'); assert one.count < {}"
-    assert judged_claim(tmp_path, body.format(999), name).is_unchecked
-    assert judged_claim(tmp_path, body.format(5), name).standing == "violated"
+    assert check_condition(tmp_path, body.format(999), name).is_unchecked
+    assert check_condition(tmp_path, body.format(5), name).standing == "violated"
 
 
 def test_workload_with_a_vacuous_assertion_is_unchecked_but_still_finds_violations():
@@ -219,9 +222,11 @@ def test_workload_with_a_vacuous_assertion_is_unchecked_but_still_finds_violatio
 
 @pytest.mark.slow
 def test_hunt_does_not_pass_a_node_whose_invariant_cannot_be_checked(tmp_path):
-    claim = "    @staticmethod\n    def invariant(nodes): {}\n"
-    (path := tmp_path / "peer.py").write_text(NODE + claim.format("assert len(nodes) < 99 or 'no'"))
+    condition = "    @staticmethod\n    def invariant(nodes): {}\n"
+    (path := tmp_path / "peer.py").write_text(
+        NODE + condition.format("assert len(nodes) < 99 or 'no'")
+    )
     with pytest.raises(ValueError, match="no violation was found, but peer has not passed"):
         [*rs.hunt(path, schedules=2)]
-    path.write_text(NODE + claim.format("return len(nodes) < 99"))
+    path.write_text(NODE + condition.format("return len(nodes) < 99"))
     assert not [*rs.hunt(path, schedules=2)]

@@ -30,7 +30,7 @@ AT 130 RESTART 4 KEEP
 """
 
 
-def play(text, until=None):
+def simulate(text, until=None):
     """Return the damage of a run, and the keys that running peers hold after each tick."""
     scenario = parse_scenario(text, "test")
     cluster = Cluster(scenario, trace=False)
@@ -47,7 +47,7 @@ def play(text, until=None):
 
 
 def test_keys_of_three_crashed_neighbours_are_unheld_until_one_of_them_restarts():
-    (loss, restoration), held = play(LOST_KEYS, 145)
+    (loss, restoration), held = simulate(LOST_KEYS, 145)
     gone = sorted(held[119].keys() - held[120].keys())
     assert (loss.tick, loss.kind, loss.added, loss.count, loss.total) == (
         120, "unheld", gone, 13, 100
@@ -57,7 +57,7 @@ def test_keys_of_three_crashed_neighbours_are_unheld_until_one_of_them_restarts(
 
 
 def test_total_follows_the_keys_that_are_created_after_the_loss():
-    changes, _ = play(f"{LOST_KEYS}AT 125 CREATE tea green VIA 1\n", 135)
+    changes, _ = simulate(f"{LOST_KEYS}AT 125 CREATE tea green VIA 1\n", 135)
     assert [(change.count, change.total) for change in changes] == [(13, 100), (13, 101)]
 
 
@@ -71,7 +71,7 @@ def test_total_follows_the_keys_that_are_created_after_the_loss():
     ],
 )
 def test_old_copy_is_damage_only_if_it_wins(store, write, expected):
-    changes, held = play(MISSED_WRITE.format(store=store, write=write))
+    changes, held = simulate(MISSED_WRITE.format(store=store, write=write))
     assert list_damaged_keys(changes, 130) == {}
     assert list_damaged_keys(changes, 200) == expected
     assert ("tea" in held[-1] and held[-1]["tea"].value == "green") == bool(expected)
@@ -97,7 +97,7 @@ def test_copy_that_a_store_drops_and_sends_on_counts_only_if_it_stays_away(store
 @settings(max_examples=25)
 @given(scenarios)
 def test_key_is_unheld_only_while_the_snapshot_has_no_value_for_it(text):
-    changes, held = play(text)
+    changes, held = simulate(text)
     for tick, views in enumerate(held):
         damaged = list_damaged_keys(changes, tick + 1)
         assert all((kind == "unheld") == (key not in views) for key, kind in damaged.items())

@@ -40,7 +40,7 @@ def test_durability_is_open_while_only_crashed_peers_have_a_write_and_suggests_a
     run(scenario, observers=observers)
     last = monitor.changes[-1]
     assert (last.standing, last.kind, last.peers) == ("open", "missing-write", (2, 3))
-    assert [cure.line for cure in last.cures] == ["RESTART 2 KEEP"]
+    assert [fix.line for fix in last.cures] == ["RESTART 2 KEEP"]
     assert "crashed peers 2 and 3" in last.text
     assert status("durability", f"{OUTAGE}; 55 RESTART 1; 60 RESTART 2 KEEP") == "holds"
 

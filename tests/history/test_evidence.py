@@ -54,8 +54,8 @@ def idle(workload):
     def start(self):
         self.members = {}
 
-    claims = dict.fromkeys(("invariant", "eventually"), staticmethod(true))
-    return node_that(lambda *_: None, workload, properties=ALL, start=start, **claims)
+    conditions = dict.fromkeys(("invariant", "eventually"), staticmethod(true))
+    return node_that(lambda *_: None, workload, properties=ALL, start=start, **conditions)
 
 
 def talking_nonsense(answer, workload):
@@ -71,8 +71,8 @@ def talking_nonsense(answer, workload):
         self.store["k"] = f"junk {self.id}"
         self.members = {self.id % 3 + 1: 0} if self.now < 60 else {}
 
-    claims = dict.fromkeys(("invariant", "eventually"), staticmethod(lambda nodes: "nonsense"))
-    return node_that(answers, workload, properties=ALL, start=start, tick=tick, **claims)
+    conditions = dict.fromkeys(("invariant", "eventually"), staticmethod(lambda nodes: "nonsense"))
+    return node_that(answers, workload, properties=ALL, start=start, tick=tick, **conditions)
 
 
 NONSENSE = ["refusal", None, "nonsense", 0, 3, [], [9], {"a": 1}, True]

@@ -12,7 +12,7 @@ from ringscope.simulation.inputs import RunInputs
 
 def history_of(text, *injected):
     builder = HistoryBuilder()
-    RunInputs.of(parse_scenario(text, "test"), None, [*map(parse_line, injected)]).play([builder])
+    RunInputs.of(parse_scenario(text, "test"), None, [*map(parse_line, injected)]).run([builder])
     return builder.full()
 
 

@@ -25,7 +25,7 @@ def test_a_peer_that_has_left_or_is_forgotten_is_down_but_not_awaited():
     assert after(*stops).crashed == {3}
     presence = after(*stops, forget)
     assert (presence.down, presence.crashed, presence.roster) == ({2, 3}, set(), {1})
-    assert after(*stops, forget, PeerStarted(12, 3, False)).lives[3].origin == "new"
+    assert after(*stops, forget, PeerStarted(12, 3, False)).incarnations[3].origin == "new"
 
 
 def test_peer_keeps_its_state_across_a_crash_only_with_its_disk():
@@ -34,4 +34,4 @@ def test_peer_keeps_its_state_across_a_crash_only_with_its_disk():
     assert [*presence.up] == [3, 2, 1]
     assert presence.remembers(2, 0)
     assert (presence.remembers(1, 8), presence.remembers(1, 9)) == (False, True)
-    assert [presence.lives[peer].has_lost_disk for peer in (1, 2, 3)] == [True, False, False]
+    assert [presence.incarnations[peer].has_lost_disk for peer in (1, 2, 3)] == [True, False, False]

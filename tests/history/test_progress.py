@@ -81,7 +81,7 @@ def test_timeout_is_exempt_from_progress_only_in_circumstances_that_explain_the_
         "on_reply",
         lambda self, source, reply, now: None if now > 100 else on_reply(self, source, reply, now),
     )
-    excused = progress(f"{reason}\nAT 100 CREATE tea a VIA 1")
-    assert excused.violated_at is None
-    assert (excused.kind == "wait") == (reason in (ALONE, PAUSED, OUTAGE))
+    exempt = progress(f"{reason}\nAT 100 CREATE tea a VIA 1")
+    assert exempt.violated_at is None
+    assert (exempt.kind == "wait") == (reason in (ALONE, PAUSED, OUTAGE))
     assert progress(f"{no_reason}\nAT 100 CREATE tea a VIA 1").standing == "violated"

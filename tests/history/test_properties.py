@@ -131,7 +131,7 @@ def test_verdicts_agree_with_the_state_of_the_cluster(
         while due and due[0][0] == tick:
             monitored.cluster.inject(parse_action(due.pop(0)[1], tick, 6))
         monitored.step()
-        standing = monitored.monitor.standing
+        status = monitored.monitor.status
         now = {verdict.name: verdict for verdict in summarize_properties(monitored.monitor.changes)}
         is_true = {
             name: verdict.standing == "holds" or verdict.is_unchecked
@@ -140,7 +140,7 @@ def test_verdicts_agree_with_the_state_of_the_cluster(
         assert is_true["completeness"] == monitored.complete(), tick
         assert is_true["agreement"] == monitored.agreed(), tick
         assert is_true["replicas"] == monitored.placed(), tick
-        assert (standing("accuracy") == "violated") == monitored.ever_wrong, tick
+        assert (status("accuracy") == "violated") == monitored.ever_wrong, tick
 
 
 # --- scenarios ------------------------------------------------------------------------------------
@@ -157,7 +157,7 @@ def changes(text: str) -> tuple[PropertyChange, ...]:
     return tuple(history_of(scenario).properties)
 
 
-def judged(text: str) -> dict[str, PropertySummary]:
+def check_properties(text: str) -> dict[str, PropertySummary]:
     return {verdict.name: verdict for verdict in summarize_properties(changes(text))}
 
 
@@ -218,9 +218,9 @@ def test_completeness_text_is_updated_as_member_lists_catch_up() -> None:
 
 def test_completeness_is_open_until_a_crash_is_detected() -> None:
     text = f"{SETTLED}AT 100 FAIL 4\n"
-    standings = [(c.tick, c.standing) for c in changes(text) if c.name == "completeness"]
-    later = standings[standings.index((101, "open")) :]
-    decided = next(at for at, standing in later if standing != "open")
+    statuses = [(c.tick, c.standing) for c in changes(text) if c.name == "completeness"]
+    later = statuses[statuses.index((101, "open")) :]
+    decided = next(at for at, status in later if status != "open")
     assert (decided, "holds") in later
     assert decided <= 101 + recovery_limits(parse_scenario(text, "x")).members
     assert any("lists peer 4, which is down" in c.text for c in changes(text))
@@ -228,13 +228,13 @@ def test_completeness_is_open_until_a_crash_is_detected() -> None:
 
 def test_an_overwritten_value_is_not_lost() -> None:
     text = f"{SETTLED}AT 60 UPDATE k w VIA 1\nAT 80 DELETE k VIA 2\nAT 100 FAIL REPLICAS 3 k\n"
-    assert judged(text)["durability"].standing == "holds"
+    assert check_properties(text)["durability"].standing == "holds"
 
 
 @pytest.mark.slow
 def test_live_members_are_removed_when_most_gossip_is_lost() -> None:
     text = "MAX_NNB: 10\nFANOUT: 1\nTICKS: 400\nSEED: 3\nAT 50 DROP 0.8 UNTIL 300\n"
-    accuracy = judged(text)["accuracy"]
+    accuracy = check_properties(text)["accuracy"]
     assert accuracy.standing == "violated"
     assert accuracy.violated_at is not None
     assert 50 < accuracy.violated_at < 300
@@ -242,7 +242,7 @@ def test_live_members_are_removed_when_most_gossip_is_lost() -> None:
 
 
 def test_removing_a_paused_peer_violates_accuracy() -> None:
-    accuracy = judged(f"{SETTLED}AT 100 PAUSE 3\n")["accuracy"]
+    accuracy = check_properties(f"{SETTLED}AT 100 PAUSE 3\n")["accuracy"]
     assert accuracy.standing == "violated"
     assert "peer 3" in accuracy.text
     assert "PAUSE 3" in accuracy.text
@@ -250,14 +250,14 @@ def test_removing_a_paused_peer_violates_accuracy() -> None:
 
 def test_peers_that_leave_or_restart_may_be_removed() -> None:
     text = f"{SETTLED}AT 100 LEAVE 3\nAT 200 FAIL 5\nAT 215 RESTART 5\n"
-    found = judged(text)
+    found = check_properties(text)
     assert {found[name].standing for name in ("completeness", "accuracy", "agreement")} == {"holds"}
 
 
 @pytest.mark.slow
 def test_long_partition_violates_completeness_and_agreement_until_healed() -> None:
     text = f"{SETTLED}AT 100 PARTITION 1-5 | 6-10 UNTIL 300\n"
-    found = judged(text)
+    found = check_properties(text)
     limit = recovery_limits(parse_scenario(text, "x")).members
     for name in ("completeness", "agreement"):
         open_at = [c.tick for c in changes(text) if (c.name, c.standing) == (name, "open")]
@@ -271,7 +271,7 @@ def test_long_partition_violates_completeness_and_agreement_until_healed() -> No
 def test_a_replica_that_is_paused_for_too_long_violates_replicas() -> None:
     text = "MAX_NNB: 4\nTICKS: 400\nAT 50 CREATE k v VIA 1\nAT 100 PAUSE 1\nAT 100 PAUSE 2\n"
     text += "AT 110 UPDATE k w VIA 3\n"
-    replicas = judged(text)["replicas"]
+    replicas = check_properties(text)["replicas"]
     assert replicas.standing == "violated"
     assert replicas.text.startswith("Key k belongs to peers ")
     assert not replicas.kept
@@ -279,7 +279,7 @@ def test_a_replica_that_is_paused_for_too_long_violates_replicas() -> None:
 
 def test_a_slow_network_gives_recovery_more_time() -> None:
     text = "MAX_NNB: 6\nTICKS: 300\nT_FAIL: 20\nT_CLEANUP: 40\n"
-    found = judged(f"{text}AT 50 DELAY 15 UNTIL 299\nAT 150 FAIL 6\n")["completeness"]
+    found = check_properties(f"{text}AT 50 DELAY 15 UNTIL 299\nAT 150 FAIL 6\n")["completeness"]
     assert (found.standing, found.violated_at) == ("holds", None)
 
 
@@ -296,25 +296,25 @@ def test_a_slow_network_gives_recovery_more_time() -> None:
     ],
 )
 def test_recovery_deadline_depends_on_the_active_faults(fault: str, ticks: int) -> None:
-    found = judged(f"MAX_NNB: 10\nTICKS: 102\nAT 90 {fault}\nAT 100 FAIL 4\n")
+    found = check_properties(f"MAX_NNB: 10\nTICKS: 102\nAT 90 {fault}\nAT 100 FAIL 4\n")
     assert found["completeness"].text.endswith(f"until tick {100 + ticks} to recover.")
 
 
 @pytest.mark.parametrize(
-    ("restarted", "said"),
+    ("restarted", "message"),
     [
         (range(1, 21), "20 peers are running, but they have formed no group."),
         ([7], "Peer 7 is running, but has not joined the group."),
     ],
 )
 def test_running_peers_outside_the_group_violate_completeness(
-    restarted: list[int], said: str
+    restarted: list[int], message: str
 ) -> None:
     text = "MAX_NNB: 20\nTICKS: 130\nRULES: 6\nAT 30 CUT BETWEEN 7 AND OTHERS\n"
     text += "".join(f"AT 30 FAIL {peer}\nAT 60 RESTART {peer}\n" for peer in restarted)
-    found = judged(text)["completeness"]
+    found = check_properties(text)["completeness"]
     assert found.standing == "violated"
-    assert found.text.startswith(said)
+    assert found.text.startswith(message)
 
 
 def test_only_the_first_violation_of_a_property_is_marked() -> None:
@@ -365,11 +365,11 @@ def test_new_property_can_be_added_as_a_single_class(monkeypatch: pytest.MonkeyP
         def on_event(self, event: AnyEvent) -> None:
             self.crashed |= isinstance(event, PeerFailed)
 
-        def judge(self, now: int) -> Verdict:
+        def check(self, now: int) -> Verdict:
             return (
                 Verdict("violated", "One did.") if self.crashed else Verdict("holds", "None did.")
             )
 
     monkeypatch.setattr("ringscope.history.properties.PROPERTIES", (*PROPERTIES, Calm))
-    calm = judged(f"{SETTLED}AT 100 FAIL 4\n")["calm"]
+    calm = check_properties(f"{SETTLED}AT 100 FAIL 4\n")["calm"]
     assert (Calm.rule, calm.text, calm.violated_at) == ("No peer ever crashes.", "One did.", 100)

@@ -55,7 +55,7 @@ class Store(Node):
 """
 
 
-def played(text):
+def simulated(text):
     (engine := RunEngine(RunInputs("replies", text, 1), "")).finish()
     return engine
 
@@ -82,7 +82,7 @@ def arrived_at(operation, tick):
     ],
 )
 def test_state_of_a_reply_follows_the_fault(fault, expected):
-    engine = played(f"{HEAD}AT 60 READ tea VIA 1\nAT 61 {fault}")
+    engine = simulated(f"{HEAD}AT 60 READ tea VIA 1\nAT 61 {fault}")
     read = engine.history().operations[1]
     assert [states_at(read, tick)[4] for tick in (61, 62, 70, 80)] == expected
     svg = ring(engine.cluster.snapshot(), "", read).svg
@@ -139,7 +139,7 @@ def test_timed_out_creates_of_the_course_test_show_the_number_in_why():
         if isinstance(fact, RoundTally)
     ]
     assert compared
-    assert all(drawn == told for drawn, told in compared)
+    assert all(drawn == reported for drawn, reported in compared)
 
 
 def check_against_messages(rerun, kind):
@@ -181,7 +181,7 @@ def test_replies_of_a_python_node_agree_with_the_traced_messages(fault):
 def test_second_round_of_a_python_node_replaces_the_first(via, fault, state):
     source = NODE.replace("NEXT", 'self.send(self.replicas(key), "put", client=client)')
     node = from_source("mine", source).reference
-    engine = played(f"NODE: {node}\n{HEAD}AT 60 CREATE tea cold VIA {via}\nAT 61 {fault}")
+    engine = simulated(f"NODE: {node}\n{HEAD}AT 60 CREATE tea cold VIA {via}\nAT 61 {fault}")
     states = states_at(engine.history().operations[1], 99)
     assert [states[4], states[5]] == [state, state]
 

@@ -308,6 +308,6 @@ def test_an_event_without_entries_changes_nothing() -> None:
 def test_stored_run_is_checked_by_its_stored_rules_version(rules, verbs) -> None:
     text = "MAX_NNB: 3\nTICKS: 160\nAT 20 CREATE k v\nAT 30 FAIL 2\nAT 30 FAIL 3\nAT 90 READ k\n"
     inputs = RunInputs("stored", text, 1, rules=rules)
-    inputs.play([builder := HistoryBuilder(inputs.scenario.placement)])
+    inputs.run([builder := HistoryBuilder(inputs.scenario.placement)])
     last = [change for change in builder.monitor.changes if change.name == "progress"][-1]
-    assert {line.split()[0] for cure in last.cures for line in cure.lines} == verbs
+    assert {line.split()[0] for fix in last.cures for line in fix.lines} == verbs

@@ -17,8 +17,8 @@ from ringscope.why.operation import WhyOperation
 WRITES = "30 CREATE tea hot; 60 UPDATE tea cold; 90 READ tea"
 #: Each kind, allowed and refused, far enough apart for the longest delay.
 EVERY_KIND = "; ".join(
-    f"{100 + 100 * place} {operation}"
-    for place, operation in enumerate(
+    f"{100 + 100 * index} {operation}"
+    for index, operation in enumerate(
         ["CREATE k a", "READ k", "UPDATE k b", "CREATE k c", "DELETE k", "READ k", "UPDATE k d"]
     )
 )
@@ -43,7 +43,7 @@ def more_time(text: str) -> list[WithMoreTime]:
 
 def timeouts(text: str, **values: object) -> int:
     ends = []
-    RunInputs.of(rs.load(text, **values)).play(
+    RunInputs.of(rs.load(text, **values)).run(
         [SimpleNamespace(handlers={OperationEnded: ends.append})]
     )
     return [end.outcome for end in ends].count("timeout")

@@ -52,7 +52,7 @@ SENT = "20 BROADCAST 7 VIA 1"
 
 
 @pytest.mark.parametrize(
-    ("node", "rest", "missing", "striking"),
+    ("node", "rest", "missing", "effective"),
     [
         (Flood, SENT, "21 CUT FROM 1 TO 2", "20 CUT FROM 1 TO 2"),
         (Flood, SENT, "10 DELAY 3 UNTIL 20", "10 DELAY 3 UNTIL 21"),
@@ -78,11 +78,11 @@ SENT = "20 BROADCAST 7 VIA 1"
         (None, "20 DROP 0.1 UNTIL 28", "30 DROP 0", "30 DROP 0.5"),
     ],
 )  # fmt: skip
-def test_each_kind_of_fault_is_reported_when_without_effect(node, rest, missing, striking):
+def test_each_kind_of_fault_is_reported_when_without_effect(node, rest, missing, effective):
     found = verdicts(f"{missing}; {rest}", node, ticks=50)["faults"]
     assert found.is_unchecked
     assert f"AT {missing.split(';')[0]} never took effect" in found.text
-    assert "faults" not in verdicts(f"{striking}; {rest}", node, ticks=50)
+    assert "faults" not in verdicts(f"{effective}; {rest}", node, ticks=50)
 
 
 def test_operation_that_no_peer_could_start_is_reported():
@@ -113,8 +113,8 @@ def test_fault_takes_effect_with_the_first_message_whose_delivery_changes(fault,
     inputs = RunInputs.of(rs.load(f"MAX_NNB: 10\nTICKS: 120\nAT 30 {fault}"), seed)
     traced, quick = [], []
     observer = SimpleNamespace(handlers=dict.fromkeys((MessagesSent, FaultStruck), traced.append))
-    inputs.play([observer], trace=True)
-    inputs.play([SimpleNamespace(handlers={FaultStruck: quick.append})])
+    inputs.run([observer], trace=True)
+    inputs.run([SimpleNamespace(handlers={FaultStruck: quick.append})])
     first = next(event.tick for event in traced if type(event) is MessagesSent and any(event.fates))
     assert [event.tick for event in quick] == [first]
     assert quick == [event for event in traced if type(event) is FaultStruck]

@@ -46,12 +46,14 @@ class Peer(Chatty):
         return self.moving
 
 
-def claiming(**claims):
-    return type("Claiming", (Peer,), {name: staticmethod(check) for name, check in claims.items()})
+def with_conditions(**conditions):
+    return type(
+        "Claiming", (Peer,), {name: staticmethod(check) for name, check in conditions.items()}
+    )
 
 
 def of_each(read):
-    return claiming(invariant=lambda nodes: all(read(node) != 7 for node in nodes))
+    return with_conditions(invariant=lambda nodes: all(read(node) != 7 for node in nodes))
 
 
 @pytest.mark.slow
@@ -93,12 +95,14 @@ def test_starts_and_crashes_do_not_exercise_an_invariant():
 
 @pytest.mark.parametrize(("tick", "status"), [(10, "never at stake"), (30, "holds")])
 def test_value_first_read_from_a_crashed_peer_is_compared_with_its_initial_value(tick, status):
-    node = claiming(invariant=lambda nodes, crashed: all(peer.moving < 2 for peer in crashed))
+    node = with_conditions(
+        invariant=lambda nodes, crashed: all(peer.moving < 2 for peer in crashed)
+    )
     assert verdicts(f"{tick} FAIL 2", node, ticks=45)["invariant"].status == status
 
 
 def test_exercised_invariant_does_not_hide_an_unexercised_invariant():
-    node = claiming(
+    node = with_conditions(
         invariant_a=lambda nodes: nodes[0].moving < 2, invariant_b=lambda nodes: not nodes[0].still
     )
     run = rs.run("MAX_NNB: 3\nTICKS: 45", node=node)
@@ -114,7 +118,7 @@ still = {}  # It has the name of an attribute, and the invariant never uses it.
 
 
 def test_constant_global_container_does_not_exercise_an_invariant():
-    node = claiming(invariant=lambda nodes: all(node.still in ALLOWED for node in nodes))
+    node = with_conditions(invariant=lambda nodes: all(node.still in ALLOWED for node in nodes))
     assert verdicts("", node, ticks=45)["invariant"].status == "never at stake"
 
 
@@ -123,7 +127,9 @@ def test_invariant_that_keeps_a_history_counts_as_exercised():
         history.append(nodes[0].still)
         return not any(history)
 
-    assert verdicts("", claiming(invariant=invariant), ticks=45)["invariant"].status == "holds"
+    assert (
+        verdicts("", with_conditions(invariant=invariant), ticks=45)["invariant"].status == "holds"
+    )
 
 
 def test_an_invariant_may_keep_its_history_in_a_keyword_only_default():
@@ -131,11 +137,13 @@ def test_an_invariant_may_keep_its_history_in_a_keyword_only_default():
         history.append(nodes[0].still)
         return not any(history)
 
-    assert verdicts("", claiming(invariant=invariant), ticks=45)["invariant"].status == "holds"
+    assert (
+        verdicts("", with_conditions(invariant=invariant), ticks=45)["invariant"].status == "holds"
+    )
 
 
 def test_an_invariant_may_close_over_a_variable_that_has_no_value_yet():
-    node = claiming(invariant=lambda nodes: nodes[0].moving < 2 or later)
+    node = with_conditions(invariant=lambda nodes: nodes[0].moving < 2 or later)
     assert verdicts("", node, ticks=45)["invariant"].status == "holds"
     later = False
 
@@ -143,7 +151,7 @@ def test_an_invariant_may_close_over_a_variable_that_has_no_value_yet():
 def test_tracking_invariant_reads_adds_no_output_and_no_recorded_event(capsys):
     run = rs.run("MAX_NNB: 1\nTICKS: 5", node=of_each(lambda node: print("asked") or node.still))
     capsys.readouterr()
-    RunInputs.of(run.scenario).play([EventRecorder(file := io.BytesIO())])
+    RunInputs.of(run.scenario).run([EventRecorder(file := io.BytesIO())])
     assert capsys.readouterr().out.count("asked") == 5
     assert b"Unchanged" not in file.getvalue()
     assert "InvariantsUnchanged" not in {*run.events["event"]}
@@ -187,7 +195,7 @@ def test_unexercised_invariant_is_reported_and_the_command_passes(tmp_path, monk
 
 @pytest.mark.slow
 def test_hunt_reports_only_invariants_that_no_schedule_exercised():
-    node = claiming(
+    node = with_conditions(
         invariant_a=lambda nodes: nodes[0].moving < 2, invariant_b=lambda nodes: not nodes[0].still
     )
     search = rs.hunt(node, schedules=3)

@@ -132,7 +132,7 @@ def serving(server, workload):
 @pytest.mark.slow
 @pytest.mark.parametrize("workload", LINES)
 @pytest.mark.parametrize(
-    ("server", "lines", "standing"),
+    ("server", "lines", "status"),
     [
         (Server, "80 {take}", "holds"),
         (Server, "195 {take}", "holds"),
@@ -150,12 +150,12 @@ def serving(server, workload):
     ],
 )
 def test_waiting_request_must_be_answered_once_the_model_allows_an_answer(
-    workload, server, lines, standing
+    workload, server, lines, status
 ):
     before, take, give = LINES[workload]
     timeline = f"{before}; {lines.format(take=take, give=give)}"
     found = verdicts(timeline, serving(server, workload))["progress"]
-    assert (found.standing, found.violated_at is None) == (standing, standing != "violated")
+    assert (found.standing, found.violated_at is None) == (status, status != "violated")
 
 
 def test_unanswered_request_for_a_free_lock_violates_progress_at_its_timeout():

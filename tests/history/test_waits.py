@@ -2,7 +2,7 @@
 
 import pytest
 
-from models.cures import find_faults, play
+from models.cures import find_faults, simulate
 
 
 @pytest.mark.slow
@@ -57,11 +57,11 @@ def test_fixes_are_suggested_before_any_timeout_and_each_unblocks_the_store(
     peers, timeline, awaited, titles
 ):
     lines = ["20 CREATE k a", *timeline.split("; ")]
-    _, verdict = play(peers, lines, 160)
+    _, verdict = simulate(peers, lines, 160)
     assert (tuple(verdict.peers), [fix.title for fix in verdict.cures]) == (awaited, titles)
-    for cure in verdict.cures:
-        assert cure.line == cure.lines[0]
-        clicked = [*lines, *(f"160 {line}" for line in cure.lines)]
-        ends, cured = play(peers, [*clicked, "260 READ k VIA 1"], 280)
+    for fix in verdict.cures:
+        assert fix.line == fix.lines[0]
+        clicked = [*lines, *(f"160 {line}" for line in fix.lines)]
+        ends, fixed = simulate(peers, [*clicked, "260 READ k VIA 1"], 280)
         assert [(end.outcome, end.value) for end in ends] == [("success", "a")] * 2
-        assert cured.cures == ()
+        assert fixed.cures == ()

@@ -62,7 +62,7 @@ def scenario_of(node, lines=""):
 
 def breaches(scenario, seed=1):
     tracker = BreachTracker(scenario.assumptions, scenario.peers)
-    RunInputs.of(scenario, seed).play([tracker])
+    RunInputs.of(scenario, seed).run([tracker])
     return [*tracker.breaches]
 
 
@@ -196,15 +196,15 @@ def test_finding_for_a_slow_protocol_suggests_a_longer_operation_timeout():
 
 
 @pytest.mark.parametrize(
-    ("options", "said"),
+    ("options", "message"),
     [
         ({"faults": ["loss"]}, "--allow loss"),
         ({"faults": ["crash"]}, "--allow crashes"),
         ({"allow": "skew"}, "choose from loss, duplication, reordering, crashes"),
     ],
 )
-def test_a_search_that_contradicts_the_assumptions_is_refused(options, said):
-    with pytest.raises(rs.ScenarioError, match=said):
+def test_a_search_that_contradicts_the_assumptions_is_refused(options, message):
+    with pytest.raises(rs.ScenarioError, match=message):
         next(rs.hunt(assuming(RELIABLE), **options))
 
 

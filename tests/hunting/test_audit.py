@@ -8,11 +8,11 @@ from ringscope.hunting.audit import doubtful_reads
 from ringscope.nodes.store_watcher import WatchedStore
 
 
-@pytest.mark.parametrize("place", ["store", "disk", "data"])
-def test_audit_reads_only_keys_that_are_missing_or_differ_between_peers(place):
+@pytest.mark.parametrize("location", ["store", "disk", "data"])
+def test_audit_reads_only_keys_that_are_missing_or_differ_between_peers(location):
     tables = {"same": 1, "odd": 1, "rare": 1}, {"same": 1, "odd": 1}, {"same": 1, "odd": 2}
     nodes = [
-        SimpleNamespace(**{"id": peer, "store": {}, "disk": {}, place: table})
+        SimpleNamespace(**{"id": peer, "store": {}, "disk": {}, location: table})
         for peer, table in enumerate(tables, 1)
     ]
     reads = doubtful_reads(nodes, ["same", "odd", "rare", "lost"], [1, 2, 3])

@@ -12,7 +12,7 @@ from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.tolerance.excuses.evidence import Evidence
-from ringscope.tolerance.excuses.table import EXCUSES, with_excuse
+from ringscope.tolerance.excuses.table import EXEMPTIONS, with_exemption
 
 #: Under rules 8 the read returns 'old': peer 1 is paused while all others reboot.
 STALE = (
@@ -78,8 +78,8 @@ def test_exempt_removal_does_not_hide_the_removal_of_another_peer(dropped, blame
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("informant", "is_excused"), [(1, True), (4, False)])
-def test_removal_that_follows_an_exempt_removal_by_another_peer_is_exempt(informant, is_excused):
+@pytest.mark.parametrize(("informant", "is_exempt"), [(1, True), (4, False)])
+def test_removal_that_follows_an_exempt_removal_by_another_peer_is_exempt(informant, is_exempt):
     class Credulous(Chatty):
         def tick(self):
             super().tick()
@@ -87,7 +87,7 @@ def test_removal_that_follows_an_exempt_removal_by_another_peer_is_exempt(inform
             self.members = set(self.peers) - ({3} if has_heard else set())
 
     scenario = rs.load("MAX_NNB: 4\nAT 20 CUT FROM 3 TO 1 UNTIL 35", node=Credulous)
-    assert (first_violation(scenario, 1) is None) == is_excused
+    assert (first_violation(scenario, 1) is None) == is_exempt
 
 
 @pytest.mark.slow
@@ -97,7 +97,7 @@ def test_search_reports_the_number_of_exempt_runs_and_the_reasons():
     coverage = tried.coverage
     assert 0 < coverage.excused <= 4
     assert coverage.excuses == {"lost-replicas": coverage.excused}
-    assert EXCUSES["lost-replicas"].reason in str(coverage)
+    assert EXEMPTIONS["lost-replicas"].reason in str(coverage)
 
 
 # Among four peers, tea is on 2, 3 and 4, and coffee on 1, 2 and 4.
@@ -261,7 +261,7 @@ BORDERS = [
 @cache
 def evidence(lines):
     scenario, events = scenario_of(lines), []
-    RunInputs.of(scenario).play([SimpleNamespace(on_event=events.append)])
+    RunInputs.of(scenario).run([SimpleNamespace(on_event=events.append)])
     return Evidence(scenario, events)
 
 
@@ -269,12 +269,12 @@ def evidence(lines):
 def test_exemption_covers_its_case_but_not_a_similar_case(
     name, inside, covered, outside, uncovered
 ):
-    assert with_excuse(covered, evidence(inside), [name]).excuse_name == name
-    assert with_excuse(uncovered, evidence(outside), [name]).excuse_name == ""
+    assert with_exemption(covered, evidence(inside), [name]).excuse_name == name
+    assert with_exemption(uncovered, evidence(outside), [name]).excuse_name == ""
 
 
 def test_every_exemption_has_a_boundary_test():
-    assert {name for name, *_ in BORDERS} == {*EXCUSES}
+    assert {name for name, *_ in BORDERS} == {*EXEMPTIONS}
 
 
 def test_survivor_class_finds_the_rules_8_stale_read_and_keeps_schedule_numbers():

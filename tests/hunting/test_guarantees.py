@@ -5,7 +5,7 @@ from math import inf
 import pytest
 
 import ringscope as rs
-from models.judge import Judge, Operation, is_linearizable, main
+from models.judge import Operation, ReferenceChecker, is_linearizable, main
 from ringscope.faults.fault import Fault
 from ringscope.hunting import RandomSchedules, hunt, quiet_scenario, search
 from ringscope.hunting.aimed import AIMED
@@ -25,7 +25,7 @@ def scenario_of(lines: str) -> Scenario:
 
 
 @pytest.mark.parametrize(
-    ("lines", "excuse"),
+    ("lines", "exemption"),
     [
         (  # peers 1 and 2 found a group of their own, and are then removed by peer 3
             "MAX_NNB: 3; AT 10 CREATE k v; AT 30 DELAY 4 FROM 1,2 TO 3 UNTIL 40; "
@@ -53,20 +53,20 @@ def scenario_of(lines: str) -> Scenario:
         ),
     ],
 )
-def test_wrong_answer_violates_a_guarantee_unless_exempt(lines: str, excuse: str) -> None:
+def test_wrong_answer_violates_a_guarantee_unless_exempt(lines: str, exemption: str) -> None:
     scenario = scenario_of(lines)
     wrong = first_violation(scenario, scenario.seed, ["consistency"])
     assert wrong is not None
-    assert wrong.excuse.startswith(excuse)
-    assert first_violation(scenario, scenario.seed) == (None if excuse else wrong)
-    assert Judge(scenario).broken() == (set() if excuse else {"consistency"})
-    remark = make_finding(scenario, scenario.seed, wrong, 0, "").conf.replace("\n# ", " ")
-    assert ("R + W > N and 2 W > N" in remark) == ("QUORUM" in lines)
+    assert wrong.excuse.startswith(exemption)
+    assert first_violation(scenario, scenario.seed) == (None if exemption else wrong)
+    assert ReferenceChecker(scenario).broken() == (set() if exemption else {"consistency"})
+    note = make_finding(scenario, scenario.seed, wrong, 0, "").conf.replace("\n# ", " ")
+    assert ("R + W > N and 2 W > N" in note) == ("QUORUM" in lines)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("faults", "said"),
+    ("faults", "message"),
     [
         ("rejoin", "read 'v"),
         ("crowd", "timed out"),
@@ -75,12 +75,12 @@ def test_wrong_answer_violates_a_guarantee_unless_exempt(lines: str, excuse: str
         ("stranded", "did not find the key"),
     ],
 )
-def test_the_default_search_finds_each_flaw_of_rules_6(faults: str, said: str) -> None:
+def test_the_default_search_finds_each_flaw_of_rules_6(faults: str, message: str) -> None:
     plan = RandomSchedules(RULES_6)
     for number in range(plan.faults.index(faults), 2000, len(plan.faults)):
         scenario, seed, _ = plan.schedule(number)
-        if (broken := first_violation(scenario, seed)) and said in broken.text:
-            assert broken.property in Judge(scenario, seed).broken()
+        if (broken := first_violation(scenario, seed)) and message in broken.text:
+            assert broken.property in ReferenceChecker(scenario, seed).broken()
             return
     pytest.fail("not found")
 
@@ -176,7 +176,7 @@ def test_reference_checker_detects_a_write_lost_with_a_leaving_peer() -> None:
         "MAX_NNB: 2; REPLICAS: 1; AT 8 CREATE tea old; AT 11 LEAVE 2; AT 11 JOIN 3; "
         "AT 11 DELAY 2 BETWEEN 2 AND OTHERS UNTIL 14; AT 27 DELETE tea VIA 3"
     )
-    assert Judge(scenario).broken() == {"durability"}
+    assert ReferenceChecker(scenario).broken() == {"durability"}
 
 
 @pytest.mark.slow

@@ -151,7 +151,7 @@ def test_empty_list_of_fault_classes_selects_the_defaults() -> None:
 
 
 @pytest.mark.parametrize(
-    ("given", "said"),
+    ("given", "message"),
     [
         ({"promise": ["durabilty"]}, "no property 'durabilty'; the properties are replicas"),
         ({"promise": [1]}, "`promise` must be a name or a list of names, found 1"),
@@ -166,8 +166,8 @@ def test_empty_list_of_fault_classes_selects_the_defaults() -> None:
         ({"plan": LOSSES, "faults": ["loss"]}, "a plan has its own faults"),
     ],
 )
-def test_library_hunt_refuses_invalid_arguments_immediately(given: dict, said: str) -> None:
-    with pytest.raises(ValueError, match=said):
+def test_library_hunt_refuses_invalid_arguments_immediately(given: dict, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
         rs.hunt(**given)
 
 

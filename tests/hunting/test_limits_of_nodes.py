@@ -46,19 +46,19 @@ def plan(source):
     return RandomSchedules(scenario_of(from_source("ids", source)))
 
 
-def calm_swarms(schedules, count):
+def fault_free_swarms(schedules, count):
     """Yield violation, peers that stay down and all peers, of the swarms that end calm."""
     for number in range(0, 9 * count, 9):
         if isinstance(swarm := schedules.draw(number), Swarm):
-            broken = first_violation(swarm.scenario, number, (), swarm.play)
+            broken = first_violation(swarm.scenario, number, (), swarm.run)
             kinds = [type(action) for action in swarm.actions]
             yield broken, kinds.count(Fail) - kinds.count(Restart), swarm.scenario.peers
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("claim", "peers"), [("1", 5), ("'minority'", 3)])
-def test_hunt_finds_that_a_single_server_does_not_tolerate_a_crash(claim, peers):
-    source = SERVER.replace("tolerates = 0", f"tolerates = {claim}")
+@pytest.mark.parametrize(("condition", "peers"), [("1", 5), ("'minority'", 3)])
+def test_hunt_finds_that_a_single_server_does_not_tolerate_a_crash(condition, peers):
+    source = SERVER.replace("tolerates = 0", f"tolerates = {condition}")
     [finding] = hunt(plan(source), schedules=100)
     small = parse_scenario(finding.conf, "finding")
     assert finding.broken.property == "progress"
@@ -68,7 +68,7 @@ def test_hunt_finds_that_a_single_server_does_not_tolerate_a_crash(claim, peers)
 
 @pytest.mark.slow
 def test_swarm_restarts_all_crashed_peers_if_the_node_tolerates_no_crash():
-    assert {played[:2] for played in calm_swarms(plan(SERVER), 8)} == {(None, 0)}
+    assert {simulated[:2] for simulated in fault_free_swarms(plan(SERVER), 8)} == {(None, 0)}
 
 
 @pytest.mark.slow
@@ -90,16 +90,16 @@ class Closed(rs.Node):
     def knock(self, client):
         self.reply(client)
 """
-    assert {broken for broken, _, _ in calm_swarms(plan(source), 12)} == {None}
+    assert {broken for broken, _, _ in fault_free_swarms(plan(source), 12)} == {None}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["abd", "paxos", "raft"])
 def test_example_nodes_tolerate_the_crash_of_a_minority(name):
-    played = [*calm_swarms(RandomSchedules(scenario_of(find_node(name))), 6)]
-    assert [broken for broken, _, _ in played if broken] == []
-    assert all(down in (0, (peers - 1) // 2) for _, down, peers in played)
-    assert any(down for _, down, _ in played)
+    simulated = [*fault_free_swarms(RandomSchedules(scenario_of(find_node(name))), 6)]
+    assert [broken for broken, _, _ in simulated if broken] == []
+    assert all(down in (0, (peers - 1) // 2) for _, down, peers in simulated)
+    assert any(down for _, down, _ in simulated)
 
 
 @pytest.mark.slow
@@ -120,19 +120,19 @@ class Register(rs.Node):
     monkeypatch.setattr(Linearizable, "end", Mock(side_effect=TooHardError))
     monkeypatch.chdir(tmp_path)
     (tmp_path / "hard.py").write_text(source)
-    said = CliRunner().invoke(main, "hunt hard.py --schedules 8 --jobs 1").output
+    output = CliRunner().invoke(main, "hunt hard.py --schedules 8 --jobs 1").output
     checked = "consistency: checked in 0 of 8 schedules; in 8 schedules, too many operations were"
-    assert checked in said
+    assert checked in output
 
 
 @pytest.mark.slow
 def test_finding_prints_a_working_why_command(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "ids.py").write_text(SERVER.replace("self.disk", "self.__dict__"))
-    said = CliRunner().invoke(main, "hunt ids.py --jobs 1").output
+    output = CliRunner().invoke(main, "hunt ids.py --jobs 1").output
     [command] = [
         line.partition("ringscope ")[2]
-        for line in said.splitlines()
+        for line in output.splitlines()
         if "For an explanation" in line
     ]
     assert CliRunner().invoke(main, command).stdout.startswith("Why is the property consistency")

@@ -6,13 +6,13 @@ from click.testing import CliRunner
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.course.official import EMPTY
-from ringscope.course.run_verdict import RunJudge, RunVerdict
+from ringscope.course.run_verdict import RunChecker, RunVerdict
 from ringscope.history.node_errors import NodeErrors
 from ringscope.hunting import ExhaustiveSchedules, RandomSchedules
 from ringscope.hunting.guarantees import first_violation
 from ringscope.nodes.loading.code import from_source
 from ringscope.simulation.inputs import RunInputs
-from shortcuts import judge_seed, shrink
+from shortcuts import check_seed, shrink
 
 pytestmark = pytest.mark.slow
 
@@ -120,7 +120,7 @@ def test_search_does_not_pass_if_every_schedule_is_undecided_as_a_run(name):
         for number in range(4):
             # A search has no audit. So it cannot know what a late fault would still have done.
             run = RunInputs.of(*plan.schedule(number)[:2])
-            properties = RunJudge(run).play()
+            properties = RunChecker(run).run()
             outcome = RunVerdict.of(run, (EMPTY, EMPTY), properties, NodeErrors()).of_properties
             search = rs.hunt(plan, first=number, schedules=1)
             has_passed = not [*search] and not search.coverage.lacking
@@ -134,9 +134,9 @@ def test_condition_that_is_never_due_and_rarely_true_does_not_pass_a_search():
 
 
 def test_checked_answers_before_the_last_fault_count_for_listed_progress():
-    judged = judge_seed(rs.load("cassandra"), 425)
-    assert [prop.name for prop in judged.properties if prop.is_unchecked] == ["progress"]
-    assert judged.verdict.outcome == "passed"
+    checked = check_seed(rs.load("cassandra"), 425)
+    assert [prop.name for prop in checked.properties if prop.is_unchecked] == ["progress"]
+    assert checked.verdict.outcome == "passed"
 
 
 def test_search_that_has_not_started_lacks_every_property():

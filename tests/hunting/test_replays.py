@@ -7,7 +7,7 @@ from ringscope.hunting import RandomSchedules
 from ringscope.hunting.parts import End, Phase, Start, Tactic, Target, Weather
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.play import EventDispatcher, play
+from ringscope.simulation.play import EventDispatcher, run_with_observers
 
 
 class Scribe(rs.Node):
@@ -23,13 +23,13 @@ class Scribe(rs.Node):
         self.disk.setdefault("heard", []).append((self.now, sender, text))
 
 
-def played(node, fault, weather, monkeypatch):
+def simulated(node, fault, weather, monkeypatch):
     phase = Phase(Start(patience=9), Target("any"), fault, End(40, "next"))
     tactic = Tactic(50, [phase], weather._replace(replays=100))
     monkeypatch.setattr("ringscope.hunting.swarm.draw_tactic", lambda *_: tactic)
     swarm = RandomSchedules(rs.load(node), faults=["swarm"]).draw(1)
     cluster = Cluster(swarm.scenario, seed=1, trace=False, is_lean=True)
-    swarm.play(cluster, EventDispatcher(()))
+    swarm.run(cluster, EventDispatcher(()))
     return swarm, [peer.disk for peer in cluster.nodes]
 
 
@@ -39,10 +39,10 @@ def played(node, fault, weather, monkeypatch):
 def test_scenario_line_of_a_message_replay_reproduces_the_same_deliveries(
     fault, weather, monkeypatch
 ):
-    swarm, heard = played(Scribe, fault, weather, monkeypatch)
+    swarm, heard = simulated(Scribe, fault, weather, monkeypatch)
     assert {replay.number for replay in swarm.replayed} == {1, 2}
-    again = Cluster(parse_scenario(swarm.played.text, "again"), seed=1)
-    play(again, EventDispatcher(()))
+    again = Cluster(parse_scenario(swarm.as_scenario.text, "again"), seed=1)
+    run_with_observers(again, EventDispatcher(()))
     assert [peer.disk for peer in again.nodes] == heard
 
 
@@ -59,5 +59,5 @@ def test_messages_are_replayed_only_if_the_assumptions_allow(assumed, has_replay
     class Assuming(Scribe):
         assumes = rs.Assumptions(**assumed)
 
-    swarm, _ = played(Assuming, "isolate", Weather(), monkeypatch)
+    swarm, _ = simulated(Assuming, "isolate", Weather(), monkeypatch)
     assert bool(swarm.replayed) == has_replays

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 import ringscope as rs
 from ringscope.benchmarks.planted import BUGS, planted_scenario
 from ringscope.emulnet.small_net import SmallNet
-from ringscope.history.properties import judge_events, new_monitor, summarize_properties
+from ringscope.history.properties import check_events, new_monitor, summarize_properties
 from ringscope.history.properties.nodes import Code
 from ringscope.hunting import RandomSchedules, quiet_scenario
 from ringscope.hunting.schedules import CLASSES
@@ -44,7 +44,7 @@ def compare(scenario, seed):
     monitor, observers = new_monitor(scenario)
     EventDispatcher(observers).dispatch(events)
     summaries = summarize_properties(monitor.changes)
-    assert settled(judge_events(scenario, events)) == settled(summaries)
+    assert settled(check_events(scenario, events)) == settled(summaries)
     violated = (item for item in summaries if item.violated_at is not None)
     return {(item.name, "recovered" if item.kept else "violated") for item in violated} | {
         (item.name, "outside") for item in summaries if item.kind == "outside"
@@ -139,8 +139,8 @@ def test_search_shortcuts_keep_verdicts_for_the_examples_and_the_store(node):
 
 def test_property_that_overrides_judge_does_not_inherit_can_wait():
     class Stricter(Code):
-        def judge(self, now):
-            return super().judge(now)
+        def check(self, now):
+            return super().check(now)
 
     assert Code(None).can_wait()
     assert not Stricter(None).can_wait()

@@ -43,10 +43,10 @@ def test_no_round_of_shrinking_starts_after_enough_runs(runs, fanout):
 
 
 def test_second_round_removes_a_line_that_the_first_round_has_made_unnecessary():
-    def judge(scenario, seed):
+    def find_violation(scenario, seed):
         return SEEN if scenario.timeline or scenario.fanout == 3 else None
 
-    assert shrink(load("FANOUT: 5", "AT 20 FAIL 1"), 1, SEEN, judge).actions == ()
+    assert shrink(load("FANOUT: 5", "AT 20 FAIL 1"), 1, SEEN, find_violation).actions == ()
 
 
 def test_only_the_merging_of_faults_runs_after_the_budget_is_spent():

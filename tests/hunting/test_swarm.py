@@ -9,7 +9,7 @@ import ringscope as rs
 from ringscope.benchmarks.planted import planted_scenario
 from ringscope.events import ActionApplied, FaultBegan, FaultEnded, FaultStruck, RunStarted
 from ringscope.hunting import RandomSchedules, hunt, search
-from ringscope.hunting.guarantees import first_violation, play_unwatched
+from ringscope.hunting.guarantees import first_violation, run_unwatched
 from ringscope.hunting.parts import End, Phase, Start, Tactic, Target, Trigger, Weather
 from ringscope.hunting.survey import survey
 from ringscope.scenario import parse_scenario
@@ -67,13 +67,13 @@ def test_scenario_text_of_a_swarm_schedule_reproduces_the_same_run(node):
     plan = RandomSchedules(base, faults=["swarm"], operations=12)
     for number in range(12):
         swarm, live, again = plan.draw(number), Events(), Events()
-        swarm.play(
+        swarm.run(
             Cluster(swarm.scenario, seed=number, trace=False, is_lean=True), EventDispatcher([live])
         )
-        assert plan.schedule(number).scenario == swarm.played
-        assert sum(" VIA " in line for line in swarm.played.text.splitlines()) <= 12
-        cluster = RunInputs.of(parse_scenario(swarm.played.text, base.name), number).cluster()
-        play_unwatched(cluster, EventDispatcher([again]))
+        assert plan.schedule(number).scenario == swarm.as_scenario
+        assert sum(" VIA " in line for line in swarm.as_scenario.text.splitlines()) <= 12
+        cluster = RunInputs.of(parse_scenario(swarm.as_scenario.text, base.name), number).cluster()
+        run_unwatched(cluster, EventDispatcher([again]))
         assert sorted(map(str, live)) == sorted(map(str, again))
 
 

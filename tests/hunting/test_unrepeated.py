@@ -22,13 +22,13 @@ class Idle(rs.Node):
         pass
 
 
-def judged_by(monkeypatch, judge):
-    """Let `judge` decide on each run, by its scenario and whether it is lean."""
-    played = attempts.first_violation
+def checked_by(monkeypatch, find_violation):
+    """Let `find_violation` decide on each run, by its scenario and whether it is lean."""
+    original = attempts.first_violation
 
     def first_violation(scenario, *arguments, is_lean=False, on_checked=None):
-        played(scenario, *arguments[:3])
-        return judge(scenario, is_lean or any(argument is True for argument in arguments))
+        original(scenario, *arguments[:3])
+        return find_violation(scenario, is_lean or any(argument is True for argument in arguments))
 
     monkeypatch.setattr(attempts, "first_violation", first_violation)
 
@@ -39,7 +39,7 @@ def hunt(faults="swarm", **options):
 
 @pytest.mark.parametrize("faults", ["swarm", "pause"])
 def test_unrepeatable_violation_is_reported_with_its_whole_schedule(monkeypatch, faults):
-    judged_by(monkeypatch, lambda _, is_lean: SEEN if is_lean else None)
+    checked_by(monkeypatch, lambda _, is_lean: SEEN if is_lean else None)
     [finding] = hunt(faults, findings=2)
     assert (finding.broken, finding.schedule, finding.is_repeatable) == (SEEN, 0, False)
     assert "when schedule 0 was run again, it violated nothing" in finding.advice[0]
@@ -49,7 +49,7 @@ def test_unrepeatable_violation_is_reported_with_its_whole_schedule(monkeypatch,
 
 @pytest.mark.slow
 def test_violation_lost_in_shrinking_is_reported_with_the_lines_that_caused_it(monkeypatch):
-    judged_by(monkeypatch, lambda run, is_lean: SEEN if is_lean or run.timeline else None)
+    checked_by(monkeypatch, lambda run, is_lean: SEEN if is_lean or run.timeline else None)
     [finding] = hunt()
     assert (finding.is_repeatable, bool(finding.actions)) == (False, True)
     assert "after shrinking" in finding.advice[0]
@@ -58,7 +58,7 @@ def test_violation_lost_in_shrinking_is_reported_with_the_lines_that_caused_it(m
 @pytest.mark.slow
 @pytest.mark.parametrize("is_repeatable", [True, False])
 def test_violation_seen_only_in_a_worker_is_reported_as_unrepeatable(monkeypatch, is_repeatable):
-    judged_by(
+    checked_by(
         monkeypatch, lambda *_: SEEN if is_repeatable or current_thread() != main_thread() else None
     )
     with ThreadPoolExecutor(1) as executor:
@@ -73,7 +73,7 @@ def test_liveness_violation_explained_by_message_replays_is_not_a_finding(
 ):
     early = [Violation("eventually", 7, "It is still false.")]
     monkeypatch.setattr(Swarm, "replayed", property(lambda swarm: [*swarm.scenario.timeline]))
-    judged_by(
+    checked_by(
         monkeypatch,
         lambda _, is_lean: (early[0] if repeats else early.pop()) if is_lean and early else None,
     )
@@ -84,7 +84,7 @@ def test_error_in_shrinking_does_not_lose_the_violation(monkeypatch):
     def refuse(_):
         raise rs.ScenarioError("the process of a peer has died")
 
-    judged_by(monkeypatch, lambda *_: SEEN)
+    checked_by(monkeypatch, lambda *_: SEEN)
     monkeypatch.setattr(ShrinkState, "take_step", refuse)
     [finding] = hunt()
     assert finding.advice[0].endswith("the process of a peer has died")
@@ -98,7 +98,7 @@ def test_error_in_a_later_schedule_does_not_lose_the_violation(monkeypatch):
             raise rs.ScenarioError("the process of a peer has died")
         return attempts.attempt(plan, number, *arguments)
 
-    judged_by(monkeypatch, lambda *_: SEEN)
+    checked_by(monkeypatch, lambda *_: SEEN)
     monkeypatch.setattr(module, "attempt", attempt)
     searching = search(RandomSchedules(rs.load(LINES, node=Idle)), findings=0)
     assert next(searching).broken == {("swarm", "invariant"): [0]}

@@ -26,7 +26,7 @@ GAPS = (1, 3, 8, 15, 24, 40, 40, 70, 70)
 #: Quiet ticks in which a peer is sure to be admitted by a sponsor, and to be handed its keys.
 ADMITS, SETTLES = 24, 70
 #: Ticks from the last click to the last reads.
-CALM = 150
+FAULT_FREE_TICKS = 150
 
 
 class Story:
@@ -54,7 +54,7 @@ class Story:
         while not self.has_quorum:
             dice.choice([self._join, *([self._restart, self._wipe] * bool(self.down))])()
             self._wait(dice.choice(GAPS))
-        self._wait(CALM)
+        self._wait(FAULT_FREE_TICKS)
         for peer in sorted(self.running):
             self._do(f"READ {KEYS[peer % 2]} VIA {peer}")
 
@@ -157,11 +157,11 @@ class Story:
             self.away = set()
 
 
-def play(story: Story, rules: int) -> Counter[str]:
+def simulate(story: Story, rules: int) -> Counter[str]:
     """Count the operations and answers of `story`, and how it ends."""
     ends: list[OperationEnded] = []
     observer = SimpleNamespace(handlers={OperationEnded: ends.append})
-    RunInputs.of(story.scenario(rules)).play([observer])
+    RunInputs.of(story.scenario(rules)).run([observer])
     answered = [end.outcome in ("success", "failure") for end in ends]
     last = [end.outcome for end in ends if end.tick > story.tick]
     assert len(last) == len(story.running)
@@ -171,9 +171,11 @@ def play(story: Story, rules: int) -> Counter[str]:
 
 
 def measure(seeds: Iterable[int], rules: int) -> tuple[Counter[str], list[int]]:
-    """Return the sums of `play` over the stories of `seeds`, and the seeds that end in silence."""
-    played = {seed: play(Story(seed), rules) for seed in seeds}
-    return sum(played.values(), Counter()), [seed for seed in played if played[seed]["silent"]]
+    """Sum `simulate` over the stories of `seeds`, and return also the seeds that end in silence."""
+    simulated = {seed: simulate(Story(seed), rules) for seed in seeds}
+    return sum(simulated.values(), Counter()), [
+        seed for seed in simulated if simulated[seed]["silent"]
+    ]
 
 
 def main(words: Sequence[str] | None = None) -> int:

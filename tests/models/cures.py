@@ -13,15 +13,15 @@ from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
 
 #: Ticks after which all that an action has started is over.
-CALM = 120
+FAULT_FREE_TICKS = 120
 
 
-def play(peers, lines, ticks):
+def simulate(peers, lines, ticks):
     """Return the ends of the operations, and the last verdict on progress as the page gets it."""
     text = f"MAX_NNB: {peers}\nTICKS: {ticks}\n" + "".join(f"AT {line}\n" for line in lines)
     scenario, ends = parse_scenario(text, "cures"), []
     monitor, needed = new_monitor(scenario)
-    RunInputs.of(scenario).play([*needed, SimpleNamespace(handlers={OperationEnded: ends.append})])
+    RunInputs.of(scenario).run([*needed, SimpleNamespace(handlers={OperationEnded: ends.append})])
     ends.sort(key=lambda end: end.transaction)
     return ends, [change for change in monitor.changes if change.name == "progress"][-1]
 
@@ -29,7 +29,7 @@ def play(peers, lines, ticks):
 def ask(peers, lines, tick, running):
     """Read through each running peer at `tick`; return whether all answer, and the cures."""
     reads = [f"{tick} READ tea VIA {peer}" for peer in sorted(running)]
-    ends, verdict = play(peers, [*lines, *reads], tick + 15)
+    ends, verdict = simulate(peers, [*lines, *reads], tick + 15)
     outcomes = [end.outcome for end in ends[1:]]
     return 0 < len(outcomes) == len(running) and "timeout" not in outcomes, verdict.cures
 
@@ -64,15 +64,15 @@ def random_story(seed):
 def find_faults(seed):
     """Return None if the store answers after this story, else what is wrong with its cures."""
     peers, lines, tick, running = random_story(seed)
-    is_answered, cures = ask(peers, lines, tick + CALM, running)
+    is_answered, suggested_fixes = ask(peers, lines, tick + FAULT_FREE_TICKS, running)
     if is_answered:
-        return ["a cure without a wait"] if cures else None
-    faults, tick = [] if cures else ["no cure"], tick + CALM + 15
-    for cure in cures:
-        back = {int(line.split()[1]) for line in cure.lines if line.startswith("RESTART")}
-        clicked = [*lines, *(f"{tick} {line}" for line in cure.lines)]
-        if ask(peers, clicked, tick + CALM, running | back) != (True, ()):
-            faults.append(cure.title)
+        return ["a cure without a wait"] if suggested_fixes else None
+    faults, tick = [] if suggested_fixes else ["no cure"], tick + FAULT_FREE_TICKS + 15
+    for fix in suggested_fixes:
+        back = {int(line.split()[1]) for line in fix.lines if line.startswith("RESTART")}
+        clicked = [*lines, *(f"{tick} {line}" for line in fix.lines)]
+        if ask(peers, clicked, tick + FAULT_FREE_TICKS, running | back) != (True, ()):
+            faults.append(fix.title)
     return faults
 
 

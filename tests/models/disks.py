@@ -126,12 +126,12 @@ class Disks:
         """Return whether a message, a coordinator or a parked request has the value of `write`."""
         network, nodes = self.cluster.network, self.cluster.nodes
         held = network.store.held
-        places = [
+        locations = [
             network.store_in_flight,
             [self._envelope(message) for message in held.T],
             [[*node.coordinator.pending.values(), node._parked] for node in nodes],
         ]
-        alike = (copy for copy in _copies_in(places) if copy.value == write.value)
+        alike = (copy for copy in _copies_in(locations) if copy.value == write.value)
         return any(copy.value or self.writes.get(copy.version[1]) is write for copy in alike)
 
     def _envelope(self, message):
@@ -153,35 +153,35 @@ def compare(scenario: Scenario, seed: int | None = None) -> tuple[set[str], str]
     """Return the verdicts that a run has had, and the first disagreement; empty: there is none."""
     oracle, seen = Disks(scenario, seed), set()
     monitor, observers = new_monitor(scenario, only="durability")
-    dispatcher, faults, calm_since = EventDispatcher(observers), 0, 0
+    dispatcher, faults, fault_free_since = EventDispatcher(observers), 0, 0
     while not oracle.cluster.finished:
         now, events = oracle.cluster.tick, oracle.step()
         dispatcher.dispatch(events)
         faults += sum(
             isinstance(event, FaultBegan) - isinstance(event, FaultEnded) for event in events
         )
-        calm_since = now if faults else calm_since
+        fault_free_since = now if faults else fault_free_since
         verdict = next(
             change for change in reversed(monitor.changes) if change.name == "durability"
         )
-        said = {"lost-write": "violated", "missing-write": "open"}.get(verdict.kind, "holds")
-        said = "in doubt" if said == "open" and not verdict.peers else said
+        reported = {"lost-write": "violated", "missing-write": "open"}.get(verdict.kind, "holds")
+        reported = "in doubt" if reported == "open" and not verdict.peers else reported
         gone = [write for write in oracle.gone if write.key == verdict.key]
-        if said == "violated":
+        if reported == "violated":
             is_right = any(not oracle.is_under_way(write) for write in gone)
-        elif said == "in doubt":
+        elif reported == "in doubt":
             since = min((write.gone for write in oracle.gone), default=-inf)
-            due = max(since, calm_since) + scenario.operation_timeout + GRACE_TICKS
+            due = max(since, fault_free_since) + scenario.operation_timeout + GRACE_TICKS
             is_right = bool(gone) and now <= due
-        elif said == "open":
+        elif reported == "open":
             is_right = not oracle.gone and {*verdict.peers} == oracle.crashed_holders.get(
                 verdict.key
             )
         else:
             is_right = not (oracle.gone or oracle.crashed_holders)
-        if not is_right or ("violated" in seen and said != "violated"):
+        if not is_right or ("violated" in seen and reported != "violated"):
             return seen, f"tick {now}: {verdict.text} But: {oracle.gone}, {oracle.crashed_holders}"
-        seen.add(said)
+        seen.add(reported)
     return seen, ""
 
 

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice, pairwise, product
 
-from models.judge import judge_with_invariants
+from models.judge import check_with_invariants
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario import Scenario, parse_scenario
 from ringscope.scenario.rules import NEWEST_RULES
@@ -29,7 +29,7 @@ LONG = 60
 #: The ticks that matter: at once; suspected; around removal and a new term; and long after.
 PAUSES = (1, 12, 22, 24, 26, 28, LONG)
 #: Ticks from the healing of the network to the last read.
-CALM = 95
+FAULT_FREE_TICKS = 95
 #: With four peers these have different replica sets.
 KEYS = ("coffee", "tea")
 #: Ways to put the peers `near` out of the reach of those `far`.
@@ -178,11 +178,11 @@ class Story:
             return True
         if self.ticks_of("wipe"):
             return False
-        if struck := self.ticks_of("leave", "forget"):
+        if departures := self.ticks_of("leave", "forget"):
             # The peers that stay must have had their time to take the keys over, newcomers too.
             stayers = self.past.keys() - self.gone
             disturbed = min(tick for peer in stayers for tick, _ in self.past[peer])
-            return len(down) == 1 and max(struck) + LONG <= disturbed and first == running
+            return len(down) == 1 and max(departures) + LONG <= disturbed and first == running
         disturbed = min(tick for peer in running for tick, _ in self.past[peer])
         were_removed = max(tick for peer in down for tick, _ in self.past[peer]) + LONG <= disturbed
         return len(down) == 1 or (were_removed and len(first) >= 2)
@@ -198,7 +198,7 @@ class Story:
                 lines.append((tick - 20, f"UPDATE {key} v{tick}-{peer} VIA {peer}"))
                 lines.append((tick - 13, f"READ {key} VIA {peer}"))
         lines += [*self._fresh_keys(names), *self._ending(names)]
-        head = f"MAX_NNB: {self.size}\nTICKS: {self.tick + CALM + 12}\nRULES: {rules}\n"
+        head = f"MAX_NNB: {self.size}\nTICKS: {self.tick + FAULT_FREE_TICKS + 12}\nRULES: {rules}\n"
         timeline = (f"AT {tick} {line}\n" for tick, line in sorted(lines, key=lambda line: line[0]))
         return parse_scenario(head + "".join(timeline), "story")
 
@@ -234,7 +234,7 @@ class Story:
             yield from ((end - 7, f"UPDATE {key} last VIA {far[-1]}") for key in KEYS)
         readers = [names[p] for p in self.running if p in self.near][:1] or far[:1]
         for peer, key in product(readers, KEYS):
-            yield from ((end + later, f"READ {key} VIA {peer}") for later in (1, CALM))
+            yield from ((end + later, f"READ {key} VIA {peer}") for later in (1, FAULT_FREE_TICKS))
 
 
 def stories(size: int, depth: int, pauses: Sequence[int]) -> Iterator[Story]:
@@ -259,9 +259,9 @@ def stories(size: int, depth: int, pauses: Sequence[int]) -> Iterator[Story]:
     return continued(Story(dict.fromkeys(range(1, size + 1), ()), size), depth)
 
 
-def with_all_names(told: Iterable[Story]) -> Iterator[Story]:
+def with_all_names(stories: Iterable[Story]) -> Iterator[Story]:
     """Yield the stories, and repeat some so that the names of their peers rotate fully."""
-    for story in told:
+    for story in stories:
         yield from [story] * (story.size if story.needs_all_names else 1)
 
 
@@ -283,13 +283,13 @@ def drawn(size: int, depth: int, pauses: Sequence[int], count: int) -> Iterator[
 
 def broken(story: Story, scenario: Scenario, with_properties: bool = False) -> set[str]:
     """Return the promises and invariants that the store breaks in the scenario of `story`."""
-    judge = judge_with_invariants(scenario)
-    found = judge.broken()
+    checker = check_with_invariants(scenario)
+    found = checker.broken()
     last = [
         operation.outcome
-        for key in judge.keys.values()
+        for key in checker.keys.values()
         for operation in key.operations.values()
-        if operation.started == story.tick + CALM
+        if operation.started == story.tick + FAULT_FREE_TICKS
     ]
     if story.is_answer_promised and (not last or "timeout" in last):
         found.add("answer")
@@ -310,7 +310,7 @@ def main(words: Sequence[str] | None = None) -> int:
     parser.add_argument("--properties", action="store_true", help="ask the search's judge, too")
     parser.add_argument("--show", type=int, help="print the scenario of this number")
     given = parser.parse_args(words)
-    told = enumerate(
+    chosen_stories = enumerate(
         story
         for size in given.peers
         for story in (
@@ -320,11 +320,11 @@ def main(words: Sequence[str] | None = None) -> int:
         )
     )
     if given.show is not None:
-        number, story = next(islice(told, given.show, None))
+        number, story = next(islice(chosen_stories, given.show, None))
         print(story.scenario(number, given.rules).text)
         return 0
     counts: Counter[str] = Counter()
-    for number, story in islice(told, 0, None, given.every):
+    for number, story in islice(chosen_stories, 0, None, given.every):
         found = broken(story, story.scenario(number, given.rules), given.properties)
         counts.update(found, stories=1, promised=story.is_answer_promised, broken=int(bool(found)))
         if found:

@@ -99,13 +99,17 @@ class GossipModel:
         self.peers[peer].leaving = True
 
     def tick(
-        self, now: int, size: int, arriving: list[Arrival], resting: frozenset[int] = frozenset()
+        self,
+        now: int,
+        size: int,
+        arriving: list[Arrival],
+        paused_or_slowed: frozenset[int] = frozenset(),
     ) -> None:
         self.facts, self.due = [], {}
         inboxes: dict[int, list[tuple[int, str, int]]] = {number: [] for number in self.peers}
         for sent, (kind, source, target) in arriving:
             inboxes.get(target, []).append((sent, kind, source))
-        for peer in [self.peers[number] for number in sorted(self.peers.keys() - resting)]:
+        for peer in [self.peers[number] for number in sorted(self.peers.keys() - paused_or_slowed)]:
             due = self.due[peer.number] = Due()
             for sent, kind, source in inboxes[peer.number]:
                 self._receive(peer, kind, source, self.rows[sent, source], now, due)

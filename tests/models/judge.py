@@ -110,7 +110,7 @@ class Key:
         ]
 
 
-class Judge:
+class ReferenceChecker:
     """Runs a scenario.
 
     `void` is the tick from which the group is split, or a peer has left without an heir.
@@ -344,9 +344,9 @@ class Judge:
         return counts
 
 
-def judge_with_invariants(scenario: Scenario, seed: int | None = None) -> Judge:
+def check_with_invariants(scenario: Scenario, seed: int | None = None) -> ReferenceChecker:
     """Run `scenario`; the invariants are checked if it has the rules that they specify."""
-    return Judge(scenario, seed, InvariantChecker() if scenario.rules >= 11 else None)
+    return ReferenceChecker(scenario, seed, InvariantChecker() if scenario.rules >= 11 else None)
 
 
 def report(plan: RandomSchedules, scenarios: int) -> Counter[str]:
@@ -355,9 +355,9 @@ def report(plan: RandomSchedules, scenarios: int) -> Counter[str]:
     broken: dict[str, list[str]] = defaultdict(list)
     for number in range(scenarios):
         scenario, seed, faults = plan.schedule(number)
-        judge = judge_with_invariants(scenario, seed)
-        promises = sorted(judge.broken())
-        counts[faults].update(judge.counts(), scenarios=1, broken=int(bool(promises)))
+        checker = check_with_invariants(scenario, seed)
+        promises = sorted(checker.broken())
+        counts[faults].update(checker.counts(), scenarios=1, broken=int(bool(promises)))
         broken[faults] += [f"{number} {name}" for name in promises]
     counts["all"] = sum(counts.values(), Counter())
     columns = "scenarios", "operations", "answers", "covered", "waits", "broken"

@@ -35,18 +35,18 @@ class NetworkModel:
         answers, copies = [], []
         for number, (source, target) in enumerate(links):
             affecting = self._affecting(now, number, source, target)
-            fate = max((effect.fate for _, effect in affecting), default=ARRIVES)
-            if fate != ARRIVES:
-                answers.append((fate, 0))
+            outcome = max((effect.outcome for _, effect in affecting), default=ARRIVES)
+            if outcome != ARRIVES:
+                answers.append((outcome, 0))
                 continue
             answers.append(self._hold(now, number, number, source, target))
             copies += [(number, source, target)] * sum(effect.copies for _, effect in affecting)
-        for place, copy in enumerate(copies, start=len(links)):
-            answers.append(self._hold(now, place, *copy))
+        for index, copy in enumerate(copies, start=len(links)):
+            answers.append(self._hold(now, index, *copy))
         return answers
 
     def deliver(
-        self, now: int, resting: set[int]
+        self, now: int, paused_or_slowed: set[int]
     ) -> tuple[list[Message], list[Message], list[Message]]:
         """Return the messages delivered in this tick in order, those of them that were held, and
         those that begin to wait for a resting peer.
@@ -57,9 +57,9 @@ class NetworkModel:
                 message.clogged = False
                 message.due = max(message.due, now)
         arrived = [m for m in self.in_flight if m.due <= now and not m.clogged]
-        delivered = [m for m in arrived if m.target not in resting]
+        delivered = [m for m in arrived if m.target not in paused_or_slowed]
         delivered.sort(key=lambda m: (m.due, m.overtaken, m.sent, m.original, m.number))
-        waiting = [m for m in arrived if m.target in resting and m.reported == now]
+        waiting = [m for m in arrived if m.target in paused_or_slowed and m.reported == now]
         for message in waiting:
             message.reported = -1
         self.in_flight = [m for m in self.in_flight if m not in delivered]
@@ -108,8 +108,8 @@ class NetworkModel:
         ]
 
     def _concerns(self, effect: Effect, source: int, target: int) -> bool:
-        if effect.places is not None:
-            apart = abs(int(effect.places[source - 1]) - int(effect.places[target - 1]))
+        if effect.positions is not None:
+            apart = abs(int(effect.positions[source - 1]) - int(effect.positions[target - 1]))
             return effect.reach < apart < effect.circle - effect.reach
         if effect.links is None:
             return True

@@ -20,7 +20,7 @@ from ringscope.simulation.cluster import Cluster
 
 KEY = "tea"
 #: The first tick of the partition, and the ticks from its end to the end of the run.
-SPLIT_TICK, CALM_TICKS = 70, 110
+SPLIT_TICK, FAULT_FREE_TICKS = 70, 110
 
 
 @dataclass(frozen=True)
@@ -49,7 +49,7 @@ class Case:
         side = ",".join(map(str, sorted(self.side)))
         lines = [
             f"MAX_NNB: {self.peers}",
-            f"TICKS: {self.healed + CALM_TICKS}",
+            f"TICKS: {self.healed + FAULT_FREE_TICKS}",
             f"RULES: {rules}",
             f"AT {SPLIT_TICK} PARTITION {side} UNTIL {self.healed}",
             *self.faults,

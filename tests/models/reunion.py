@@ -42,7 +42,7 @@ class RandomRun:
     """The scenario of a seed.
 
     Attributes:
-        calm_from: The last tick in which a peer starts or crashes, or a network fault ends.
+        fault_free_from: The last tick in which a peer starts or crashes, or a network fault ends.
         has_network_fault: Whether any message may be lost or late, or a peer is paused.
     """
 
@@ -51,7 +51,7 @@ class RandomRun:
         self.seed, self.membership = seed, membership
         self.peers = dice.randint(3, min(most_peers, dice.choice([10, 30, 100, 100])))
         self._starts_per_tick = dice.choice([1, 4, 4, 4, self.peers])
-        self.calm_from = self._start_of(self.peers)
+        self.fault_free_from = self._start_of(self.peers)
         self._lines: list[str] = []
         self._crashes: dict[int, int] = {}  # The tick in which each peer crashes.
         self._add_crashes()
@@ -63,7 +63,7 @@ class RandomRun:
             self._add_network_fault()
         else:
             self._add_creates()
-        self.deadline = self.calm_from + allowed_ticks(self.peers, membership)
+        self.deadline = self.fault_free_from + allowed_ticks(self.peers, membership)
 
     def conf(self, rules: int) -> str:
         settings = {
@@ -78,14 +78,14 @@ class RandomRun:
 
     def _add(self, tick: int, line: str) -> None:
         self._lines.append(f"AT {tick} {line}")
-        self.calm_from = max(self.calm_from, tick)
+        self.fault_free_from = max(self.fault_free_from, tick)
 
     def _add_crashes(self) -> None:
         dice, everyone = self._dice, range(1, self.peers + 1)
         left = dice.choice([2, 2, 3, 4, dice.randint(2, 12), dice.randint(2, 100), self.peers - 1])
         count = self.peers - min(left, self.peers - 1)
         victims = dice.choice([everyone[:count], everyone[-count:], dice.sample(everyone, count)])
-        first = dice.choice([0, 0, 1, 2, dice.randint(0, 30), self.calm_from + 15])
+        first = dice.choice([0, 0, 1, 2, dice.randint(0, 30), self.fault_free_from + 15])
         duration = dice.choice([0, 0, 0, 3, 15, 60])
         for peer in victims:
             self._crashes[peer] = max(self._start_of(peer), first + dice.randint(0, duration))
@@ -96,7 +96,7 @@ class RandomRun:
         survivors = sorted({*range(1, self.peers + 1)} - self._crashes.keys())
         side = sorted(dice.sample(survivors, dice.choice([1, len(survivors) // 2])))
         listed = ",".join(map(str, side))
-        first = dice.choice([0, dice.randint(0, self.calm_from + 40)])
+        first = dice.choice([0, dice.randint(0, self.fault_free_from + 40)])
         fault = dice.choice([
             f"PARTITION {listed}", f"PARTITION {listed}", f"CUT FROM {listed} TO OTHERS",
             f"DROP {dice.choice([0.1, 0.5, 0.9, 1])}", f"PAUSE {side[0]}",
@@ -104,12 +104,12 @@ class RandomRun:
         first = max(first, self._start_of(side[0])) if fault.startswith("PAUSE") else first
         until = first + dice.randint(5, 70)
         self._add(first, f"{fault} UNTIL {until}")
-        self.calm_from = max(self.calm_from, until)
+        self.fault_free_from = max(self.fault_free_from, until)
 
     def _add_creates(self) -> None:
         """Add competing creates, except where a crash could lose the first successful one."""
         survivors = sorted({*range(1, self.peers + 1)} - self._crashes.keys())
-        for tick in range(self._dice.randint(0, 20), self.calm_from + 40, 3):
+        for tick in range(self._dice.randint(0, 20), self.fault_free_from + 40, 3):
             if not any(0 < crash - tick <= OPERATION_TIMEOUT for crash in self._crashes.values()):
                 started = [peer for peer in survivors if self._start_of(peer) <= tick]
                 for peer in self._dice.sample(started, min(6, len(started))):
@@ -190,8 +190,8 @@ def check_runs(runs: Iterable[RandomRun], rules: int) -> Report:
             inaccurate.append(drawn.seed)
         if max(outcome.created.values(), default=0) > 1:
             conflicting.append(drawn.seed)
-        needed = outcome.wrong_until + 1 - drawn.calm_from
-        slowest = max(slowest, needed / (drawn.deadline - drawn.calm_from))
+        needed = outcome.wrong_until + 1 - drawn.fault_free_from
+        slowest = max(slowest, needed / (drawn.deadline - drawn.fault_free_from))
         created += len(outcome.created)
     return Report(late, inaccurate, conflicting, slowest, created)
 

@@ -333,7 +333,7 @@ def _build_operation(state: OperationState, now: int) -> PendingOperation:
         started=now,
         last_sent=now,
         held={peer: reply.copy for peer, reply in replies.items()},
-        goal=state.proposal,
+        proposal=state.proposal,
         writes=state.writes,
         replies=replies,
         time=state.time,
@@ -348,7 +348,7 @@ def _read_operation(
     state = OperationState(
         request,
         operation.time,
-        operation.goal,
+        operation.proposal,
         operation.writes,
         tuple(operation.replies[peer] if peer in operation.held else None for peer in REPLICAS),
         queries=before.queries + is_new_query,

@@ -21,7 +21,7 @@ def node(body):
     return from_source("probed", HEAD + dedent(body))
 
 
-def play(scenario):
+def simulate(scenario):
     """Return the events of a run, and its branches by peer."""
     cluster, events = Cluster(scenario, trace=False), []
     cluster.hosting.record_handlers()
@@ -32,7 +32,7 @@ def play(scenario):
 
 def probed(scenario):
     with probing(scenario.code):
-        return play(scenario)
+        return simulate(scenario)
 
 
 def coverage(scenario):
@@ -121,7 +121,7 @@ def test_probes_leave_events_unchanged_and_agree_with_python_line_tracing(name):
         lambda compiled: compiled.co_filename in code.texts,
         lambda frame: traced.add(frame.f_lineno),
     ):
-        events, branches = play(scenario)
+        events, branches = simulate(scenario)
     assert not any(branches.values())
     assert probed(scenario)[0] == events
     never = [gap for gap in coverage(scenario).gaps if gap.kind == "never-reached"]
@@ -190,7 +190,7 @@ def test_probes_do_not_change_the_line_of_an_error(failing):
                     pass
         """)
     )
-    events = play(scenario)[0]
+    events = simulate(scenario)[0]
     assert NodeFailed in map(type, events)
     assert probed(scenario)[0] == events
 
@@ -250,7 +250,7 @@ def test_a_cache_hides_no_branch_from_a_later_run():
                 self.twice = double(self.id)
         """)
     )
-    play(scenario)
+    simulate(scenario)
     assert probed(scenario) == probed(scenario)
     assert not coverage(scenario).gaps
 

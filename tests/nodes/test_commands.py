@@ -31,9 +31,9 @@ def ringscope(line):
 def test_a_skeleton_runs_and_replaces_no_file(name):
     assert ringscope(f"new {name}")[0] == 0
     assert ringscope(f"run {name}.py")[0] == 0
-    code, said = ringscope(f"new {name} broken.py")
+    code, output = ringscope(f"new {name} broken.py")
     assert (code, Path("broken.py").read_text(encoding="utf-8")) == (2, BROKEN)
-    assert "already exists" in said
+    assert "already exists" in output
 
 
 @pytest.mark.slow
@@ -47,9 +47,9 @@ def test_a_store_node_is_graded_on_the_store_scenarios():
 @pytest.mark.slow
 @pytest.mark.parametrize("line", ["run broken.py", "grade broken.py", "run read --node broken.py"])
 def test_run_and_grade_report_an_exception_of_the_node(line):
-    code, said = ringscope(line)
+    code, output = ringscope(line)
     assert code == 1
-    assert "broken.py:4: ZeroDivisionError" in said
+    assert "broken.py:4: ZeroDivisionError" in output
 
 
 def test_a_sweep_compares_nodes_and_counts_their_errors():
@@ -74,15 +74,15 @@ def test_windows_encodings_and_line_ends_do_not_change_the_run_id(encoding):
 def test_a_scenario_cannot_have_a_file_executed(name):
     Path("other.py").write_text("open('executed', 'w').close()")
     Path("shared.conf").write_text(f"MAX_NNB: 3\nNODE: {name}\n")
-    code, said = ringscope("run shared.conf")
+    code, output = ringscope("run shared.conf")
     assert (code, Path("executed").exists()) == (2, False)
-    assert "--node" in said
+    assert "--node" in output
 
 
 @pytest.mark.slow
 def test_verify_finds_a_dependence_on_the_order_of_a_set():
     Path("sets.py").write_text(BROKEN.replace("return 1 / 0", "self.all = ''.join({*'abcdefgh'})"))
-    code, said = ringscope("verify sets.py")
+    code, output = ringscope("verify sets.py")
     assert code == 1
-    assert "NodeChanged at tick 40" in said
-    assert "sort sets of strings" in said
+    assert "NodeChanged at tick 40" in output
+    assert "sort sets of strings" in output

@@ -81,7 +81,7 @@ def scenario(lines="", source=PINGER, head=HEAD):
 
 
 def first_node(lines):
-    return RunInputs.of(scenario(lines)).play().hosting.running_nodes()[0]
+    return RunInputs.of(scenario(lines)).run().hosting.running_nodes()[0]
 
 
 def seen(lines):
@@ -123,7 +123,7 @@ def test_a_constant_accepts_the_same_spellings_as_a_setting(typed, text):
 
 
 @pytest.mark.parametrize(
-    ("line", "said"),
+    ("line", "message"),
     [
         ("MODE: pul", "line 3: MODE must be one of push, pull, found 'pul'; did you mean pull"),
         ("COPIES: 1.5", "COPIES must be a whole number, found '1.5'; write for example COPIES: 1"),
@@ -143,10 +143,10 @@ def test_a_constant_accepts_the_same_spellings_as_a_setting(typed, text):
         ("DELAY 3", "has no tick"),
     ],
 )
-def test_an_invalid_constant_line_is_refused_with_a_specific_message(line, said):
+def test_an_invalid_constant_line_is_refused_with_a_specific_message(line, message):
     with pytest.raises(ScenarioError) as raised:
         scenario(line + "\n")
-    assert said in str(raised.value)
+    assert message in str(raised.value)
 
 
 def test_a_derived_constant_that_raises_is_reported_with_its_formula():
@@ -168,7 +168,7 @@ def test_the_ticks_setting_does_not_override_a_constant_named_ticks():
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "said"),
+    ("old", "new", "message"),
     [
         (
             "type(self).COPIES",
@@ -180,9 +180,9 @@ def test_the_ticks_setting_does_not_override_a_constant_named_ticks():
         ("DELAY = 0", "DELAY = [COPIES]", "but pinger.py:17 still uses the value"),
     ],
 )
-def test_code_keeping_the_class_value_of_a_set_constant_gets_a_note(old, new, said):
+def test_code_keeping_the_class_value_of_a_set_constant_gets_a_note(old, new, message):
     [note] = scenario("COPIES: 2\n", PINGER.replace(old, new)).notes
-    assert said in note
+    assert message in note
     assert scenario("COPIES: 2\n").notes == scenario("", PINGER.replace(old, new)).notes == ()
 
 

@@ -28,12 +28,12 @@ class Lenient(Hasty):
         return len({value for node in nodes for value in node.decided}) <= 1
 
 
-def played(node, *lines):
+def simulated(node, *lines):
     return rs.run("\n".join(["MAX_NNB: 3", "TICKS: 20", *lines]), node=node)
 
 
-def standing(node, *lines):
-    return played(node, *lines).properties.set_index("name").standing["invariant"]
+def status_of(node, *lines):
+    return simulated(node, *lines).properties.set_index("name").standing["invariant"]
 
 
 @pytest.mark.parametrize(
@@ -49,10 +49,10 @@ def standing(node, *lines):
 def test_an_invariant_with_a_crashed_parameter_sees_decisions_of_crashed_peers(
     node, lines, expected
 ):
-    assert standing(node, *lines) == expected
+    assert status_of(node, *lines) == expected
 
 
 def test_why_distinguishes_values_of_crashed_peers_from_values_of_running_peers():
-    text = str(played(Hasty, "AT 5 FAIL 1", "AT 19 RESTART 1").why(violated="invariant"))
+    text = str(simulated(Hasty, "AT 5 FAIL 1", "AT 19 RESTART 1").why(violated="invariant"))
     assert "Peer 1 crashed with decided = ['a']." in text
     assert "has decided = ['b']." in text

@@ -38,18 +38,18 @@ def code_of(source):
     return from_source("mine", "import ringscope as rs\n" + dedent(source))
 
 
-def played(source, text=SHORT):
+def simulated(source, text=SHORT):
     return rs.run(parse_with_node(text, "mine", "mine.conf", code_of(source)))
 
 
 def test_members_kept_by_a_helper_class_are_checked():
-    verdicts = played(IN_A_HELPER).properties
+    verdicts = simulated(IN_A_HELPER).properties
     assert [*verdicts.name] == ["code", "completeness", "accuracy", "agreement"]
     assert {*verdicts.standing} == {"holds"}
 
 
 def test_rules_7_do_not_check_members_kept_by_a_helper_class():
-    old = played(IN_A_HELPER, SHORT + "RULES: 7")
+    old = simulated(IN_A_HELPER, SHORT + "RULES: 7")
     assert (old.scenario.membership, [*old.properties.name]) == ("NODE", ["code"])
 
 
@@ -81,7 +81,7 @@ def test_use_of_members_ring_and_disk_is_detected_or_declared(body, features):
 
 def test_members_that_are_set_unexpectedly_get_advice():
     late = "class D(rs.Node):\n def tick(self): self.now == 50 and setattr(self, 'members', {})"
-    assert "write keeps_members = True in the node's class" in played(late).properties.text[0]
+    assert "write keeps_members = True in the node's class" in simulated(late).properties.text[0]
 
 
 @pytest.mark.slow
@@ -106,5 +106,7 @@ def test_an_enum_member_can_be_a_message_kind(kind):
         f"import enum\n{kind}\nclass D(rs.Node):\n def start(self): self.send(1, K.BEAT)\n"
         " def on_beat(self, sender): self.beaten = True"
     )
-    assert [*played(source).attributes["value"]] == [True]
-    assert "add on_beat(" in played(source.replace("on_beat", "other")).properties.text[0].lower()
+    assert [*simulated(source).attributes["value"]] == [True]
+    assert (
+        "add on_beat(" in simulated(source.replace("on_beat", "other")).properties.text[0].lower()
+    )

@@ -9,14 +9,14 @@ import ringscope as rs
 from ringscope.nodes.loading.code import from_class, from_source
 from ringscope.notebook.ring_svg import ring
 
-PLACES = {1: 40, 2: 8, 3: 24, 4: 56}
+POSITIONS = {1: 40, 2: 8, 3: 24, 4: 56}
 FOUR = "MAX_NNB: 4\nSTARTS_PER_TICK: 4\nTICKS: 60\n"
 
 
 class Walker(rs.Node):
     """It passes a write on by the peers' numbers, for ever, and peer 3 keeps it."""
 
-    ring = rs.RingLayout(size=64, peer=lambda peer: PLACES[peer], key=lambda key: int(key))
+    ring = rs.RingLayout(size=64, peer=lambda peer: POSITIONS[peer], key=lambda key: int(key))
 
     def create(self, client, key, value):
         self.on_walk(self.id, client, key, value)
@@ -32,7 +32,7 @@ class Walker(rs.Node):
 
 
 class Replicated(rs.Node):
-    ring = rs.RingLayout(size=64, peer=lambda peer, n: PLACES[peer] + 5 * n, key=int)
+    ring = rs.RingLayout(size=64, peer=lambda peer, n: POSITIONS[peer] + 5 * n, key=int)
 
     def create(self, client, key, value):
         self.send(self.replicas(key), "copy", client=client, key=key, value=value)

@@ -45,7 +45,7 @@ class Slow(Mute):
 
 
 @pytest.mark.parametrize(
-    ("node", "lines", "standing", "said"),
+    ("node", "lines", "status", "message"),
     [
         (Mute, ["100 READ mute"], "violated", "No client had ever received an answer."),
         (Mute, ["100 READ mute", "105 READ k"], "violated", "No operation on this key had been"),
@@ -80,9 +80,9 @@ class Slow(Mute):
         (Mute, [f"{tick} UPDATE mute a" for tick in range(100, 160, 5)], "violated", ""),
     ],
 )
-def test_an_answer_is_due_only_after_a_fault_free_period(node, lines, standing, said):
+def test_an_answer_is_due_only_after_a_fault_free_period(node, lines, status, message):
     found = verdict("progress", node, *lines)
-    assert (found.standing, said in found.text) == (standing, True), found.text
+    assert (found.standing, message in found.text) == (status, True), found.text
 
 
 class Deaf(Mute):
@@ -100,14 +100,14 @@ class ReadOnly(Mute):
 
 
 @pytest.mark.parametrize(
-    ("node", "via", "said"), [(Deaf, 2, "operation through peer 2"), (ReadOnly, 3, "No write")]
+    ("node", "via", "message"), [(Deaf, 2, "operation through peer 2"), (ReadOnly, 3, "No write")]
 )
-def test_answers_to_others_do_not_hide_a_starved_peer_or_starved_writers(node, via, said):
+def test_answers_to_others_do_not_hide_a_starved_peer_or_starved_writers(node, via, message):
     reads = ["20 CREATE k a VIA 3", *(f"{tick} READ k VIA 3" for tick in range(62, 190, 5))]
     creates = [f"{tick} CREATE k a VIA {via}" for tick in (60, 80, 100)]
     assert verdict("progress", node, *reads, *creates).kept  # one kind may have to wait
     found = verdict("progress", node, *reads, *creates, f"120 UPDATE k b VIA {via}")
-    assert (found.violated_at, found.kept, said in found.text) == (130, False, True)
+    assert (found.violated_at, found.kept, message in found.text) == (130, False, True)
 
 
 def test_progress_recovers_with_an_answer():
@@ -191,7 +191,7 @@ CUT_OFF = "20 PARTITION 3 UNTIL 40", "30 UPDATE k b VIA 1"
 
 
 @pytest.mark.parametrize(
-    ("lines", "standing", "said"),
+    ("lines", "status", "message"),
     [
         (["10 UPDATE k a"], "holds", ""),
         ([], "open", "No peer has had a key"),
@@ -205,9 +205,9 @@ CUT_OFF = "20 PARTITION 3 UNTIL 40", "30 UPDATE k b VIA 1"
         (["10 UPDATE k a", *CUT_OFF, "150 UPDATE k c"], "holds", ""),
     ],
 )
-def test_convergence_requires_copies_to_become_equal(lines, standing, said):
+def test_convergence_requires_copies_to_become_equal(lines, status, message):
     found = verdict("convergence", Spreading, *lines)
-    assert (found.standing, said in found.text) == (standing, True), found.text
+    assert (found.standing, message in found.text) == (status, True), found.text
 
 
 def test_workload_reads_do_not_extend_the_convergence_deadline():
@@ -259,7 +259,7 @@ REBOOT = "40 FAIL 1", "50 RESTART 1"
 
 
 @pytest.mark.parametrize(
-    ("lines", "ticks", "standing", "said"),
+    ("lines", "ticks", "status", "message"),
     [
         ([], 200, "holds", "A peer leads."),
         ([], 20, "open", "“A peer leads” has been false since tick 0. The peers have until"),
@@ -270,9 +270,9 @@ REBOOT = "40 FAIL 1", "50 RESTART 1"
         (["40 FAIL 1"], 200, "open", "while peer 1 is down"),
     ],
 )
-def test_an_eventually_condition_must_become_true_by_its_deadline(lines, ticks, standing, said):
+def test_an_eventually_condition_must_become_true_by_its_deadline(lines, ticks, status, message):
     found = verdict("eventually", Leaderless, *lines, ticks=ticks)
-    assert (found.standing, said in found.text) == (standing, True), found.text
+    assert (found.standing, message in found.text) == (status, True), found.text
 
 
 def test_an_exception_in_a_liveness_condition_counts_as_false_and_is_shown():

@@ -107,7 +107,7 @@ def test_drawing_a_look_does_not_change_the_run():
 
 
 def test_only_a_snapshot_calls_the_look(capsys):
-    RunInputs.of(scenario(look_of('print("drawn")'))).play()
+    RunInputs.of(scenario(look_of('print("drawn")'))).run()
     assert capsys.readouterr().out == ""
 
 
@@ -126,8 +126,8 @@ def test_a_notebook_class_can_define_a_look():
     assert cluster.snapshot().looks[0].label == ["1"]
 
 
-def captions(played):
-    *_, story = build_story(RunInputs.of(played).rerun())
+def captions(scenario):
+    *_, story = build_story(RunInputs.of(scenario).rerun())
     return [(step.tick, step.text.partition("\n")[0]) for step in story.steps]
 
 
@@ -140,10 +140,10 @@ def test_say_becomes_a_story_caption_without_markdown_formatting():
 
 @pytest.mark.slow
 def test_the_story_of_raft_quotes_the_winners_of_both_elections():
-    told = captions(scenario_of(rs.load("raft").code))
-    assert [text for _, text in told if "I lead" in text or "crashes" in text] == [
+    reported = captions(scenario_of(rs.load("raft").code))
+    assert [text for _, text in reported if "I lead" in text or "crashes" in text] == [
         "Peer 5: “I have 3 votes, a majority, so I lead term 1.”",
         "Peer 5 crashes.",
         "Peer 3: “I have 3 votes, a majority, so I lead term 2.”",
     ]
-    assert told == sorted(told, key=lambda caption: caption[0])
+    assert reported == sorted(reported, key=lambda caption: caption[0])

@@ -13,9 +13,9 @@ RING = "\ndef ring(self, what): self.rung = True"
 MISSING_CANCEL = "self.after(7, self.ring, a := []); a.append(1); self.cancel(self.ring, a)"
 
 
-def refusal(played):
+def refusal(scenario):
     with pytest.raises(rs.ScenarioError) as refused:
-        _ = rs.run(played).history
+        _ = rs.run(scenario).history
     return str(refused.value)
 
 
@@ -29,8 +29,8 @@ def refusal(played):
 )
 @pytest.mark.parametrize("given", ["self.wait", "lambda: self.wait()"])
 def test_an_async_or_generator_timer_callback_is_refused(method, given):
-    played = scenario(f"def start(self): self.after(2, {given})\n{method}")
-    assert refusal(played).startswith(
+    setup = scenario(f"def start(self): self.after(2, {given})\n{method}")
+    assert refusal(setup).startswith(
         "mine.py:4: wait must return immediately, so it cannot use async or yield"
     )
 
@@ -47,13 +47,13 @@ def test_a_timer_callback_may_return_a_generator_expression():
 def test_an_async_or_generator_workload_method_is_refused(method):
     source = f"import ringscope as rs\nclass W(rs.Workload):\n def add(self): pass\n {method}\n"
     source += "class Mine(rs.Node):\n workload = W\n def add(self, client): self.reply(client)\n"
-    played = scenario_of(from_source("mine", source + "SCENARIO = 'MAX_NNB: 1'"))
-    assert refusal(played).startswith("mine.py:4: the workload's ")
+    scenario = scenario_of(from_source("mine", source + "SCENARIO = 'MAX_NNB: 1'"))
+    assert refusal(scenario).startswith("mine.py:4: the workload's ")
 
 
 def test_cancelling_a_timer_with_a_mutated_argument_is_refused():
-    played = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
-    assert refusal(played).startswith("mine.py:3: this call does not cancel any timer; an argument")
+    setup = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
+    assert refusal(setup).startswith("mine.py:3: this call does not cancel any timer; an argument")
 
 
 def test_a_timer_that_is_not_set_may_be_cancelled():
@@ -64,18 +64,18 @@ def test_a_timer_that_is_not_set_may_be_cancelled():
 def test_a_mistake_after_the_initially_checked_turns_is_refused(monkeypatch):
     monkeypatch.setattr(determinism, "CHECKED_TURNS", 60)
     body = f"def start(self): self.after(51, self.late)\ndef late(self): {MISSING_CANCEL}{RING}"
-    played = rs.load(scenario(body, ticks=60))
-    assert "this call does not cancel any timer" in refusal(played)
+    setup = rs.load(scenario(body, ticks=60))
+    assert "this call does not cancel any timer" in refusal(setup)
 
 
 def test_an_ineffective_cancel_only_warns_under_rules_9(caplog):
-    played = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
-    assert [*rs.run(played, rules=9).attributes.tick] == [7, 7, 7]
+    setup = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
+    assert [*rs.run(setup, rules=9).attributes.tick] == [7, 7, 7]
     assert caplog.text.count("mine.py:3: this call does not cancel any timer") == 1
-    assert "this call does not cancel any timer" in refusal(played)
+    assert "this call does not cancel any timer" in refusal(setup)
 
 
-def with_claim(name, statement):
+def with_condition(name, statement):
     return scenario(f"""
         def start(self): self.items = [1, 2]
         def tick(self): self.send(1, "items", items=self.items)
@@ -90,25 +90,25 @@ def with_claim(name, statement):
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
 @pytest.mark.parametrize("change", ["items.reverse()", "send(1, 'items', items=0)"])
 def test_an_invariant_or_condition_changing_peer_behaviour_is_refused(name, change):
-    said = refusal(with_claim(name, f"nodes[1].{change}"))
-    assert said.startswith(
+    output = refusal(with_condition(name, f"nodes[1].{change}"))
+    assert output.startswith(
         f"mine.py:8: {name} changes the node of peer 2, but it must only read the nodes"
     )
 
 
 def test_an_invariant_setting_an_unused_node_attribute_gets_a_warning(caplog):
-    assert rs.run(with_claim("invariant", "nodes[1].seen = True")).properties.kept.all()
+    assert rs.run(with_condition("invariant", "nodes[1].seen = True")).properties.kept.all()
     assert caplog.text.count("mine.py:8: invariant changes the node of peer 2") == 1
 
 
 def test_a_read_only_invariant_gets_no_warning(caplog):
     looking = "nodes.reverse(); nodes[0].store.get('tea'); sorted(nodes[0].items)"
-    assert rs.run(with_claim("invariant", looking)).properties.kept.all()
+    assert rs.run(with_condition("invariant", looking)).properties.kept.all()
     assert caplog.text == ""
 
 
 @pytest.mark.parametrize("name", ["invariant", "eventually"])
 def test_an_invariant_or_condition_with_yield_does_not_hold(name):
-    played = scenario(f"@staticmethod\ndef {name}(nodes): yield True", ticks=120)
-    verdict = rs.run(played).properties.set_index("name").loc[name]
+    setup = scenario(f"@staticmethod\ndef {name}(nodes): yield True", ticks=120)
+    verdict = rs.run(setup).properties.set_index("name").loc[name]
     assert (verdict.kept, "the function returned a generator" in verdict.text) == (False, True)

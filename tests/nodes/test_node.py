@@ -25,7 +25,7 @@ def scenario(body, *lines, peers=3, ticks=30):
     return parse_with_node(text, "mine", "mine.conf", code)
 
 
-class Played(list):
+class SimulatedRun(list):
     on_event = list.append
 
     def __init__(self, *arguments, **settings):
@@ -39,7 +39,7 @@ class Played(list):
 
 
 def test_a_message_arrives_in_the_next_tick_as_a_copy_for_each_receiver():
-    played = Played("""
+    simulated = SimulatedRun("""
         def start(self):
             if self.id == 1:
                 self.send({3, 2}, "note", items=(items := [1]))
@@ -48,7 +48,7 @@ def test_a_message_arrives_in_the_next_tick_as_a_copy_for_each_receiver():
             items.append(self.id)
             self.got = self.now, sender, items
     """)
-    assert [node.got for node in played.nodes[1:]] == [(1, 1, [1, 2]), (1, 1, [1, 3])]
+    assert [node.got for node in simulated.nodes[1:]] == [(1, 1, [1, 2]), (1, 1, [1, 3])]
 
 
 TIMERS = """
@@ -63,14 +63,14 @@ TIMERS = """
 
 
 def test_timers_replace_each_other_wait_for_a_paused_peer_and_ignore_its_clock():
-    nodes = Played(TIMERS, "1 PAUSE 2 UNTIL 9", "1 SKEW 3 BY 100").nodes
+    nodes = SimulatedRun(TIMERS, "1 PAUSE 2 UNTIL 9", "1 SKEW 3 BY 100").nodes
     assert [node.rung for node in nodes] == [
         [(3, "b"), (5, "a")], [(9, "b"), (9, "a")], [(103, "b"), (105, "a")],
     ]  # fmt: skip
 
 
 def test_a_timer_can_cancel_or_replace_another_timer_of_the_same_tick():
-    played = Played("""
+    simulated = SimulatedRun("""
         rung = []
         def start(self):
             for name in "abc":
@@ -81,13 +81,13 @@ def test_a_timer_can_cancel_or_replace_another_timer_of_the_same_tick():
                 self.cancel(self.ring, "b")
                 self.after(3, self.ring, "c")
     """)
-    assert played.nodes[0].rung == [(2, "a"), (5, "c")]
+    assert simulated.nodes[0].rung == [(2, "a"), (5, "c")]
 
 
 def test_only_the_disk_survives_a_crash_and_only_with_keep():
     body = "disk = {'starts': 0}\ndef start(self): self.disk['starts'] += 1"
-    played = Played(body, "5 FAIL 1", "5 FAIL 2", "9 RESTART 1 KEEP", "9 RESTART 2")
-    assert [node.disk["starts"] for node in played.nodes] == [2, 1, 1]
+    simulated = SimulatedRun(body, "5 FAIL 1", "5 FAIL 2", "9 RESTART 1 KEEP", "9 RESTART 2")
+    assert [node.disk["starts"] for node in simulated.nodes] == [2, 1, 1]
 
 
 def test_a_node_sees_joining_peers_and_can_send_while_leaving():
@@ -95,13 +95,13 @@ def test_a_node_sees_joining_peers_and_can_send_while_leaving():
         def leave(self): self.send(self.peers, "bye")
         def on_bye(self, sender): self.gone = sender
     """
-    played = Played(body, "5 JOIN 4", "9 LEAVE 2")
-    assert (played.nodes[0].peers, played.nodes[3].gone) == ([1, 2, 3, 4], 2)
-    assert played.of(events.PeerLeft, "tick", "peer") == [(9, 2)]
+    simulated = SimulatedRun(body, "5 JOIN 4", "9 LEAVE 2")
+    assert (simulated.nodes[0].peers, simulated.nodes[3].gone) == ([1, 2, 3, 4], 2)
+    assert simulated.of(events.PeerLeft, "tick", "peer") == [(9, 2)]
 
 
 def test_changes_of_attributes_are_events():
-    changes = Played(TIMERS, peers=1).of(events.NodeChanged, "tick", "attributes")
+    changes = SimulatedRun(TIMERS, peers=1).of(events.NodeChanged, "tick", "attributes")
     assert changes == [(0, {"len(rung)": 0}), (3, {"len(rung)": 1}), (5, {"len(rung)": 2})]
 
 
@@ -109,8 +109,8 @@ def test_changes_of_attributes_are_events():
 
 
 def test_built_in_gossip_maintains_members_for_a_node_without_its_own_list():
-    played = Played("def members_changed(self): self.last = self.members", "5 FAIL 2")
-    assert played.nodes[0].last == [1, 3]
+    simulated = SimulatedRun("def members_changed(self): self.last = self.members", "5 FAIL 2")
+    assert simulated.nodes[0].last == [1, 3]
 
 
 def holders(node):
@@ -123,18 +123,18 @@ def test_indirect_reads_of_members_and_a_members_property_are_detected():
             plan.members = plan.replicas = holders(self)
 
     assert rs.load(Indirect).membership == "GOSSIP"
-    derived = Played("@property\ndef members(self): return self.peers")
+    derived = SimulatedRun("@property\ndef members(self): return self.peers")
     assert derived.cluster.snapshot().peers[0].known_by == 2
 
 
 def test_changes_of_members_and_suspects_are_membership_events():
-    played = Played("""
+    simulated = SimulatedRun("""
         def tick(self):
             self.members = {1, 2} if self.id == 1 and 12 <= self.now < 20 else {self.id}
             self.suspects = {2} if self.now == 15 else set()
     """)
     changes = [
-        event for event in played if isinstance(event, events.MembershipEvent) and event.tick
+        event for event in simulated if isinstance(event, events.MembershipEvent) and event.tick
     ]
     kinds = (
         events.MembersJoined,
@@ -177,12 +177,12 @@ def test_a_write_is_traced_to_its_operation_through_messages_and_timers(write):
             self.reply(client)
             self.refuse(client)
     """
-    played = Played(body, "5 CREATE tea green VIA 1")
-    assert played.of(events.CopyStored, "tick", "peer", "value", "cause") == [
+    simulated = SimulatedRun(body, "5 CREATE tea green VIA 1")
+    assert simulated.of(events.CopyStored, "tick", "peer", "value", "cause") == [
         (8, 2, "green", "write")
     ]
-    assert played.of(events.ReplicaAnswered, "transaction", "peer", "ok") == [(1, 2, True)]
-    assert played.of(events.OperationEnded, "tick", "outcome") == [(8, "success")]
+    assert simulated.of(events.ReplicaAnswered, "transaction", "peer", "ok") == [(1, 2, True)]
+    assert simulated.of(events.OperationEnded, "tick", "outcome") == [(8, "success")]
 
 
 def test_a_store_kept_on_disk_survives_a_restart():
@@ -192,14 +192,14 @@ def test_a_store_kept_on_disk_survives_a_restart():
         def read(self, client, key): self.reply(client, self.store.get(key))
     """
     lines = "2 READ tea", "3 CREATE tea green", "5 FAIL 1", "7 RESTART 1 KEEP", "9 READ tea"
-    ended = Played(body, *lines, peers=1).of(events.OperationEnded, "outcome", "value")
+    ended = SimulatedRun(body, *lines, peers=1).of(events.OperationEnded, "outcome", "value")
     assert ended == [("failure", None), ("lost", "green"), ("success", "green")]
 
 
 def test_an_unanswered_operation_times_out_and_an_unhandled_operation_is_rejected():
-    played = Played("def read(self, client, key): pass", "5 READ tea", "6 DELETE tea")
-    assert played.of(events.OperationEnded, "tick", "outcome") == [(15, "timeout")]
-    assert played.of(events.ActionRejected, "reason") == [
+    simulated = SimulatedRun("def read(self, client, key): pass", "5 READ tea", "6 DELETE tea")
+    assert simulated.of(events.OperationEnded, "tick", "outcome") == [(15, "timeout")]
+    assert simulated.of(events.ActionRejected, "reason") == [
         ("The node mine has no handler for the operation delete.",)
     ]
 
@@ -208,23 +208,23 @@ def test_an_unanswered_operation_times_out_and_an_unhandled_operation_is_rejecte
 
 
 def test_an_exception_crashes_its_peer_and_is_reported_with_line_and_message():
-    played = Played("""
+    simulated = SimulatedRun("""
         def start(self): self.id == 1 and self.send(2, "ask", key="tea")
         def on_ask(self, sender, key):
             return self.store[key]
     """)
-    [(text,)] = played.of(events.NodeFailed, "text")
+    [(text,)] = simulated.of(events.NodeFailed, "text")
     assert text == (
         "mine.py:5: KeyError: 'tea'. Peer 2 crashed in on_ask at tick 1, while it handled "
         "ask(key='tea') from peer 1."
     )
-    assert played.cluster.live_members() == [1, 3]
+    assert simulated.cluster.live_members() == [1, 3]
 
 
 def test_an_error_found_after_a_handler_is_reported_for_that_handler_and_its_operation():
     body = "def read(self, client, key): self.disk = None"
-    played = Played(body, "5 READ tea", peers=1)
-    assert played.of(events.NodeFailed, "line", "handler", "handled") == [
+    simulated = SimulatedRun(body, "5 READ tea", peers=1)
+    assert simulated.of(events.NodeFailed, "line", "handler", "handled") == [
         (3, "read", "operation 1, a read of tea")
     ]
 
@@ -238,15 +238,17 @@ def test_a_peer_crashes_if_it_sends_too_many_messages_in_a_tick(count, crashes, 
             for _ in range({count}): self.send(1, "ping")
         def on_ping(self, sender): pass
     """
-    assert Played(body, peers=1).of(events.NodeFailed, "tick", "peer") == crashes
+    assert SimulatedRun(body, peers=1).of(events.NodeFailed, "tick", "peer") == crashes
 
 
 def test_a_peer_crashed_by_an_exception_can_be_restarted():
-    assert Played("def start(self): 1 / self.now", "5 RESTART 2").cluster.live_members() == [2]
+    assert SimulatedRun("def start(self): 1 / self.now", "5 RESTART 2").cluster.live_members() == [
+        2
+    ]
 
 
 @pytest.mark.parametrize(
-    ("line", "said"),
+    ("line", "message"),
     [
         ("while self.now < 5: pass", "this loop has not ended"),
         ("for one in (items := [1]): items.append(one)", "this loop has not ended"),
@@ -268,15 +270,17 @@ def test_a_peer_crashed_by_an_exception_can_be_restarted():
     ],
 )
 @pytest.mark.slow
-def test_a_common_mistake_in_a_handler_gets_a_specific_error_message(line, said):
-    played = Played(f"def start(self):\n    {line}\ndef on_ping(self, sender): pass", peers=1)
-    [(file, error)] = played.of(events.NodeFailed, "file", "error")
+def test_a_common_mistake_in_a_handler_gets_a_specific_error_message(line, message):
+    simulated = SimulatedRun(
+        f"def start(self):\n    {line}\ndef on_ping(self, sender): pass", peers=1
+    )
+    [(file, error)] = simulated.of(events.NodeFailed, "file", "error")
     assert file == "mine.py"
-    assert said in error
+    assert message in error
 
 
 @pytest.mark.parametrize(
-    ("body", "said"),
+    ("body", "message"),
     [
         ("def start(self) pass", "mine.py:3: SyntaxError"),
         ("x = unknown", "mine.py:3: NameError"),
@@ -289,8 +293,8 @@ def test_a_common_mistake_in_a_handler_gets_a_specific_error_message(line, said)
         ("properties = ['speed']", "there is no property 'speed'"),
     ],
 )
-def test_code_that_cannot_run_is_refused(body, said):
-    with pytest.raises(rs.ScenarioError, match=said):
+def test_code_that_cannot_run_is_refused(body, message):
+    with pytest.raises(rs.ScenarioError, match=message):
         rs.judge_run(scenario(body))
 
 

@@ -34,12 +34,12 @@ def on_the_page(source, peers=2):
     return engine.history()
 
 
-def said(history):
+def sentences(history):
     return [(mark.tick, mark.peer, mark.text) for mark in history.marks if mark.lane == "said"]
 
 
 def test_peers_that_say_the_same_in_a_tick_share_a_mark():
-    assert said(on_the_page(TALKER)) == [
+    assert sentences(on_the_page(TALKER)) == [
         (0, None, "Peers 1 and 2: I am up."),
         (1, 1, "Peer 1: My timer of 1 is due."),
         (2, 2, "Peer 2: My timer of 2 is due."),
@@ -55,10 +55,10 @@ def test_printed_lines_reach_both_the_page_and_the_terminal(capsys):
 def test_printed_output_affects_neither_determinism_nor_events():
     source = TALKER.replace('self.id, end=""', "object()")
     assert find_nondeterminism(scenario(source)) is None
-    assert not any(type(event) is events.NodePrinted for event in played(source))
+    assert not any(type(event) is events.NodePrinted for event in simulated(source))
 
 
-def played(source):
+def simulated(source):
     ticks = RunInputs.of(scenario(source)).rerun().ticks()
     return [event for tick in ticks for event in tick.events]
 
@@ -73,7 +73,7 @@ def test_too_much_output_is_cut_off_with_a_note(monkeypatch):
     monkeypatch.setattr(node_output, "MAX_SENTENCES", 1)
     history = on_the_page(TALKER)
     assert [line.peer for line in history.output] == [1, 1, 2, None]
-    assert said(history)[1:] == [
+    assert sentences(history)[1:] == [
         (1, None, "The peers have reported 1 sentences. Later sentences are not shown.")
     ]
 
@@ -95,7 +95,7 @@ def test_long_output_is_truncated_and_control_characters_are_replaced(capfd):
     ],
 )
 def test_a_node_can_override_say(bases, body):
-    found = played(f"""
+    found = simulated(f"""
 from ringscope import Node
 class Mixin:
     def say(self, a, b): self.heard = a + b

@@ -52,7 +52,7 @@ def lamp(form, is_on, declared="pass"):
 
 
 @pytest.mark.parametrize(
-    ("form", "is_on", "standing", "violated_at"),
+    ("form", "is_on", "status", "violated_at"),
     [
         ("eventually_always", "self.now >= 49", "holds", None),
         ("eventually_always", "self.now != 49", "holds", None),
@@ -69,10 +69,10 @@ def lamp(form, is_on, declared="pass"):
     ],
 )
 def test_form_of_a_condition_decides_whether_a_relapse_is_a_violation(
-    form, is_on, standing, violated_at
+    form, is_on, status, violated_at
 ):
     verdict = verdict_of("eventually", lamp(form, is_on))
-    assert (verdict.standing, verdict.violated_at) == (standing, violated_at)
+    assert (verdict.standing, verdict.violated_at) == (status, violated_at)
 
 
 @pytest.mark.parametrize(
@@ -87,10 +87,10 @@ def test_fault_extends_the_deadline_of_an_eventually_always_condition(lines):
     assert verdict_of("eventually", lamp("eventually_always", "self.now != 100"), *lines).passed
 
 
-@pytest.mark.parametrize(("rules", "standing"), [(10, "holds"), (11, "violated")])
-def test_missed_recovers_within_stays_a_violation_from_rules_11(rules, standing):
+@pytest.mark.parametrize(("rules", "status"), [(10, "holds"), (11, "violated")])
+def test_missed_recovers_within_stays_a_violation_from_rules_11(rules, status):
     node = lamp("eventually", LATE, "recovers_within = 20")
-    assert verdict_of("eventually", node, rules=rules).standing == standing
+    assert verdict_of("eventually", node, rules=rules).standing == status
 
 
 @pytest.mark.parametrize(("is_on", "warns"), [(FLICKERS, True), ("self.now != 30", False)])
@@ -108,7 +108,7 @@ def test_run_warns_about_a_plain_condition_that_relapses(tmp_path, monkeypatch, 
 def test_eventually_always_called_by_other_code_is_not_checked_and_gets_a_note():
     source = lamp_source("eventually_always", "self.eventually_always([])")
     code = from_source("lamp", source)
-    assert (code.eventualities, code.flawed_claims) == ([], {})
+    assert (code.eventualities, code.flawed_conditions) == ([], {})
     assert "does not check the condition eventually_always, because other code" in code.notes[0]
 
 
@@ -173,7 +173,7 @@ def test_detector_that_is_only_slow_has_no_relapse(name):
 
 
 @pytest.mark.parametrize(
-    ("node", "lines", "standing"),
+    ("node", "lines", "status"),
     [
         (Detector, ["10 PARTITION 1 | 2,3"], "open"),
         (Detector, ["10 PAUSE 3"], "open"),
@@ -181,8 +181,8 @@ def test_detector_that_is_only_slow_has_no_relapse(name):
         (NeverRemoves, ["0 DELAY 1-2", "20 FAIL 3"], "violated"),
     ],
 )
-def test_completeness_is_due_under_loss_and_delay_but_not_partition_or_pause(node, lines, standing):
-    assert verdict_of("completeness", node, *lines).standing == standing
+def test_completeness_is_due_under_loss_and_delay_but_not_partition_or_pause(node, lines, status):
+    assert verdict_of("completeness", node, *lines).standing == status
 
 
 # --- copies ---
@@ -223,11 +223,11 @@ READS = [f"150 READ tea VIA {peer}" for peer in (1, 2, 3)]
 
 
 @pytest.mark.parametrize(
-    ("node", "rules", "standing"),
+    ("node", "rules", "status"),
     [(Swings, 11, "violated"), (Swings, 10, "holds"), (Ages, 11, "holds")],
 )
-def test_copies_may_change_to_a_new_value_but_not_back_to_an_old_value(node, rules, standing):
-    assert verdict_of("convergence", node, *WRITES, rules=rules).standing == standing
+def test_copies_may_change_to_a_new_value_but_not_back_to_an_old_value(node, rules, status):
+    assert verdict_of("convergence", node, *WRITES, rules=rules).standing == status
 
 
 class Expires(Spreads):
@@ -305,7 +305,7 @@ class Private(Spreads):
 
 @pytest.mark.parametrize("node", [Spreads, Private])
 @pytest.mark.parametrize(
-    ("name", "faults", "standing"),
+    ("name", "faults", "status"),
     [
         ("convergence", [], "holds"),
         ("convergence", ["15 CUT FROM 1 TO 2 UNTIL 25"], "violated"),
@@ -313,8 +313,8 @@ class Private(Spreads):
         ("durability", ["15 CUT FROM 1 TO 2,3 UNTIL 25", "30 FAIL 1", "31 RESTART 1"], "violated"),
     ],
 )
-def test_verdict_is_the_same_with_and_without_store(node, name, faults, standing):
-    assert verdict_of(name, node, *WRITES, *faults, *READS).standing == standing
+def test_verdict_is_the_same_with_and_without_store(node, name, faults, status):
+    assert verdict_of(name, node, *WRITES, *faults, *READS).standing == status
 
 
 def test_durability_outside_the_store_is_unchecked_until_every_peer_is_read():

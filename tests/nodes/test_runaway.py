@@ -33,7 +33,7 @@ def written(tmp_path: Path, tick: str, hello: str = "pass") -> Path:
 
 def errors_of(file: Path, settings: str = "MAX_NNB: 10") -> NodeErrors:
     scenario = parse_with_node(f"{settings}\nTICKS: 45\n", "test", "test", node_code(file))
-    RunInputs.of(scenario).play([errors := NodeErrors()])
+    RunInputs.of(scenario).run([errors := NodeErrors()])
     return errors
 
 
@@ -87,5 +87,5 @@ def test_a_grade_book_run_is_not_stopped_by_a_message_flood(tmp_path, monkeypatc
     (conf := tmp_path / "short.conf").write_text("MAX_NNB: 10\nTICKS: 60\nAT 55 FAIL 2\n", "utf-8")
     assert errors_of(file).stop
     monkeypatch.chdir(tmp_path)
-    node_main.play(str(file), "1", str(conf))
+    node_main.run_node(str(file), "1", str(conf))
     assert "Node failed at time=55" in Path("dbg.log").read_text("utf-8")

@@ -87,7 +87,7 @@ def load(source, ticks=12):
     return scenario_of(load_node(Path("mine.py")))
 
 
-def marked_place():
+def marked_location():
     """Return the line of the loaded node that ends with `# here`, in the form `mine.py:5`."""
     lines = Path("mine.py").read_text().splitlines()
     [number] = [number for number, line in enumerate(lines, 1) if line.endswith("# here")]
@@ -454,7 +454,7 @@ def test_shared_state_is_reported_with_the_line_of_the_change(way):
     case = SHARED[way]
     scenario = load(case.source)
     report = find_nondeterminism(scenario)
-    assert report.startswith(f"{marked_place()}: this line changes {case.reported_name}")
+    assert report.startswith(f"{marked_location()}: this line changes {case.reported_name}")
     assert not [state for state in scenario.code.shared.changed() if state.can_be_written]
 
 
@@ -496,7 +496,7 @@ def test_the_clock_and_global_randomness_are_named_with_their_line(imports, expr
             def tick(self):
                 self.n = {expression}  # here
     """)
-    assert find_nondeterminism(scenario).startswith(f"{marked_place()}: {report}")
+    assert find_nondeterminism(scenario).startswith(f"{marked_location()}: {report}")
 
 
 @pytest.mark.parametrize(
@@ -510,7 +510,7 @@ def test_a_constant_that_differs_in_each_process_is_named(definition):
             def tick(self):
                 self.n = N
     """)
-    assert find_nondeterminism(scenario).startswith(f"{marked_place()}: ")
+    assert find_nondeterminism(scenario).startswith(f"{marked_location()}: ")
 
 
 def test_a_random_constant_in_a_helper_module_is_reported():
@@ -564,7 +564,7 @@ def test_the_clock_in_a_call_that_is_only_named_like_output_gets_a_warning(what,
     scenario = load(NAMED_LIKE_OUTPUT[what])
     assert find_nondeterminism(scenario) is None
     [warning] = caplog.messages
-    assert warning.startswith(f"{marked_place()}: time.time()")
+    assert warning.startswith(f"{marked_location()}: time.time()")
 
 
 def test_a_method_called_log_that_makes_two_runs_differ_is_refused_with_the_line_of_the_call():
@@ -578,7 +578,7 @@ def test_a_method_called_log_that_makes_two_runs_differ_is_refused_with_the_line
             def log(self, n):
                 self.n = n
     """)
-    assert f"{marked_place()}: " in find_nondeterminism(scenario)
+    assert f"{marked_location()}: " in find_nondeterminism(scenario)
 
 
 # --- code that affects no peer --------------------------------------------------------------------
@@ -1006,7 +1006,7 @@ def test_late_nondeterminism_is_found_after_the_run(what, monkeypatch):
     # The check before the run then ends after 20 ticks of the three peers.
     monkeypatch.setattr(determinism, "CHECKED_TURNS", 60)
     late_run = rs.run(load(LATE[what], ticks=60))
-    with pytest.raises(rs.ScenarioError, match=re.escape(f"{marked_place()}: ")):
+    with pytest.raises(rs.ScenarioError, match=re.escape(f"{marked_location()}: ")):
         _ = late_run.history
 
 
@@ -1034,5 +1034,7 @@ def test_hunt_finds_shared_state_used_only_after_a_fault():
     """
     scenario = load(source, ticks=60)
     assert find_nondeterminism(scenario) is None
-    with pytest.raises(rs.ScenarioError, match=re.escape(f"{marked_place()}: this line changes T")):
+    with pytest.raises(
+        rs.ScenarioError, match=re.escape(f"{marked_location()}: this line changes T")
+    ):
         next(rs.hunt(scenario, schedules=50))

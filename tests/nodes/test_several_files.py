@@ -122,8 +122,8 @@ def test_a_pickled_scenario_carries_its_helper_files_to_another_process(tmp_path
     scenarios = [rs.load(write(tmp_path / name / "own", *spec)) for name, spec in SPELLINGS.items()]
     shutil.rmtree(tmp_path)
     program = WORKER + "for one in pickle.load(sys.stdin.buffer): print(value(one))"
-    said = subprocess.check_output([sys.executable, "-c", program], input=pickle.dumps(scenarios))
-    assert said.split() == [b"15"] * len(SPELLINGS)
+    output = subprocess.check_output([sys.executable, "-c", program], input=pickle.dumps(scenarios))
+    assert output.split() == [b"15"] * len(SPELLINGS)
 
 
 def test_the_digest_of_a_single_file_node_ignores_neighbouring_files(tmp_path):
@@ -147,7 +147,7 @@ def test_a_base_class_and_the_classes_of_messages_may_be_in_other_files(tmp_path
 
 
 @pytest.mark.parametrize(
-    ("helper", "said"),
+    ("helper", "message"),
     [
         ("\nLIMIT = = 1", "lib/timing.py:2: SyntaxError"),
         ("\n\n1 / 0", "lib/timing.py:3: ZeroDivisionError"),
@@ -159,8 +159,8 @@ def test_a_base_class_and_the_classes_of_messages_may_be_in_other_files(tmp_path
     ],
     ids=["syntax", "exception", "name", "size"],
 )
-def test_a_mistake_in_a_helper_is_named_with_its_file(helper, said, tmp_path):
-    with pytest.raises(rs.ScenarioError, match=said):
+def test_a_mistake_in_a_helper_is_named_with_its_file(helper, message, tmp_path):
+    with pytest.raises(rs.ScenarioError, match=message):
         load_node(write(tmp_path, "from lib.timing import LIMIT", others={"lib/timing.py": helper}))
 
 

@@ -57,34 +57,34 @@ def test_a_set_is_described_with_its_shortest_elements_first():
 def test_the_fast_path_for_unchanged_member_lists_changes_no_result(node, monkeypatch):
     scenario = rs.load(node, "AT 20 SKEW 2 BY 7 UNTIL 30\nAT 35 DROP 0.6 UNTIL 45")
 
-    def played():
+    def simulated():
         cluster = Cluster(scenario, trace=False)
         return [(cluster.step(), cluster.snapshot()) for _ in range(100)]
 
-    quickly = played()
+    quickly = simulated()
     monkeypatch.setattr(NodeLists, "_take_unchanged", lambda *_: False)
-    assert quickly == played()
+    assert quickly == simulated()
 
 
 def test_a_passed_check_of_determinism_is_remembered_for_the_same_code(tmp_path):
-    def is_played(head="", body="pass", ticks=5, folder=tmp_path):
+    def is_simulated(head="", body="pass", ticks=5, folder=tmp_path):
         source = f"import ringscope\n{head}\nclass N(ringscope.Node):\n def tick(self): {body}"
         text = f"MAX_NNB: 2\nTICKS: {ticks}"
         scenario = parse_with_node(text, "n", "n.conf", from_source("n", source))
         determinism._known.pop(scenario.code, None)  # as in a new process
-        with patch.object(determinism, "_examine", wraps=determinism._examine) as played:
+        with patch.object(determinism, "_examine", wraps=determinism._examine) as simulated:
             determinism.check_determinism(scenario, folder)
-        return played.called
+        return simulated.called
 
     for change in ({}, {"body": "self.x = 1"}, {"ticks": 6}, {"head": "from math import inf"}):
-        assert [is_played(**change), is_played(**change)] == [True, False]
+        assert [is_simulated(**change), is_simulated(**change)] == [True, False]
     (tmp_path / "file").touch()
     for never in ({"head": "import time"}, {"head": "from os import path"},
                   {"folder": tmp_path / "file"}, {"folder": None}):  # fmt: skip
-        assert [is_played(**never), is_played(**never)] == [True, True]
+        assert [is_simulated(**never), is_simulated(**never)] == [True, True]
     for _ in range(2):
         with pytest.raises(rs.ScenarioError, match="changes TURNS"):
-            is_played("TURNS = []", "TURNS.append(1); self.turns = len(TURNS)")
+            is_simulated("TURNS = []", "TURNS.append(1); self.turns = len(TURNS)")
 
 
 def test_advance_batches_idle_ticks_and_gives_the_same_events_as_step():

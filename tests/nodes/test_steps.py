@@ -55,7 +55,7 @@ def scenario_with(*lines, node=Teller):
     return rs.run(SCENARIO + "\n".join(lines), node=node).scenario
 
 
-def played(*lines, node=Teller):
+def simulated(*lines, node=Teller):
     cluster = Cluster(scenario_with(*lines, node=node))
     return cluster, [event for _ in range(cluster.ticks) for event in cluster.step()]
 
@@ -87,7 +87,7 @@ def crash(events):
     ],
 )
 def test_only_sends_and_disk_writes_before_a_mid_step_crash_take_effect(line, expected, capsys):
-    cluster, events = played(f"AT 2 FAIL {line}")
+    cluster, events = simulated(f"AT 2 FAIL {line}")
     assert (sent(events), crash(events).tick) == (expected.split(), 5)
     assert cluster.disks == {1: {"log": ["before 1"]}}
     assert not any(isinstance(event, NodeSaid) for event in events)
@@ -96,7 +96,7 @@ def test_only_sends_and_disk_writes_before_a_mid_step_crash_take_effect(line, ex
 
 
 def test_a_mid_step_crash_waits_for_its_send_and_reports_the_skipped_work():
-    cluster, events = played("AT 2 FAIL AFTER SENDING all FROM 1 TO 3 NUMBER 2")
+    cluster, events = simulated("AT 2 FAIL AFTER SENDING all FROM 1 TO 3 NUMBER 2")
     assert cluster.disks[1] == {"log": ["before 1", "after 1", "before 2"]}
     assert crash(events).tick == 10
     within = crash(events).within
@@ -108,7 +108,7 @@ def test_a_mid_step_crash_waits_for_its_send_and_reports_the_skipped_work():
 
 
 def test_a_crash_after_a_reply_loses_the_following_disk_write():
-    cluster, events = played("AT 1 FAIL AFTER REPLY FROM 2", "AT 3 CREATE tea hot VIA 2")
+    cluster, events = simulated("AT 1 FAIL AFTER REPLY FROM 2", "AT 3 CREATE tea hot VIA 2")
     assert [event.outcome for event in events if isinstance(event, OperationEnded)] == ["success"]
     assert cluster.disks[2] == {}
     assert crash(events).within.clause == (
@@ -243,9 +243,9 @@ def test_random_mid_step_crashes_are_reproduced_by_their_scenario_lines(node):
         swarm, first, second = plan.draw(number), Recorder(), Recorder()
         assert isinstance(swarm, Swarm)
         lean = Cluster(swarm.scenario, seed=number, trace=False, is_lean=True)
-        swarm.play(lean, EventDispatcher([first]))
+        swarm.run(lean, EventDispatcher([first]))
         if count := sum(bool(getattr(event, "within", None)) for event in first):
-            again, crashes = Cluster(swarm.played, seed=number), crashes + count
+            again, crashes = Cluster(swarm.as_scenario, seed=number), crashes + count
             while not again.finished:
                 EventDispatcher([second]).dispatch(again.step())
             assert first == second

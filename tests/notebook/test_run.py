@@ -262,12 +262,12 @@ def test_numbers_from_run_tables_can_be_passed_to_why_and_at() -> None:
 def test_history_grade_and_attributes_come_from_a_single_simulation(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    run, played, new_cluster = rs.run("create"), [], RunInputs.cluster
+    run, simulated, new_cluster = rs.run("create"), [], RunInputs.cluster
     monkeypatch.setattr(
-        RunInputs, "cluster", lambda *given: played.append(1) or new_cluster(*given)
+        RunInputs, "cluster", lambda *given: simulated.append(1) or new_cluster(*given)
     )
     assert (len(run.history.operations), run.grade.points.sum(), len(run.attributes)) == (100, 3, 0)
-    assert len(played) == 1
+    assert len(simulated) == 1
 
 
 def test_a_group_too_large_for_a_live_grade_is_graded() -> None:

@@ -172,9 +172,9 @@ class product(base):
 ONES = [1] * 8
 
 
-@pytest.mark.parametrize("place", range(8))
+@pytest.mark.parametrize("index", range(8))
 def test_a_resumed_sweep_measures_again_only_if_the_measure_changed(
-    tmp_path: Path, place: int, capsys: pytest.CaptureFixture[str]
+    tmp_path: Path, index: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def resumed(text: str) -> tuple[int, bool]:
         cell: dict[str, Any] = {"__name__": "notebook_cell"}
@@ -185,7 +185,7 @@ def test_a_resumed_sweep_measures_again_only_if_the_measure_changed(
 
     assert resumed(PRODUCT.format(*ONES)) == (1, True)
     assert resumed("attribute = 'unrelated'\n" + PRODUCT.format(*ONES)) == (1, False)
-    assert resumed(PRODUCT.format(*ONES[:place], 100, *ONES)) == (100, True)
+    assert resumed(PRODUCT.format(*ONES[:index], 100, *ONES)) == (100, True)
 
 
 @pytest.mark.slow
@@ -328,7 +328,7 @@ def test_measures_and_seeds_may_be_written_as_in_the_shell() -> None:
 
 
 @pytest.mark.parametrize(
-    ("measure", "given", "said"),
+    ("measure", "given", "message"),
     [
         ("detecton", {}, "did you mean detection"),
         ([crashes], {}, "a measure must be a subclass of rs.Measure"),
@@ -338,9 +338,9 @@ def test_measures_and_seeds_may_be_written_as_in_the_shell() -> None:
     ],
 )
 def test_invalid_measures_and_seeds_are_refused(
-    measure: Any, given: dict[str, Any], said: str
+    measure: Any, given: dict[str, Any], message: str
 ) -> None:
-    with pytest.raises((rs.ScenarioError, TypeError), match=said):
+    with pytest.raises((rs.ScenarioError, TypeError), match=message):
         rs.sweep(SMALL, measure, **given)
 
 

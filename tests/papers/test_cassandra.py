@@ -45,14 +45,14 @@ def scenario(*lines: str, mistake: str = "", **settings: object) -> rs.Scenario:
     return rs.load(head + "".join(f"AT {line}\n" for line in lines))
 
 
-def answers(played: rs.Scenario) -> list[str | None]:
+def answers(scenario: rs.Scenario) -> list[str | None]:
     """Return the value of each successful operation, and the outcome of the others."""
-    operations = rs.run(played).history.operations
+    operations = rs.run(scenario).history.operations
     return [op.value if op.outcome == "success" else op.outcome for op in operations]
 
 
-def violated(played: rs.Scenario) -> set[str]:
-    return {verdict.name for verdict in rs.judge_run(played) if verdict.standing == "violated"}
+def violated(scenario: rs.Scenario) -> set[str]:
+    return {verdict.name for verdict in rs.judge_run(scenario) if verdict.standing == "violated"}
 
 
 # --- levels ---
@@ -61,8 +61,8 @@ def violated(played: rs.Scenario) -> set[str]:
 @pytest.mark.parametrize(("down", "answered"), [(0, 3), (1, 2), (2, 1), (3, 0)])
 def test_each_consistency_level_needs_its_number_of_live_replicas(down: int, answered: int) -> None:
     writes = (f"20 WRITE tea green {level} VIA 1" for level in ("ONE", "QUORUM", "ALL"))
-    played = scenario(*[f"5 FAIL {peer}" for peer in REPLICAS[:down]], *writes)
-    assert answers(played) == [None] * answered + ["timeout"] * (3 - answered)
+    setup = scenario(*[f"5 FAIL {peer}" for peer in REPLICAS[:down]], *writes)
+    assert answers(setup) == [None] * answered + ["timeout"] * (3 - answered)
 
 
 @pytest.mark.slow
@@ -87,8 +87,8 @@ def stale_share(write: str, read: str, mistake: str = "") -> float:
     for tick, missed in zip(range(0, 2100, 14), cycle(combinations(REPLICAS, 3 - w))):
         lines += [f"{tick} CUT FROM 1 TO {peer} UNTIL {tick + 1}" for peer in missed]
         lines += [f"{tick} WRITE tea {tick} {write} VIA 1", f"{tick + 7} READ tea {read} VIA 1"]
-    played = scenario(*lines, mistake=mistake, TICKS=2100, HINTS=0, READ_REPAIR=0)
-    [row] = rs.sweep(played, rs.measures.staleness, seeds=[1]).itertuples()
+    setup = scenario(*lines, mistake=mistake, TICKS=2100, HINTS=0, READ_REPAIR=0)
+    [row] = rs.sweep(setup, rs.measures.staleness, seeds=[1]).itertuples()
     assert row.reads == 150
     return row.stale / row.reads
 
@@ -158,9 +158,9 @@ def test_read_repair_heals_a_replica_on_a_read_at_any_level() -> None:
 
 
 def test_a_read_at_level_one_is_stale_once_and_does_not_wait_for_its_repair() -> None:
-    played = scenario(*MISSED, "60 READ tea ONE VIA 3", "80 READ tea ONE VIA 3", HINTS=0)
-    assert answers(played)[2:] == ['"old"', '"new"']
-    assert [op.ended for op in rs.run(played).history.operations[2:]] == [62, 82]
+    setup = scenario(*MISSED, "60 READ tea ONE VIA 3", "80 READ tea ONE VIA 3", HINTS=0)
+    assert answers(setup)[2:] == ['"old"', '"new"']
+    assert [op.ended for op in rs.run(setup).history.operations[2:]] == [62, 82]
 
 
 @pytest.mark.slow
@@ -180,15 +180,15 @@ def test_a_hint_is_drawn_until_delivered() -> None:
 def test_a_stale_read_violates_consistency_unless_the_client_chose_a_weak_level(
     level: str, is_wrong: bool
 ) -> None:
-    played = scenario(*MISSED, f"56 READ tea {level} VIA 3", LEVEL="ONE")
-    assert answers(played)[-1] == '"old"'
-    assert violated(played) == ({"consistency"} if is_wrong else set())
+    setup = scenario(*MISSED, f"56 READ tea {level} VIA 3", LEVEL="ONE")
+    assert answers(setup)[-1] == '"old"'
+    assert violated(setup) == ({"consistency"} if is_wrong else set())
 
 
 def test_an_old_value_may_return_by_a_write_that_timed_out() -> None:
-    played = scenario(*MISSED, "30 WRITE tea old ALL VIA 1", "45 READ tea VIA 3")
-    assert answers(played)[2:] == ["timeout", '"old"']
-    assert not violated(played)
+    setup = scenario(*MISSED, "30 WRITE tea old ALL VIA 1", "45 READ tea VIA 3")
+    assert answers(setup)[2:] == ["timeout", '"old"']
+    assert not violated(setup)
 
 
 # --- the search ---

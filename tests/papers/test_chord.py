@@ -32,7 +32,7 @@ def started(node, peers, ticks, lines=()):
     return rs.Cluster(rs.load(text + "\n".join(lines)))
 
 
-def played(*scenario):
+def simulated(*scenario):
     """Return the cluster at its end, and its `hops`."""
     cluster = started(*scenario)
     hops = rs.measures.hops(cluster.scenario)
@@ -45,7 +45,7 @@ def played(*scenario):
 def path_length(peers, *changes, wait=90, more=20):
     """The paper counts the hops to the peer before the key, which are one fewer than `hops`."""
     reads = [f"AT {wait} READ k{number}" for number in range(300)]
-    return played(chord(FORMED, *changes), peers, wait + more, reads)[1] - 1
+    return simulated(chord(FORMED, *changes), peers, wait + more, reads)[1] - 1
 
 
 @pytest.mark.slow
@@ -76,7 +76,7 @@ def tables(cluster):
 
 @pytest.mark.slow
 def test_peers_that_join_get_the_tables_of_a_ring_that_starts_formed():
-    assert tables(played(chord(), 48, 300)[0]) == tables(played(chord(FORMED), 48, 90)[0])
+    assert tables(simulated(chord(), 48, 300)[0]) == tables(simulated(chord(FORMED), 48, 90)[0])
 
 
 def moves(ring, *changes, peers=10, keys=100):
@@ -117,11 +117,13 @@ def test_a_successor_that_hands_over_too_much_moves_keys_to_others():
 
 def percentiles(positions_of):
     """Return the 1st and 99th percentile of the shares of 10,000 peers, as in Figure 9."""
-    places = np.array([positions_of(peer) for peer in range(1, 10_001)], float) / 2**64
-    order = np.argsort(places, axis=None)
-    around = places.ravel()[order]
+    positions = np.array([positions_of(peer) for peer in range(1, 10_001)], float) / 2**64
+    order = np.argsort(positions, axis=None)
+    around = positions.ravel()[order]
     arcs = np.diff(around, prepend=around[-1] - 1)
-    keys = np.random.default_rng(1).multinomial(10**6, np.bincount(order // places.shape[1], arcs))
+    keys = np.random.default_rng(1).multinomial(
+        10**6, np.bincount(order // positions.shape[1], arcs)
+    )
     return [*np.percentile(keys / keys.mean(), [1, 99])]
 
 

@@ -156,11 +156,11 @@ def a_stream_has_no_bounds():
     a, b = connected()
     a.sendall(b"abc")
     a.sendall(b"def")
-    room = bytearray(2)
+    buffer = bytearray(2)
     return (
         b.recv(4, socket.MSG_WAITALL),
-        b.recv_into(room),
-        room,
+        b.recv_into(buffer),
+        buffer,
         a.getsockname() == b.getpeername(),
     )
 
@@ -361,8 +361,8 @@ def a_timeout_of_python_overrides_the_flags():
 @case
 def sizes_are_checked():
     _, b = connected()
-    room = bytearray(2)
-    return b.recv(0), outcome(b.recv, -1), outcome(lambda: b.recv_into(room, nbytes=3))
+    buffer = bytearray(2)
+    return b.recv(0), outcome(b.recv, -1), outcome(lambda: b.recv_into(buffer, nbytes=3))
 
 
 @case

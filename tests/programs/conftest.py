@@ -39,8 +39,8 @@ def write(tmp_path):
 
 
 @pytest.fixture
-def play():
-    def play(file, timeline="", **settings):
+def run_program():
+    def run_program(file, timeline="", **settings):
         cluster = rs.Cluster(rs.load(file, timeline, **settings))
         cluster.hosting.reports_prints = True
         events = [event for _ in range(cluster.ticks) for event in cluster.step()]
@@ -53,4 +53,4 @@ def play():
             errors=[event for event in events if type(event) is NodeFailed],
         )
 
-    return play
+    return run_program

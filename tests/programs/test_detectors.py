@@ -57,7 +57,7 @@ def detector(tmp_path):
     return detector
 
 
-def judged(file, timeline="", **settings):
+def check_properties(file, timeline="", **settings):
     scenario = rs.load(file, timeline, **settings)
     return {verdict.name: verdict for verdict in rs.judge_run(scenario, scenario.seed)}
 
@@ -76,10 +76,10 @@ def test_an_unchecked_detector_passes_neither_run_nor_hunt(detector, tmp_path, p
     assert verdict.outcome == "undecided"
     with pytest.raises(rs.ScenarioError) as searched:
         [*rs.hunt(file, schedules=1)]
-    told = CliRunner().invoke(
+    result = CliRunner().invoke(
         main, ["run", str(file), "--properties", "--out", str(tmp_path / "o")]
     )
-    assert told.exit_code == 1
+    assert result.exit_code == 1
     for text in verdict.summary, str(searched.value):
         assert advice in text
         assert "keeps_members = False" in text
@@ -88,7 +88,7 @@ def test_an_unchecked_detector_passes_neither_run_nor_hunt(detector, tmp_path, p
 @pytest.mark.parametrize("value", [False, None])
 def test_a_program_can_opt_out_of_detector_checks_with_keeps_members(detector, value):
     file = detector(BEATING, "999 999", f"keeps_members = {value}")
-    assert ([*judged(file)], [*rs.hunt(file, schedules=1)]) == (["code"], [])
+    assert ([*check_properties(file)], [*rs.hunt(file, schedules=1)]) == (["code"], [])
     assert rs.run(file).verdict.outcome == "undecided"  # Nothing is left to check.
 
 
@@ -107,7 +107,7 @@ def test_a_program_that_checks_itself_only_with_assert_passes(detector):
 )  # fmt: skip
 def test_a_missed_bound_fails_the_run_although_the_lists_recover(detector, bounds, missed, at_tick):
     run = rs.run(file := detector(BEATING, "2 6", f"detects_within = {bounds}"))
-    [crash], found = run.scenario.timeline, judged(file)
+    [crash], found = run.scenario.timeline, check_properties(file)
     assert run.verdict.outcome == ("failed" if missed else "passed")
     assert found["completeness"].standing == "holds"
     assert found["detection"].violated_at == (at_tick and crash.tick + at_tick)
@@ -116,15 +116,15 @@ def test_a_missed_bound_fails_the_run_although_the_lists_recover(detector, bound
 
 def test_detects_within_enables_checks_of_a_guessed_member_list(detector):
     file = detector(BEATING, "999 999", "detects_within = 5, 10")
-    assert judged(file)["detection"].standing == "violated"
+    assert check_properties(file)["detection"].standing == "violated"
     assert "lists it, although it is down" in repr(rs.run(file).why(violated="detection"))
 
 
 def test_detection_has_no_verdict_if_the_run_ends_early_or_the_peer_restarts(detector):
     file = detector(BEATING, "2 6", "detects_within = 3, 7")
     tick = rs.load(file).timeline[0].tick
-    assert judged(file, ticks=tick + 40)["detection"].status == "not yet decided"
-    back = judged(file, f"AT {tick + 5} RESTART 3", allow="restarts")
+    assert check_properties(file, ticks=tick + 40)["detection"].status == "not yet decided"
+    back = check_properties(file, f"AT {tick + 5} RESTART 3", allow="restarts")
     assert back["detection"].status == "not checked"
 
 
@@ -154,7 +154,7 @@ def test_why_shows_the_tcp_fin_of_a_leaving_peer(detector):
 def test_a_violation_caused_by_a_power_cut_mentions_the_power_cut(detector):
     scenario = rs.load(file := detector(LINKED))
     assert "power_cuts=False" in scenario.notes[0]
-    assert "FAIL 3 simulates a power cut" in judged(file)["completeness"].text
+    assert "FAIL 3 simulates a power cut" in check_properties(file)["completeness"].text
     [finding] = hunt(RandomSchedules(scenario), schedules=1)
     assert "power_cuts" in finding.needs
 
@@ -163,11 +163,11 @@ def test_a_connection_based_detector_passes_when_assuming_no_power_cuts(detector
     file = detector(LINKED, line=ONLY_KILLS)
     assert rs.run(file).verdict.outcome == "passed"
     assert [*rs.hunt(file, faults="crash,mixed,swarm", schedules=6)] == []
-    assert "no machine loses power" in judged(file, "AT 100 FAIL 2")["assumptions"].text
+    assert "no machine loses power" in check_properties(file, "AT 100 FAIL 2")["assumptions"].text
 
 
 def test_verdicts_of_a_udp_detector_do_not_mention_power_cuts(detector):
-    assert "power" not in repr(judged(detector(BEATING, "2 6", "detects_within = 1, 7")))
+    assert "power" not in repr(check_properties(detector(BEATING, "2 6", "detects_within = 1, 7")))
 
 
 # --- sweeps ---------------------------------------------------------------------------------------

@@ -5,7 +5,7 @@ import shutil
 import pytest
 from click.testing import CliRunner
 from tests.why.fact_checks import check
-from tests.why.played import Played
+from tests.why.played import SimulatedRun
 
 import ringscope as rs
 from ringscope.cli import main
@@ -107,23 +107,23 @@ def test_a_restart_causes_no_violation_unless_restarts_are_allowed(example):
 
 
 def test_course_points_do_not_apply_to_a_program(example):
-    told = CliRunner().invoke(main, ["grade", "singlefailure", "--node", str(example())])
+    result = CliRunner().invoke(main, ["grade", "singlefailure", "--node", str(example())])
     assert (
-        told.exit_code,
+        result.exit_code,
         "heartbeat has its own timing, so it cannot run the course's scenarios or earn their "
-        "points" in told.output,
+        "points" in result.output,
     ) == (2, True)
 
 
 def test_why_shows_the_sending_line_the_output_and_seconds(example):
     run = rs.run(example())
-    told = run.why(removed=3, by=1)
-    played = Played(RunInputs.of(run.scenario))
-    for step in told.steps:
-        check(step.fact, played, [played.messages[message.id] for message in step.messages])
+    result = run.why(removed=3, by=1)
+    simulated = SimulatedRun(RunInputs.of(run.scenario))
+    for step in result.steps:
+        check(step.fact, simulated, [simulated.messages[message.id] for message in step.messages])
         assert f"({step.tick / 10:g} s)" in step.text
-    assert "sent by member.py:37" in repr(told)
-    assert "vm03.example.org has failed" in repr(told)
+    assert "sent by member.py:37" in repr(result)
+    assert "vm03.example.org has failed" in repr(result)
 
 
 def test_the_search_finds_the_bug_of_the_example(example):

@@ -73,9 +73,11 @@ ON_LINUX = {
 
 
 @pytest.fixture
-def seen(write, play):
+def seen(write, run_program):
     file = write(VICTIM + SURVIVOR + MAIN, peers=2)
-    return lambda *lines, **settings: eval(play(file, "\n".join(lines), **settings).printed[-1])
+    return lambda *lines, **settings: eval(
+        run_program(file, "\n".join(lines), **settings).printed[-1]
+    )
 
 
 @pytest.mark.filterwarnings("ignore::ResourceWarning")
@@ -122,7 +124,7 @@ def test_a_machine_without_power_is_silent(seen, line, rules):
 
 
 @pytest.mark.parametrize("again", ["AT 90 KILL 1\nAT 90 RESTART 1", "AT 90 LEAVE 1\nAT 91 JOIN 1"])
-def test_a_program_can_start_again_at_once(write, play, again):
+def test_a_program_can_start_again_at_once(write, run_program, again):
     program = """
         server = socket.create_server(("", 80))
         while sys.argv[1] == "2":
@@ -135,7 +137,7 @@ def test_a_program_can_start_again_at_once(write, play, again):
         link.sendall(b"up"), time.sleep(99)
     """
     lines = f"AT 30 KILL 1\nAT 50 RESTART 1\n{again}"
-    assert play(write(program, peers=2), lines).printed == ["b'up' b''"] * 2
+    assert run_program(write(program, peers=2), lines).printed == ["b'up' b''"] * 2
 
 
 def test_kill_equals_fail_for_peers_without_sockets():

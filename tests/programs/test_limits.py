@@ -45,7 +45,7 @@ def test_use_of_epoll_is_reported_inside_suppress_a_task_or_an_import(write, pro
         _ = rs.run(write(program, "member_list = 'members'", peers=2)).history
 
 
-def test_a_program_may_fall_back_from_ipv6_to_ipv4(write, play):
+def test_a_program_may_fall_back_from_ipv6_to_ipv4(write, run_program):
     program = """
         try:
             mine = socket.socket(socket.AF_INET6)
@@ -54,7 +54,7 @@ def test_a_program_may_fall_back_from_ipv6_to_ipv4(write, play):
         print(mine.family.name)
         input()
     """
-    assert play(write(program)).printed == ["AF_INET"]
+    assert run_program(write(program)).printed == ["AF_INET"]
 
 
 #: Only a peer that starts again meets the limit, so the trial does not.
@@ -82,9 +82,9 @@ def test_an_unsupported_call_reached_only_after_a_fault_gives_no_verdict(
     settings = "uses_disk, workload = True, 'g-set'\ndef read(self): return []"
     monkeypatch.chdir((file := write(LATE, settings, peers=3)).parent)
     file.with_name("late.conf").write_text("MAX_NNB: 3\nAT 20 FAIL 1\nAT 30 RESTART 1 KEEP")
-    told = CliRunner().invoke(main, command.split())
-    assert told.exit_code == 2, told.output
-    assert "main.py:3: a peer cannot read the clock 99" in " ".join(told.output.split())
+    result = CliRunner().invoke(main, command.split())
+    assert result.exit_code == 2, result.output
+    assert "main.py:3: a peer cannot read the clock 99" in " ".join(result.output.split())
 
 
 @pytest.mark.parametrize(

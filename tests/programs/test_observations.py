@@ -15,7 +15,7 @@ from ringscope.nodes.programs import machine
 UDP = "socket.socket(type=socket.SOCK_DGRAM)"
 
 
-def test_common_socket_and_lock_mistakes_are_reported_with_their_lines(write, play):
+def test_common_socket_and_lock_mistakes_are_reported_with_their_lines(write, run_program):
     program = f"""
         (mine := {UDP}).bind(("", 7))
         first, second = threading.Lock(), threading.Lock()
@@ -34,8 +34,8 @@ def test_common_socket_and_lock_mistakes_are_reported_with_their_lines(write, pl
         while True:
             mine.sendto(b"ack", mine.recvfrom(1024)[1])
     """
-    played = play(write(program, peers=3))
-    assert {key: event.peer for key, event in played.observed.items()} == {
+    simulated = run_program(write(program, peers=3))
+    assert {key: event.peer for key, event in simulated.observed.items()} == {
         ("cut", "main.py:17"): 1,
         ("closed", "main.py:9"): 2,
         ("lock", "main.py:7"): 2,
@@ -45,12 +45,12 @@ def test_common_socket_and_lock_mistakes_are_reported_with_their_lines(write, pl
     }
     assert (
         "acquired at main.py:5. The thread that holds the lock is waiting at main.py:7"
-        in played.observed["lock", "main.py:7"].text
+        in simulated.observed["lock", "main.py:7"].text
     )
-    assert played.errors == []
+    assert simulated.errors == []
 
 
-def test_an_exception_in_a_thread_is_an_error_but_does_not_crash_the_peer(write, play):
+def test_an_exception_in_a_thread_is_an_error_but_does_not_crash_the_peer(write, run_program):
     program = """
         def lose_connection():
             raise ConnectionResetError
@@ -64,17 +64,20 @@ def test_an_exception_in_a_thread_is_an_error_but_does_not_crash_the_peer(write,
         threading.Thread(target=lose_connection, args=["one too many"]).start()
         asyncio.run(main())
     """
-    played = play(write(program))
-    assert [(error.line, error.tick, error.peer_goes_on) for error in played.errors] == [
+    simulated = run_program(write(program))
+    assert [(error.line, error.tick, error.peer_goes_on) for error in simulated.errors] == [
         (11, 0, True),
         (9, 10, True),
         (5, 20, True),
     ]
-    assert (played.printed[-1], [*played.observed]) == ("alive", [("dead-thread", "main.py:3")])
-    assert not any(type(event) is rs.events.PeerFailed for event in played.events)
+    assert (simulated.printed[-1], [*simulated.observed]) == (
+        "alive",
+        [("dead-thread", "main.py:3")],
+    )
+    assert not any(type(event) is rs.events.PeerFailed for event in simulated.events)
 
 
-def test_exceptions_swallowed_by_tasks_pools_and_servers_are_reported(write, play):
+def test_exceptions_swallowed_by_tasks_pools_and_servers_are_reported(write, run_program):
     program = f"""
         import concurrent.futures, socketserver
         async def call(function): function()
@@ -90,25 +93,25 @@ def test_exceptions_swallowed_by_tasks_pools_and_servers_are_reported(write, pla
         server.handle_request()
         asyncio.run(main())
     """
-    played = play(write(program))
-    assert {*played.observed} == {("dead-thread", f"main.py:{line}") for line in (5, 9, 11)}
-    assert [error.line for error in played.errors] == [6]
+    simulated = run_program(write(program))
+    assert {*simulated.observed} == {("dead-thread", f"main.py:{line}") for line in (5, 9, 11)}
+    assert [error.line for error in simulated.errors] == [6]
 
 
 def test_unanswered_clients_are_attributed_to_a_dead_thread_not_to_the_class(write):
     program = "threading.Thread(target=lambda: 1 / 0).start(); input()"
     file = write(program, "workload = 'g-set'\ndef read(self): return self.main.elements")
-    told = CliRunner().invoke(main, ["run", str(file), "--out", str(file.parent / "runs")])
-    assert told.exit_code == 1
-    assert told.output.startswith(
+    result = CliRunner().invoke(main, ["run", str(file), "--out", str(file.parent / "runs")])
+    assert result.exit_code == 1
+    assert result.output.startswith(
         "mine: in a trial run, clients got no answers after a thread died"
     )
-    assert "at main.py:2: ZeroDivisionError" in told.output
+    assert "at main.py:2: ZeroDivisionError" in result.output
 
 
 @pytest.mark.parametrize(("data", "lines"), [('b"same"', [4]), ('b"%d" % n', [])])
 def test_a_burst_of_datagrams_is_an_error_only_if_the_datagrams_are_identical(
-    write, play, data, lines
+    write, run_program, data, lines
 ):
     program = f"""
         mine = {UDP}
@@ -116,11 +119,11 @@ def test_a_burst_of_datagrams_is_an_error_only_if_the_datagrams_are_identical(
             mine.sendto({data}, ("vm2", 7))
         threading.Event().wait()
     """
-    assert [error.line for error in play(write(program, peers=1)).errors] == lines
+    assert [error.line for error in run_program(write(program, peers=1)).errors] == lines
 
 
 @pytest.mark.parametrize(
-    ("program", "settings", "said"),
+    ("program", "settings", "message"),
     [
         ("import zmq", "", "main.py:2: zmq would bypass the virtual network"),
         ("import absent", "", "main.py:2: the program needs the module absent"),
@@ -187,20 +190,20 @@ def test_a_burst_of_datagrams_is_an_error_only_if_the_datagrams_are_identical(
     ],
 )
 def test_setup_mistakes_and_unsupported_features_are_refused_on_loading(
-    write, program, settings, said
+    write, program, settings, message
 ):
-    with pytest.raises(rs.ScenarioError, match=said):
+    with pytest.raises(rs.ScenarioError, match=message):
         rs.load(write(program, settings))
 
 
-def test_a_typo_in_an_invariant_gets_no_verdict_and_a_failed_assertion_does(write, play):
-    claim = "@staticmethod\ndef invariant(nodes): assert nodes[0].{} == 7"
+def test_a_typo_in_an_invariant_gets_no_verdict_and_a_failed_assertion_does(write, run_program):
+    condition = "@staticmethod\ndef invariant(nodes): assert nodes[0].{} == 7"
     with pytest.raises(
         rs.ScenarioError, match=r"mine.py:6: AttributeError.* in your Program class, not"
     ):
-        play(write("input()", claim.format("typo")))
+        run_program(write("input()", condition.format("typo")))
     assert rs.events.InvariantViolated in map(
-        type, play(write("input()", claim.format("id"))).events
+        type, run_program(write("input()", condition.format("id"))).events
     )
 
 
@@ -216,7 +219,7 @@ def test_a_tick_taking_too_much_real_time_is_reported(write, monkeypatch):
         rs.load(write("open(os.pipe()[0]).read()"))
 
 
-def test_a_program_never_reaches_a_real_socket(write, play):
+def test_a_program_never_reaches_a_real_socket(write, run_program):
     with (
         socket.create_server(("127.0.0.1", 0)) as tcp,
         socket.socket(type=socket.SOCK_DGRAM) as udp,
@@ -227,7 +230,7 @@ def test_a_program_never_reaches_a_real_socket(write, play):
             print(socket.socket().connect_ex({tcp.getsockname()}) != 0)
             threading.Event().wait()
         """
-        assert play(write(program)).printed == ["True"]
+        assert run_program(write(program)).printed == ["True"]
         real = "next(c for c in object.__subclasses__() if c.__module__ == '_socket')"
         with pytest.raises(rs.ScenarioError, match=r"main.py:2: a peer cannot use a real socket"):
             rs.load(write(f"{real}().connect({tcp.getsockname()})"))
@@ -253,7 +256,7 @@ os.kill(os.getpid(), 9)
     assert (ended.stdout, ended.stderr, [*scratch.iterdir()]) == (b"1\n", b"", [])
 
 
-def test_a_program_version_covers_its_files_but_not_ringscope_output(write, play, tmp_path):
+def test_a_program_version_covers_its_files_but_not_ringscope_output(write, run_program, tmp_path):
     file = write("print(open('data.txt').read()); input()")
     (tmp_path / "app" / "data.txt").write_text("old")
     old = rs.load(file)
@@ -263,7 +266,10 @@ def test_a_program_version_covers_its_files_but_not_ringscope_output(write, play
     assert rs.load(file).node == old.node
     (tmp_path / "app" / "data.txt").write_text("new")
     assert rs.load(file).node != old.node
-    assert (play(old, seed=9).printed, play(file, seed=9).printed) == (["old"], ["new"])
+    assert (run_program(old, seed=9).printed, run_program(file, seed=9).printed) == (
+        ["old"],
+        ["new"],
+    )
     (tmp_path / "app" / "data.txt").write_text("x" * 200_000)
     with pytest.raises(rs.ScenarioError, match="too large to be copied"):
         rs.load(file)

@@ -30,7 +30,7 @@ CALLS = {
 
 @pytest.mark.skipif("sys.platform != 'linux'", reason="The error numbers are those of Linux.")
 @pytest.mark.parametrize(("rules", "column"), [(9, 0), (13, 1)])
-def test_rules_9_skip_the_checks_of_todays_virtual_system(write, play, rules, column):
+def test_rules_9_skip_the_checks_of_todays_virtual_system(write, run_program, rules, column):
     program = PREAMBLE + "".join(f"show(lambda: {call})\n" for call in CALLS) + "input()"
-    printed = play(write(program), rules=rules).printed
+    printed = run_program(write(program), rules=rules).printed
     assert [line.strip() for line in printed] == [results[column] for results in CALLS.values()]

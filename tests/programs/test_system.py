@@ -18,10 +18,10 @@ FOREVER = "\nthreading.Event().wait()\n"
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-def test_sockets_threads_and_asyncio_behave_as_in_a_real_process(write, play, python):
+def test_sockets_threads_and_asyncio_behave_as_in_a_real_process(write, run_program, python):
     real = subprocess.check_output([python, "-W", "ignore", BOTH_WAYS], text=True).splitlines()
     file = write(f"import both{FOREVER}", f"python = {python!r}", both=BOTH_WAYS.read_text())
-    assert play(file).printed == real
+    assert run_program(file).printed == real
     assert real[-1] == r"streams_of_asyncio (b'HELLO\n', 6)"
 
 
@@ -40,12 +40,12 @@ CHANCES = """
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-def test_the_seed_determines_all_randomness_of_a_program(write, play, python, monkeypatch):
+def test_the_seed_determines_all_randomness_of_a_program(write, run_program, python, monkeypatch):
     file = write(CHANCES, f"python = {python!r}")
-    first = play(file, seed=1).printed
+    first = run_program(file, seed=1).printed
     monkeypatch.setattr(life, "_TAPE", life.Tape())
     monkeypatch.setattr(machine, "_MACHINES", {})
-    assert play(file, seed=1).printed == first != play(file, seed=2).printed
+    assert run_program(file, seed=1).printed == first != run_program(file, seed=2).printed
     assert len(first) == 5
 
 
@@ -61,23 +61,23 @@ def test_a_nondeterministic_program_is_refused_with_the_sending_line(write):
         rs.load(write(program, peers=2))
 
 
-def test_output_does_not_depend_on_which_peer_has_compiled_a_file(write, play):
+def test_output_does_not_depend_on_which_peer_has_compiled_a_file(write, run_program):
     file = write("print(sys.argv is 1); input()", "command = '-m main'", peers=2)
-    assert play(file).printed == ["False", "False"]
+    assert run_program(file).printed == ["False", "False"]
 
 
-def test_repeating_a_run_starts_no_process(write, play, monkeypatch):
+def test_repeating_a_run_starts_no_process(write, run_program, monkeypatch):
     file = write(CHANCES)
-    first = play(file).events
+    first = run_program(file).events
     monkeypatch.setattr(life, "machine_of", None)
-    assert play(file).events == first
+    assert run_program(file).events == first
 
 
 def test_a_worker_replays_the_run_of_another_worker_without_starting_a_process(
-    write, play, monkeypatch
+    write, run_program, monkeypatch
 ):
     file = write(f"{CHANCES}    # of two workers")
-    first = play(file, seed=3).events
+    first = run_program(file, seed=3).events
     with monkeypatch.context() as other:
         other.setattr(os, "getpid", lambda: 0)
         [folder] = machine.folders_of_siblings(rs.load(file).node)
@@ -86,17 +86,17 @@ def test_a_worker_replays_the_run_of_another_worker_without_starting_a_process(
     monkeypatch.setattr(life, "folders_of_siblings", lambda _: [folder / "gone", folder])
     monkeypatch.setattr(life, "_TAPE", life.Tape())
     monkeypatch.setattr(life, "machine_of", None)
-    assert play(file, seed=3).events == first
+    assert run_program(file, seed=3).events == first
     assert bytes(16) not in life._TAPE.replies
 
 
-def test_only_waiting_takes_time_and_skew_moves_only_the_wall_clock(write, play):
+def test_only_waiting_takes_time_and_skew_moves_only_the_wall_clock(write, run_program):
     program = """
         wall, steady = time.time(), time.monotonic()
         time.sleep(2.345)
         print(round(time.time() - wall, 3), round(time.monotonic() - steady, 3))
     """
-    assert play(write(program + "    time.sleep(99)"), "AT 5 SKEW 1 BY 10").printed == [
+    assert run_program(write(program + "    time.sleep(99)"), "AT 5 SKEW 1 BY 10").printed == [
         "3.345 2.345"
     ]
 
@@ -116,16 +116,16 @@ STREAM = """
 """
 
 
-def test_tcp_delivers_each_byte_once_and_in_order_under_all_faults(write, play):
+def test_tcp_delivers_each_byte_once_and_in_order_under_all_faults(write, run_program):
     faults = "AT 0 DROP 0.3\nAT 0 DUPLICATE 0.3\nAT 0 DELAY 0-6\nAT 25 CUT FROM 2 TO 1 UNTIL 60"
     file = write(STREAM, peers=2)
     for seed in range(12):
         sent = "".join(f"{n}," for n in range(30))
-        assert play(file, faults, seed=seed, ticks=1500).printed == [sent]
+        assert run_program(file, faults, seed=seed, ticks=1500).printed == [sent]
 
 
-def test_a_connection_to_a_restarted_peer_is_reset(write, play):
-    [error] = play(write(STREAM, peers=2), "AT 25 FAIL 1\nAT 27 RESTART 1").errors
+def test_a_connection_to_a_restarted_peer_is_reset(write, run_program):
+    [error] = run_program(write(STREAM, peers=2), "AT 25 FAIL 1\nAT 27 RESTART 1").errors
     assert (error.peer, error.line, error.error[:20]) == (2, 10, "ConnectionResetError")
 
 
@@ -155,13 +155,15 @@ CONNECTED = "mine.connect(('vm2', 7)); mine.send(b'?')"
     ],
 )
 def test_a_closed_port_of_a_live_peer_refuses_a_connected_udp_socket(
-    write, play, sending, timeline, rules, error
+    write, run_program, sending, timeline, rules, error
 ):
-    assert play(write(ASKING.format(sending), peers=2), timeline, rules=rules).printed == [error]
+    assert run_program(write(ASKING.format(sending), peers=2), timeline, rules=rules).printed == [
+        error
+    ]
 
 
 @pytest.mark.parametrize("command", ["main.py 7", "-m main 7", "table.py 7 & main.py 7"])
-def test_prepare_and_the_first_operation_import_the_programs_modules(write, play, command):
+def test_prepare_and_the_first_operation_import_the_programs_modules(write, run_program, command):
     settings = f"""
         command, workload = {command!r}, "g-set"
         def prepare(self):
@@ -174,7 +176,7 @@ def test_prepare_and_the_first_operation_import_the_programs_modules(write, play
             return []
     """
     file = write("input()", settings, table="import sys; values = sys.argv[1:]", other="")
-    assert play(file, "AT 0 READ").printed == ["['7', 'prepared']"]
+    assert run_program(file, "AT 0 READ").printed == ["['7', 'prepared']"]
 
 
 KEPT_ALIVE = """
@@ -203,11 +205,11 @@ KEPT_ALIVE = """
         (0, "AT 20 FAIL 1", []),
     ],
 )
-def test_keepalive_notices_a_peer_without_power(write, play, is_on, timeline, printed):
-    assert play(write(KEPT_ALIVE.format(is_on), peers=2), timeline).printed == printed
+def test_keepalive_notices_a_peer_without_power(write, run_program, is_on, timeline, printed):
+    assert run_program(write(KEPT_ALIVE.format(is_on), peers=2), timeline).printed == printed
 
 
-def test_a_large_transfer_waits_for_its_reader_and_arrives_whole(write, play):
+def test_a_large_transfer_waits_for_its_reader_and_arrives_whole(write, run_program):
     program = """
         if sys.argv[1] == "1":
             connection = socket.create_server(("", 80)).accept()[0]
@@ -219,7 +221,7 @@ def test_a_large_transfer_waits_for_its_reader_and_arrives_whole(write, play):
             print("sent")
         input()
     """
-    assert play(write(program, peers=2), ticks=90).printed == ["reads", "sent", "17000000"]
+    assert run_program(write(program, peers=2), ticks=90).printed == ["reads", "sent", "17000000"]
 
 
 @pytest.mark.parametrize(
@@ -232,7 +234,7 @@ def test_a_large_transfer_waits_for_its_reader_and_arrives_whole(write, play):
         ("vm1", "<broadcast>", "0"),
     ],
 )
-def test_a_port_is_open_only_at_its_address(write, play, bound, asked, printed):
+def test_a_port_is_open_only_at_its_address(write, run_program, bound, asked, printed):
     program = f"""
         (mine := socket.socket(type=socket.SOCK_DGRAM)).bind(({bound!r}, 7))
         mine.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
@@ -240,12 +242,12 @@ def test_a_port_is_open_only_at_its_address(write, play, bound, asked, printed):
         print(len(select.select([mine], [], [], 1)[0]))
         input()
     """
-    played = play(write(program))
-    assert (played.printed, bool(played.observed)) == ([printed], printed == "0")
+    simulated = run_program(write(program))
+    assert (simulated.printed, bool(simulated.observed)) == ([printed], printed == "0")
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-def test_a_thread_waits_for_a_module_being_imported_by_another_thread(write, play, python):
+def test_a_thread_waits_for_a_module_being_imported_by_another_thread(write, run_program, python):
     program = """
         def work():
             import slow
@@ -253,20 +255,23 @@ def test_a_thread_waits_for_a_module_being_imported_by_another_thread(write, pla
         threading.Thread(target=work).start(), work(), input()
     """
     slow = "import os, time; time.sleep(1); age = abs(time.time() - os.path.getmtime(__file__))"
-    assert play(write(program, f"python = {python!r}", slow=slow)).printed == ["True", "True"]
+    assert run_program(write(program, f"python = {python!r}", slow=slow)).printed == [
+        "True",
+        "True",
+    ]
 
 
-def test_threading_excepthook_receives_the_exception_of_a_thread(write, play):
+def test_threading_excepthook_receives_the_exception_of_a_thread(write, run_program):
     program = """
         threading.excepthook = lambda ended: print(ended.exc_type.__name__, ended.thread.name)
         threading.Thread(target=lambda: 1 / 0, name="mine").start()
         input()
     """
-    played = play(write(program))
-    assert (played.printed[-1], len(played.errors)) == ("ZeroDivisionError mine", 1)
+    simulated = run_program(write(program))
+    assert (simulated.printed[-1], len(simulated.errors)) == ("ZeroDivisionError mine", 1)
 
 
-def test_each_peer_has_its_files_which_survive_only_with_keep(write, play, tmp_path):
+def test_each_peer_has_its_files_which_survive_only_with_keep(write, run_program, tmp_path):
     program = """
         with open("starts", "a") as file:
             file.write(sys.argv[1])
@@ -279,11 +284,11 @@ def test_each_peer_has_its_files_which_survive_only_with_keep(write, play, tmp_p
     file = write(program, peers=2)
     (tmp_path / "app" / "empty").mkdir()
     lines = "AT 30 FAIL 1\nAT 31 RESTART 1 KEEP\nAT 40 FAIL 1\nAT 41 RESTART 1"
-    assert play(file, lines).printed == ["1 True", "2 True", "11 True", "1 True"]
+    assert run_program(file, lines).printed == ["1 True", "2 True", "11 True", "1 True"]
     assert not (tmp_path / "app" / "starts").exists()
 
 
-def test_peers_may_differ_only_by_their_port(write, play):
+def test_peers_may_differ_only_by_their_port(write, run_program):
     program = """
         n = int(sys.argv[1])
         near, far = (socket.socket(type=socket.SOCK_DGRAM) for _ in "12")
@@ -298,11 +303,11 @@ def test_peers_may_differ_only_by_their_port(write, play):
             one.sendto(b"%d" % n, one.recvfrom(9)[1])
         threading.Event().wait()
     """
-    printed = play(write(program, "ports = range(5001, 5003)", peers=2)).printed
+    printed = run_program(write(program, "ports = range(5001, 5003)", peers=2)).printed
     assert printed == ["b'2' ('127.0.0.1', 5002)", "b'2' ('127.0.0.1', 6002)"]
 
 
-def test_a_program_gets_its_arguments_environment_and_typed_lines(write, play):
+def test_a_program_gets_its_arguments_environment_and_typed_lines(write, run_program):
     settings = """
         command = "python3 -u helper.py & main.py {host} '{ip} x'"
         hosts, types, leaves = "pc{n:02}.example.org", "join {n}\\nlist", "bye"
@@ -316,20 +321,20 @@ def test_a_program_gets_its_arguments_environment_and_typed_lines(write, play):
         while (line := input()) != "bye":
             print(line)
     """
-    played = play(write(program, settings, helper="print(__name__)"), "AT 50 LEAVE 1")
-    helper, given, *typed = played.printed
+    simulated = run_program(write(program, settings, helper="print(__name__)"), "AT 50 LEAVE 1")
+    helper, given, *typed = simulated.printed
     assert json.loads(given) == ["pc01.example.org", "10.0.0.1 x", "id1", "pc01.example.org"]
     assert (helper, typed) == ("__main__", ["join 1", "list"])
-    assert [event.tick for event in played.events if type(event) is rs.events.PeerLeft] == [50]
+    assert [event.tick for event in simulated.events if type(event) is rs.events.PeerLeft] == [50]
 
 
 @pytest.mark.parametrize(("leaves", "printed"), [("", 6), ("leaves = 'bye'", 9)])
-def test_only_a_program_with_a_goodbye_has_time_for_leaving(write, play, leaves, printed):
+def test_only_a_program_with_a_goodbye_has_time_for_leaving(write, run_program, leaves, printed):
     program = "while True: print('up'); time.sleep(1)"
-    assert len(play(write(program, leaves), "AT 55 LEAVE 1").printed) == printed
+    assert len(run_program(write(program, leaves), "AT 55 LEAVE 1").printed) == printed
 
 
-def test_a_polling_loop_lets_time_pass_and_still_processes_all_jobs(write, play):
+def test_a_polling_loop_lets_time_pass_and_still_processes_all_jobs(write, run_program):
     program = """
         jobs, done = [], []
         def poll():
@@ -345,14 +350,14 @@ def test_a_polling_loop_lets_time_pass_and_still_processes_all_jobs(write, play)
             x += 1
         print(len(done))
     """
-    played = play(write(program))
-    assert (played.printed, [*played.observed]) == (["5000"], [("polling", "main.py:4")])
+    simulated = run_program(write(program))
+    assert (simulated.printed, [*simulated.observed]) == (["5000"], [("polling", "main.py:4")])
 
 
-def test_stdin_can_be_read_in_several_ways_and_atexit_waits_for_all_threads(write, play):
+def test_stdin_can_be_read_in_several_ways_and_atexit_waits_for_all_threads(write, run_program):
     program = """
         __import__("atexit").register(print, "bye")
         socket.socket(type=socket.SOCK_DGRAM).sendto(b"hello", ("vm2", 7))
         threading.Thread(target=lambda: print(sys.stdin.read(2), os.read(0, 1), input())).start()
     """
-    assert play(write(program, "types = 'abcde'")).printed == ["ab b'c' de", "bye"]
+    assert run_program(write(program, "types = 'abcde'")).printed == ["ab b'c' de", "bye"]

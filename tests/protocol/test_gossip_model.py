@@ -208,15 +208,15 @@ def difference(lines: list[str], seen: Counter[str]) -> str | None:
     while not cluster.finished:
         now = cluster.tick
         events = cluster.step()
-        tell(model, events, now, scenario)
+        feed_model(model, events, now, scenario)
         for peer in watched.leaving:
             model.leave(peer)
-        model.tick(now, cluster.size, watched.arriving, watched.resting)
+        model.tick(now, cluster.size, watched.arriving, watched.paused_or_slowed)
         # When a peer has left, the cluster admits a joining peer that is now the only one.
         after_leaving = [*dropwhile(lambda event: not isinstance(event, PeerLeft), events)]
-        said = sorted(facts(events[: len(events) - len(after_leaving)]))
-        if said != sorted(model.facts):
-            return f"tick {now}: the kernels say {said}, the model {sorted(model.facts)}"
+        reported = sorted(facts(events[: len(events) - len(after_leaving)]))
+        if reported != sorted(model.facts):
+            return f"tick {now}: the kernels say {reported}, the model {sorted(model.facts)}"
         sent = sent_by_peer(events)
         if set(sent) - set(model.due):
             return f"tick {now}: peers {sorted(set(sent) - set(model.due))} are down and send"
@@ -224,9 +224,9 @@ def difference(lines: list[str], seen: Counter[str]) -> str | None:
             if not due.is_met_by(sent.get(peer, [])):
                 return f"tick {now}: peer {peer} sent {sent.get(peer, [])}, expected {due}"
         tally.see(events, model, [message for _, message in watched.arriving])
-        seen["turn skipped"] += len(watched.resting & model.peers.keys())
+        seen["turn skipped"] += len(watched.paused_or_slowed & model.peers.keys())
         seen["message late"] += sum(sent < now - 1 for sent, _ in watched.arriving)
-        watched.sent(now, [message for message, fate in messages(events) if fate == 0])
+        watched.sent(now, [message for message, outcome in messages(events) if outcome == 0])
         for event in after_leaving:
             if isinstance(event, PeerLeft):
                 model.stop(event.peer)
@@ -245,20 +245,20 @@ class Watched:
 
     def __init__(self, cluster: Cluster) -> None:
         self.arriving: list[Arrival] = []
-        self.resting: frozenset[int] = frozenset()
+        self.paused_or_slowed: frozenset[int] = frozenset()
         self.leaving: list[int] = []
         self._group = cluster.group
         self._deliver = cluster.network.deliver_membership
-        self._rest = cluster.group.set_resting
+        self._rest = cluster.group.set_paused_or_slowed
         cluster.network.deliver_membership = self._delivers  # type: ignore[method-assign]
-        cluster.group.set_resting = self._rests  # type: ignore[method-assign]
+        cluster.group.set_paused_or_slowed = self._set_paused_or_slowed  # type: ignore[method-assign]
 
     def sent(self, now: int, messages: list[Message]) -> None:
         """Expect these in the next tick, unless the network takes another way."""
         self.arriving = [(now, message) for message in messages]
 
-    def _delivers(self, now: int, resting: PeerMask | None) -> Delivered:
-        delivered = self._deliver(now, resting)
+    def _delivers(self, now: int, paused_or_slowed: PeerMask | None) -> Delivered:
+        delivered = self._deliver(now, paused_or_slowed)
         kinds, sources, targets = (column.tolist() for column in decode(delivered.delivered[CODE]))
         self.arriving = [
             (sent, (PROTOCOL.kinds[kind].name, source + 1, target + 1))
@@ -268,14 +268,18 @@ class Watched:
         ]
         return delivered
 
-    def _rests(self, resting: PeerMask | None) -> None:
-        still = np.flatnonzero(resting) if resting is not None else np.empty(0, np.int64)
-        self.resting = frozenset((still + 1).tolist())
+    def _set_paused_or_slowed(self, paused_or_slowed: PeerMask | None) -> None:
+        still = (
+            np.flatnonzero(paused_or_slowed)
+            if paused_or_slowed is not None
+            else np.empty(0, np.int64)
+        )
+        self.paused_or_slowed = frozenset((still + 1).tolist())
         self.leaving = (np.flatnonzero(self._group.state == LEAVING) + 1).tolist()
-        self._rest(resting)
+        self._rest(paused_or_slowed)
 
 
-def tell(model: GossipModel, events: list[AnyEvent], now: int, scenario: Scenario) -> None:
+def feed_model(model: GossipModel, events: list[AnyEvent], now: int, scenario: Scenario) -> None:
     """Let the model know what was done to the peers in this tick."""
     for event in events:
         if isinstance(event, PeerStarted):
@@ -304,7 +308,9 @@ def messages(events: list[AnyEvent]) -> Iterator[tuple[Message, int]]:
         if isinstance(event, MessagesSent) and event.layer == "membership":
             columns = zip(event.kinds, event.sources, event.targets, event.fates, strict=True)
             originals = islice(columns, len(event.kinds) - len(event.copies))
-            yield from (((kind, source, target), fate) for kind, source, target, fate in originals)
+            yield from (
+                ((kind, source, target), outcome) for kind, source, target, outcome in originals
+            )
 
 
 def sent_by_peer(events: list[AnyEvent]) -> dict[int, list[Message]]:
@@ -331,11 +337,11 @@ class Tally:
             self._fact(kind, observer, member, model)
         self.called.clear()
         requests = Counter(target for kind, _, target in arriving if kind == "join-request")
-        for (kind, _, _), fate in messages(events):
+        for (kind, _, _), outcome in messages(events):
             self.seen["goodbye"] += kind == "goodbye"
-            self.seen["message lost"] += fate == 1
-            self.seen["message cut"] += fate == 2
-            self.seen["goodbye lost or cut"] += kind == "goodbye" and fate > 0
+            self.seen["message lost"] += outcome == 1
+            self.seen["message cut"] += outcome == 2
+            self.seen["goodbye lost or cut"] += kind == "goodbye" and outcome > 0
         for peer, due in model.due.items():
             replies = sum(kind == "join-reply" for kind, _, _ in due.exactly)
             self.seen["request ignored"] += requests[peer] - replies

@@ -55,7 +55,7 @@ def content(codes: Codes) -> list[tuple[int, int, int]]:
 
 
 @pytest.mark.parametrize(
-    ("known", "seen", "news", "then"),
+    ("known", "seen", "update", "then"),
     [
         ((5, 5, 5), (9, 9, 9), (-1, 5, 6), ((5, 5, 6), (9, 9, 12))),
         ((5, -1, -1), (9, m.ABSENT, m.ABSENT), (-1, 3, -1), ((5, 3, -1), (9, 12, m.ABSENT))),
@@ -65,10 +65,10 @@ def content(codes: Codes) -> list[tuple[int, int, int]]:
     ids=["newer only", "unknown members, too", "old news revive nobody", "newer ones do"],
 )
 def test_merge_takes_newer_heartbeats(
-    known: tuple[int, ...], seen: tuple[int, ...], news: tuple[int, ...], then: object
+    known: tuple[int, ...], seen: tuple[int, ...], update: tuple[int, ...], then: object
 ) -> None:
     heartbeat, last_seen = row(*known), row(*seen)
-    m.merge(heartbeat, last_seen, row(*news), 12)
+    m.merge(heartbeat, last_seen, row(*update), 12)
     assert (tuple(heartbeat.tolist()), tuple(last_seen.tolist())) == then
 
 
@@ -113,11 +113,11 @@ def reported(seen: np.ndarray, now: int) -> list[int]:
 
 
 @pytest.mark.parametrize(
-    ("age", "said"), [(10, 99), (11, m.SUSPECT), (20, m.SUSPECT), (21, m.UNLISTED)]
+    ("age", "expected"), [(10, 99), (11, m.SUSPECT), (20, m.SUSPECT), (21, m.UNLISTED)]
 )
-def test_members_are_suspected_then_removed(age: int, said: int) -> None:
+def test_members_are_suspected_then_removed(age: int, expected: int) -> None:
     seen = row(100, 100 - age, m.ABSENT, m.REMOVED)
-    assert reported(seen, 100) == [99, said, m.UNLISTED, m.UNLISTED]
+    assert reported(seen, 100) == [99, expected, m.UNLISTED, m.UNLISTED]
     assert seen[1:].tolist() == [m.REMOVED if age > 20 else 100 - age, m.ABSENT, m.REMOVED]
 
 
@@ -136,10 +136,10 @@ def test_members_are_suspected_then_removed(age: int, said: int) -> None:
 def test_diff_reports_returns_the_membership_changes_between_two_reports(
     before: int, report: int, facts: list[int]
 ) -> None:
-    said, found = (row(99, report), row(98, before)), box()
-    member_lists.diff_reports(0, False, *said, found)
+    reported, found = (row(99, report), row(98, before)), box()
+    member_lists.diff_reports(0, False, *reported, found)
     assert content(found) == [(fact, 0, 1) for fact in facts]
-    assert member_lists.reports_differ(*said) == bool(facts)
+    assert member_lists.reports_differ(*reported) == bool(facts)
 
 
 def test_diff_reports_ignores_the_previous_report_of_a_starting_peer() -> None:

@@ -31,8 +31,8 @@ def roll_call(
     if me.own[STATE] == JOINING:
         me.own[STATE] = MEMBER
     for message in inbox.messages:
-        _, place = unpack_message(message)
-        me.last_seen[inbox.senders[place]] = now
+        _, index = unpack_message(message)
+        me.last_seen[inbox.senders[index]] = now
     advance_heartbeat(me, now, rules)
     for peer in range(me.size):
         if peer != me.number:
@@ -67,7 +67,7 @@ def test_all_to_all_heartbeats_get_full_marks(seed: int) -> None:
     assert (report.mp1.total, report.mp2.total) == (90, 90)
 
 
-def played(*lines: str) -> tuple[Cluster, list[object]]:
+def simulated(*lines: str) -> tuple[Cluster, list[object]]:
     text = "\n".join(["MAX_NNB: 10", "MEMBERSHIP: ALL_TO_ALL", "TICKS: 200", *lines])
     cluster = Cluster(parse_scenario(text, "all"))
     events: list[object] = []
@@ -78,7 +78,7 @@ def played(*lines: str) -> tuple[Cluster, list[object]]:
 
 def test_all_to_all_peers_detect_a_crash_in_the_same_tick() -> None:
     """One heartbeat later than T_FAIL and T_CLEANUP, as no news come by way of others."""
-    _, events = played("AT 50 FAIL 3")
+    _, events = simulated("AT 50 FAIL 3")
     ticks = {type(e): e.tick for e in events if isinstance(e, MembersSuspected | MembersRemoved)}
     assert ticks == {MembersSuspected: 61, MembersRemoved: 71}
     sent = [e for e in events if isinstance(e, MessagesSent) and e.layer == "membership"]
@@ -99,5 +99,5 @@ def test_all_to_all_peers_detect_a_crash_in_the_same_tick() -> None:
     ids=" ".join,
 )
 def test_all_to_all_member_lists_recover_after_faults(lines: list[str]) -> None:
-    cluster, _ = played(*lines)
+    cluster, _ = simulated(*lines)
     assert [peer.known_by for peer in cluster.snapshot().peers] == [cluster.size - 1] * cluster.size

@@ -88,9 +88,9 @@ def test_an_insisting_query_ends_the_lease_of_an_older_writer_only() -> None:
     subject.on_request(9, request("delete"), 21, {})
     assert subject.on_request(8, replace(request("delete", NEWER), insists=True), 22, {})
     assert subject.rejects("key", Copy(NEW, None))
-    outbid = subject.on_request(9, replace(request("delete"), insists=True), 23, {})
-    assert outbid is not None
-    assert outbid.asked == NEWER
+    preempted = subject.on_request(9, replace(request("delete"), insists=True), 23, {})
+    assert preempted is not None
+    assert preempted.asked == NEWER
     assert subject.on_request(7, latest, 23, {}) is None
 
 

@@ -32,7 +32,7 @@ def test_replicas_of_a_key_are_the_first_distinct_peers_clockwise(
 ) -> None:
     def way(peer: int) -> int:
         return min(
-            (place - key_position(key)) % FULL_CIRCLE for place in peer_positions(peer, nodes)
+            (position - key_position(key)) % FULL_CIRCLE for position in peer_positions(peer, nodes)
         )
 
     clockwise = sorted(members, key=way)
@@ -62,9 +62,12 @@ def test_owned_ranges_cover_exactly_the_keys_of_a_peer(
 ) -> None:
     ring = Ring(members, replicas, nodes)
     for peer in range(1, 31):
-        places = [*zip(peer_positions(peer, nodes), owned_ranges(ring, peer), strict=True)]
+        positions = [*zip(peer_positions(peer, nodes), owned_ranges(ring, peer), strict=True)]
         for key in KEYS:
-            within = [(place - key_position(key)) % FULL_CIRCLE < reach for place, reach in places]
+            within = [
+                (position - key_position(key)) % FULL_CIRCLE < reach
+                for position, reach in positions
+            ]
             assert sum(within) == (peer in ring.replicas(key))
 
 
@@ -75,7 +78,10 @@ def test_positions_are_pinned() -> None:
 
 
 def test_positions_do_not_collide() -> None:
-    assert len({place for peer in range(1, 10_001) for place in peer_positions(peer, 3)}) == 30_000
+    assert (
+        len({position for peer in range(1, 10_001) for position in peer_positions(peer, 3)})
+        == 30_000
+    )
 
 
 def test_an_empty_ring_holds_nothing() -> None:

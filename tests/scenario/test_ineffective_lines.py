@@ -47,16 +47,16 @@ def test_a_consistency_level_is_refused_after_a_value_but_accepted_as_a_value():
 
 
 @pytest.mark.parametrize(
-    ("line", "said"),
+    ("line", "message"),
     [
         ("READ tea hot", "only written to the log"),
         ("READ tea @3", "VIA 3"),
         ("READ green tea", "contains spaces in quotes"),
     ],
 )
-def test_an_extra_word_after_a_key_gets_a_single_note(line, said):
+def test_an_extra_word_after_a_key_gets_a_single_note(line, message):
     [note] = notes(f"AT 40 {line}")
-    assert said in note
+    assert message in note
 
 
 def test_spelling_notes_do_not_hide_the_note_on_an_ignored_word():
@@ -85,7 +85,7 @@ def test_an_operation_without_a_handler_gets_a_single_note():
 
 
 @pytest.mark.parametrize(
-    ("lines", "node", "said"),
+    ("lines", "node", "message"),
     [
         ("T_FAIL: 5; RULES: 9", "gossip", "defines its own T_FAIL"),
         ("T_CLEANUP: 50; RULES: 9", "gossip", "time limits for the properties"),
@@ -99,9 +99,9 @@ def test_an_operation_without_a_handler_gets_a_single_note():
         ("REPLICAS: 5; READ_QUORUM: 3", "raft", "sets REPLICAS, which raft never reads"),
     ],
 )
-def test_an_unread_setting_gets_a_note(lines, node, said):
+def test_an_unread_setting_gets_a_note(lines, node, message):
     [note] = notes(lines, node)
-    assert said in note
+    assert message in note
 
 
 class Careful(rs.Node):
@@ -112,7 +112,7 @@ class Careful(rs.Node):
 
 
 @pytest.mark.parametrize(
-    ("values", "said"),
+    ("values", "message"),
     [
         ({"allow": "loss"}, []),
         ({"allow": "all"}, []),
@@ -121,8 +121,8 @@ class Careful(rs.Node):
         ({"t_cleanup": 60}, []),  # the manual's way to give it more time
     ],
 )
-def test_default_values_and_settings_affecting_the_verdict_get_no_note(values, said):
-    assert [*rs.load("MAX_NNB: 5\n", node=Careful, **values).notes] == said
+def test_default_values_and_settings_affecting_the_verdict_get_no_note(values, message):
+    assert [*rs.load("MAX_NNB: 5\n", node=Careful, **values).notes] == message
 
 
 # --- texts of Ringscope and of the course ---------------------------------------------------------

@@ -184,7 +184,7 @@ def test_a_scenario_carries_its_own_text() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "place", "words"),
+    ("text", "location", "words"),
     [
         ("", "my.conf: ", "is empty"),
         (" \r\n\t", "my.conf: ", "is empty"),
@@ -230,10 +230,10 @@ def test_a_scenario_carries_its_own_text() -> None:
     ],
 )
 def test_invalid_text_gets_a_single_line_error_with_location_and_advice(
-    text: str, place: str, words: str
+    text: str, location: str, words: str
 ) -> None:
     message = complaint(text)
-    assert message.startswith(place)
+    assert message.startswith(location)
     assert words in message
 
 

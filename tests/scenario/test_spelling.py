@@ -97,12 +97,12 @@ def test_prompts_titles_and_markup_around_a_scenario_are_ignored(text: str) -> N
 
 
 @pytest.mark.parametrize(
-    "remark", ["node 3 fails", "rules: be kind", "at tick 100 one node fails", "read the manual"]
+    "free_text", ["node 3 fails", "rules: be kind", "at tick 100 one node fails", "read the manual"]
 )
-def test_free_text_below_a_course_file_is_ignored_with_a_note(remark: str) -> None:
-    scenario = parse_scenario(COURSE + remark, "my")
-    assert scenario.text == COURSE + remark
-    assert scenario.notes == (f"line 3: {remark!r} is treated as a comment",)
+def test_free_text_below_a_course_file_is_ignored_with_a_note(free_text: str) -> None:
+    scenario = parse_scenario(COURSE + free_text, "my")
+    assert scenario.text == COURSE + free_text
+    assert scenario.notes == (f"line 3: {free_text!r} is treated as a comment",)
 
 
 @pytest.mark.parametrize(("shown", "meant"), [("0.1%", 0.1), ("10%", 0.1)])
@@ -217,8 +217,8 @@ def test_length_capitals_and_numbers_tell_an_action_from_prose(line: str, is_act
 def test_all_errors_are_reported_together_without_follow_up_errors() -> None:
     with pytest.raises(ScenarioError) as caught:
         run_of("MAX_NBB: 10\nTICKS: many\nAT 900 FAIL 3\nAT 5 GET k\nHEAL")
-    places = [line.partition(":")[0] for line in str(caught.value).splitlines()]
-    assert places == [f"my.conf, line {line}" for line in (1, 2, 4, 5)]
+    locations = [line.partition(":")[0] for line in str(caught.value).splitlines()]
+    assert locations == [f"my.conf, line {line}" for line in (1, 2, 4, 5)]
 
 
 def test_an_injected_action_may_name_its_own_tick_only() -> None:

@@ -104,7 +104,7 @@ class Recorder(list):
 
 
 @cache
-def played(scenario: Scenario):
+def simulated(scenario: Scenario):
     """Return the events after the first one, which has the text; and the verdicts."""
     verdicts = judge_run(scenario, observers=[events := Recorder()])
     return events[1:], verdicts
@@ -127,8 +127,8 @@ def test_a_setting_noted_as_unread_changes_no_event_and_any_other_has_an_effect(
         unnoted = []
         for usual, other in pairs:
             if other.note_settings([name]):
-                assert played(usual)[0] == played(other)[0], (name, usual.text)
+                assert simulated(usual)[0] == simulated(other)[0], (name, usual.text)
             else:
                 unnoted.append((usual, other))
-        assert not unnoted or any(played(a) != played(b) for a, b in unnoted), name
-    played.cache_clear()
+        assert not unnoted or any(simulated(a) != simulated(b) for a, b in unnoted), name
+    simulated.cache_clear()

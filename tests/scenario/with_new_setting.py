@@ -38,7 +38,7 @@ def observe(conf: str, constants: str) -> dict[str, object]:
         "id": run.run_id,
         "conf": run.conf,
         "link": run_link(run.name, run.conf, 0, run.run_id),
-        "state": state_hash(run.play(until=12)),
+        "state": state_hash(run.run(until=12)),
         "notes": list(scenario.notes),
         "constants": scenario.changed_constants,
         "built-in value": getattr(scenario, "nap_length", 3),

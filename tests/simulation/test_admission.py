@@ -2,7 +2,7 @@
 
 import pytest
 
-from models.judge import Judge
+from models.judge import ReferenceChecker
 from ringscope.hunting.guarantees import first_violation
 from simulation.test_availability import progress
 from simulation.test_changes import results, scenario
@@ -22,25 +22,25 @@ from simulation.test_terms import LEFT_ALONE
     ],
 )
 def test_a_last_survivor_serves_again_with_any_second_peer_from_rules_10(lines, by_rules_9):
-    played = scenario(3, *LEFT_ALONE, *lines, "180 READ k")
+    setup = scenario(3, *LEFT_ALONE, *lines, "180 READ k")
     for rules, answer in {9: by_rules_9, 10: "a"}.items():
-        assert results(played.with_(rules=rules)) == ["a", answer]
-        standing = progress(played.with_(rules=rules)).standing
-        assert standing == ("open" if answer == "timeout" else "holds")
+        assert results(setup.with_(rules=rules)) == ["a", answer]
+        status = progress(setup.with_(rules=rules)).standing
+        assert status == ("open" if answer == "timeout" else "holds")
 
 
 @pytest.mark.parametrize(("outage", "answer"), [(42, "timeout"), (110, "a")])
 def test_a_restarted_survivor_serves_with_a_newcomer_only_if_active_after_a_forget(outage, answer):
     lines = ["20 CREATE k a", "40 FAIL 3", "41 FORGET 3", f"{outage} FAIL 1", f"{outage} FAIL 2"]
-    played = scenario(3, *lines, "120 RESTART 1 KEEP", "130 JOIN 4", "180 READ k")
-    assert results(played) == ["a", answer]
-    assert results(played.with_(rules=9)) == ["a", "timeout"]
-    assert first_violation(played, played.seed) is None
+    setup = scenario(3, *lines, "120 RESTART 1 KEEP", "130 JOIN 4", "180 READ k")
+    assert results(setup) == ["a", answer]
+    assert results(setup.with_(rules=9)) == ["a", "timeout"]
+    assert first_violation(setup, setup.seed) is None
 
 
 def test_by_rules_9_the_last_of_two_peers_goes_on_with_a_newcomer():
-    played = scenario(2, "20 CREATE k a", "40 FAIL 2", "100 JOIN 3", "130 READ k", rules=9)
-    assert results(played) == ["a", "a"]
+    setup = scenario(2, "20 CREATE k a", "40 FAIL 2", "100 JOIN 3", "130 READ k", rules=9)
+    assert results(setup) == ["a", "a"]
 
 
 def test_under_rules_9_an_admitted_newcomer_lets_a_last_survivor_serve_again():
@@ -64,18 +64,18 @@ def test_a_survivor_behind_a_cut_serves_its_old_value_with_newcomers_until_the_c
 
 @pytest.mark.parametrize("back", [41, 45, 90])
 def test_a_stale_read_behind_a_cut_violates_consistency_but_is_exempt(back):
-    played = behind_a_cut(back)
-    wrong = first_violation(played, played.seed, ["consistency"])
+    scenario = behind_a_cut(back)
+    wrong = first_violation(scenario, scenario.seed, ["consistency"])
     assert (wrong.tick, wrong.excuse_name) == (202, "second-quorum")
-    assert first_violation(played, played.seed) is None
-    assert 140 < Judge(played).void < 150
+    assert first_violation(scenario, scenario.seed) is None
+    assert 140 < ReferenceChecker(scenario).void < 150
 
 
 def test_a_key_is_missing_while_all_its_holders_are_down_and_returns_with_a_holder():
     lines = ["30 CREATE tea hot", *(f"60 FAIL {peer}" for peer in (2, 3, 4)), "100 JOIN 5"]
-    played = scenario(4, *lines, "130 READ tea", "150 RESTART 3 KEEP", "180 READ tea")
-    assert results(played) == ["hot", "failure", "hot"]
-    wrong = first_violation(played, played.seed, ["consistency"])
+    setup = scenario(4, *lines, "130 READ tea", "150 RESTART 3 KEEP", "180 READ tea")
+    assert results(setup) == ["hot", "failure", "hot"]
+    wrong = first_violation(setup, setup.seed, ["consistency"])
     assert (wrong.tick, wrong.excuse_name) == (132, "lost-replicas")
 
 

@@ -54,8 +54,8 @@ def test_the_store_survives_two_crashes_in_the_first_ticks(peers):
             assert results(early)[-1] == "b", lines
 
 
-def progress(played):
-    return next(verdict for verdict in judge_run(played) if verdict.name == "progress")
+def progress(scenario):
+    return next(verdict for verdict in judge_run(scenario) if verdict.name == "progress")
 
 
 def outage(peers, back, *more, **settings):
@@ -67,7 +67,7 @@ def outage(peers, back, *more, **settings):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("played", "awaited"),
+    ("scenario", "awaited"),
     [
         (outage(3, (1, 2)), ""),
         (outage(3, (1, 2), "90 JOIN 4"), ""),
@@ -84,18 +84,18 @@ def outage(peers, back, *more, **settings):
         (scenario(3, "30 CREATE k a", "60 LEAVE 2", "60 LEAVE 3", "180 READ k"), ""),
     ],
 )
-def test_the_store_serves_after_an_outage_or_names_the_awaited_peers(played, awaited):
-    verdict = progress(played)
-    assert results(played) == ["a", "timeout" if awaited else "a"]
+def test_the_store_serves_after_an_outage_or_names_the_awaited_peers(scenario, awaited):
+    verdict = progress(scenario)
+    assert results(scenario) == ["a", "timeout" if awaited else "a"]
     assert verdict.standing == ("open" if awaited else "holds")
     if awaited:
-        said = f"The store waits for {awaited}"
-        rerun = RunInputs.of(played).rerun()
+        message = f"The store waits for {awaited}"
+        rerun = RunInputs.of(scenario).rerun()
         *_, story = build_story(rerun)
         end = story.steps[-1].text
         assert [step.suggest[0].split()[0] for step in story.steps if step.suggest][-1] == "RESTART"
         for text in (verdict.text, WhyOperation(2).answer(rerun).notes[-1], end):
-            assert said in text
+            assert message in text
             assert "(RESTART " in text
             assert "(FORGET " in text
         assert "No copy is missing" not in end

@@ -22,17 +22,17 @@ def scenario(peers, *lines, ticks=200, **settings):
     return parse_scenario(text, "changes").with_(**settings)
 
 
-def results(played):
+def results(scenario):
     """Return by transaction the value of each operation, or its outcome unless it succeeded."""
-    cluster, ended = Cluster(played, trace=False), []
+    cluster, ended = Cluster(scenario, trace=False), []
     while not cluster.finished:
         ended += [event for event in cluster.step() if isinstance(event, OperationEnded)]
     ended.sort(key=lambda event: event.transaction)
     return [event.value if event.outcome == "success" else event.outcome for event in ended]
 
 
-def at(played, tick):
-    cluster = Cluster(played, trace=False)
+def at(scenario, tick):
+    cluster = Cluster(scenario, trace=False)
     while cluster.tick <= tick:
         cluster.step()
     return cluster

@@ -12,8 +12,8 @@ from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints, s
 from ringscope.simulation.cluster import Cluster
 
 
-def passed_by(cluster: Cluster, until: int, room: int = 10**9) -> Checkpoints:
-    checkpoints = Checkpoints(room)
+def passed_by(cluster: Cluster, until: int, capacity: int = 10**9) -> Checkpoints:
+    checkpoints = Checkpoints(capacity)
     while cluster.tick < until and not cluster.finished:
         cluster.step()
         checkpoints.save(cluster)
@@ -110,7 +110,7 @@ def test_injecting_or_cancelling_actions_does_not_change_a_checkpoint() -> None:
 def test_a_long_timeline_does_not_use_checkpoint_capacity() -> None:
     lines = "".join(f"AT 80 CREATE key{number} v\n" for number in range(3000))
     cluster = Cluster(parse_scenario(f"MAX_NNB: 3\nTICKS: 90\n{lines}", "long"))
-    assert passed_by(cluster, 25, room=20_000).latest_until(25) == 25
+    assert passed_by(cluster, 25, capacity=20_000).latest_until(25) == 25
 
 
 def test_latest_until_returns_the_last_checkpoint_up_to_a_tick() -> None:
@@ -124,8 +124,8 @@ def test_latest_until_returns_the_last_checkpoint_up_to_a_tick() -> None:
 def test_fewer_checkpoints_are_kept_when_capacity_is_low() -> None:
     scenario = parse_scenario("MAX_NNB: 64\nTICKS: 700", "many")
     everything = passed_by(Cluster(scenario, trace=False), 700)
-    some = passed_by(Cluster(scenario, trace=False), 700, room=400_000)
-    none = passed_by(Cluster(scenario, trace=False), 700, room=1000)
+    some = passed_by(Cluster(scenario, trace=False), 700, capacity=400_000)
+    none = passed_by(Cluster(scenario, trace=False), 700, capacity=1000)
     assert everything.latest_until(99) == 75
     assert some.latest_until(99) is None
     assert some.latest_until(700) is not None

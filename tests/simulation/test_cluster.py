@@ -320,7 +320,7 @@ def test_unusual_values_are_read_back_unchanged(value: str) -> None:
 
 KEYS = [f"k{number}" for number in range(8)]
 operations = st.builds(
-    lambda kind, *said: kind(*said),
+    lambda kind, *fields: kind(*fields),
     st.sampled_from([Create, Read, Update, Delete]),
     st.integers(60, 420),
     st.sampled_from(KEYS),

@@ -57,7 +57,7 @@ class Sent(NamedTuple):
     number: int
     kind: str
     link: Link
-    fate: int
+    outcome: int
     arrival: int
     copy: bool
 
@@ -95,7 +95,7 @@ def on_the_network(events: Iterable[AnyEvent]) -> list[Sent]:
 
 
 def arrives_at_once(message: Sent) -> bool:
-    return (message.fate, message.arrival) == (ARRIVES, message.tick + 1)
+    return (message.outcome, message.arrival) == (ARRIVES, message.tick + 1)
 
 
 @pytest.fixture(scope="module")
@@ -192,18 +192,18 @@ def test_a_cut_stops_all_messages_on_its_links_and_no_other(words: str, links: s
     messages = sent(run(f"AT {BEGIN} {words} UNTIL {END}"))
     for message in messages:
         if message.tick in WINDOW and message.link in links:
-            assert (message.fate, message.arrival) == (CUT, 0), message
+            assert (message.outcome, message.arrival) == (CUT, 0), message
         else:
             assert arrives_at_once(message), message
     tried = {message.link for message in messages if message.tick in WINDOW}
-    assert {message.link for message in messages if message.fate == CUT} == links & tried
+    assert {message.link for message in messages if message.outcome == CUT} == links & tried
 
 
 def test_loss_everywhere_loses_about_its_share_of_all_messages() -> None:
     messages = on_the_network(run(f"AT {BEGIN} DROP 0.3 UNTIL {END}"))
     inside = [message for message in messages if message.tick in WINDOW]
-    assert {message.fate for message in inside} == {ARRIVES, LOST}
-    assert 0.25 < sum(message.fate == LOST for message in inside) / len(inside) < 0.35
+    assert {message.outcome for message in inside} == {ARRIVES, LOST}
+    assert 0.25 < sum(message.outcome == LOST for message in inside) / len(inside) < 0.35
     assert all(arrives_at_once(message) for message in messages if message.tick not in WINDOW)
 
 
@@ -219,7 +219,7 @@ def test_loss_on_links_loses_about_its_share_there_and_nothing_elsewhere(
 ) -> None:
     messages = sent(run(f"AT {BEGIN} DROP 0.5 {where} UNTIL {END}"))
     inside = [m for m in messages if m.tick in WINDOW and m.link in links]
-    assert 0.35 < sum(message.fate == LOST for message in inside) / len(inside) < 0.65
+    assert 0.35 < sum(message.outcome == LOST for message in inside) / len(inside) < 0.65
     assert all(arrives_at_once(message) for message in messages if message not in set(inside))
 
 
@@ -228,7 +228,7 @@ def test_drop_1_loses_every_message_and_drop_0_loses_none(
     without: list[AnyEvent],
 ) -> None:
     lost = on_the_network(run(f"AT {BEGIN} DROP 1 FROM ALL TO ALL UNTIL {END}"))
-    assert {m.fate for m in lost if m.tick in WINDOW} == {LOST}
+    assert {m.outcome for m in lost if m.tick in WINDOW} == {LOST}
     assert sent(run(f"AT {BEGIN} DROP 0 FROM ALL TO ALL UNTIL {END}")) == sent(without)
 
 
@@ -242,8 +242,8 @@ def reachable(words: str, *lines: str) -> set[Link]:
         for message in on_the_network(run(*lines, f"AT {BEGIN} PARTITION {words} UNTIL {END}"))
         if message.tick in WINDOW
     ]
-    through = {message.link for message in inside if message.fate == ARRIVES}
-    cut = {message.link for message in inside if message.fate == CUT}
+    through = {message.link for message in inside if message.outcome == ARRIVES}
+    cut = {message.link for message in inside if message.outcome == CUT}
     assert not through & cut
     assert len(through | cut) > len(ALL_LINKS) // 2, "most links were tried"
     return through
@@ -297,7 +297,7 @@ def test_a_delay_shifts_arrivals_and_nothing_else(without: list[AnyEvent]) -> No
     messages = sent(run(f"AT {BEGIN} DELAY 3 FROM 3 TO OTHERS UNTIL {END}"))
     for message in messages:
         if message.tick in WINDOW and message.link[0] == 3 != message.link[1]:
-            assert (message.fate, message.arrival) == (HELD, message.tick + 4)
+            assert (message.outcome, message.arrival) == (HELD, message.tick + 4)
         else:
             assert arrives_at_once(message)
     assert what(messages, BEGIN) == what(sent(without), BEGIN)
@@ -342,11 +342,11 @@ def test_duplication_adds_copies_and_changes_nothing_else(without: list[AnyEvent
 
 def test_duplicated_messages_change_neither_suspicions_nor_copies(without: list[AnyEvent]) -> None:
     """Beliefs, operations and copies are those of a run without duplicates."""
-    told = (MessagesSent, FaultBegan, FaultEnded)
+    reported = (MessagesSent, FaultBegan, FaultEnded)
     facts = [MembersSuspected, CopyStored, CopyDropped]
     events = run(f"AT {BEGIN} DUPLICATE 1 UNTIL {END}")
     for kind in facts:
-        assert of(kind, events) == of(kind, without), told
+        assert of(kind, events) == of(kind, without), reported
 
 
 def test_duplicate_copies_about_the_given_share_of_messages() -> None:
@@ -368,7 +368,7 @@ def test_reordering_lets_the_same_messages_arrive_in_the_same_ticks(
 def test_a_clogged_link_holds_all_messages_and_releases_them_together() -> None:
     events = run(f"AT {BEGIN} CLOG FROM 3 TO OTHERS UNTIL {END}")
     clogged = [m for m in sent(events) if m.tick in WINDOW and m.link[0] == 3 != m.link[1]]
-    assert {(message.fate, message.arrival) for message in clogged} == {(HELD, -1)}
+    assert {(message.outcome, message.arrival) for message in clogged} == {(HELD, -1)}
     assert all(arrives_at_once(m) for m in sent(events) if m not in set(clogged))
     for layer in ("membership", "store"):
         released = [event for event in of(MessagesReleased, events) if event.layer == layer]
@@ -382,7 +382,7 @@ def test_a_flapping_peer_is_cut_off_and_back_in_turn() -> None:
     events = run(f"AT {BEGIN} FLAP 3 DOWN 4 UP 6 UNTIL {END}")
     for message in on_the_network(events):
         down = message.tick in WINDOW and (message.tick - BEGIN) % 10 < 4
-        assert message.fate == (CUT if down and 3 in message.link else ARRIVES), message
+        assert message.outcome == (CUT if down and 3 in message.link else ARRIVES), message
 
 
 # --- peers ---------------------------------------------------------------------------------------
@@ -483,8 +483,8 @@ def test_a_cut_message_is_neither_delayed_nor_duplicated() -> None:
         )
     )
     inside = [message for message in messages if message.tick in WINDOW]
-    assert {(m.fate, m.copy) for m in inside if m.link[0] == 3} == {(CUT, False)}
-    assert {(m.fate, m.copy) for m in inside if m.link[0] != 3} == {(HELD, False), (HELD, True)}
+    assert {(m.outcome, m.copy) for m in inside if m.link[0] == 3} == {(CUT, False)}
+    assert {(m.outcome, m.copy) for m in inside if m.link[0] != 3} == {(HELD, False), (HELD, True)}
 
 
 @pytest.mark.slow

@@ -92,10 +92,12 @@ def assert_each_message_arrives_once_or_never_and_after_its_tick(events: list[An
     for event in events:
         if isinstance(event, MessagesSent):
             assert all(event.fates[original] in (ARRIVES, HELD) for original in event.copies)
-            for number, (fate, arrival) in enumerate(zip(event.fates, event.arrivals, strict=True)):
-                if fate in (LOST, CUT):
+            for number, (outcome, arrival) in enumerate(
+                zip(event.fates, event.arrivals, strict=True)
+            ):
+                if outcome in (LOST, CUT):
                     assert arrival == 0
-                elif fate == ARRIVES:
+                elif outcome == ARRIVES:
                     assert arrival == event.tick + 1
                 else:
                     assert arrival == -1 or arrival > event.tick + 1
@@ -111,12 +113,12 @@ def assert_each_message_arrives_once_or_never_and_after_its_tick(events: list[An
 
 
 def assert_what_nobody_watches_happens_all_the_same(
-    timeline: list[Action], told: list[AnyEvent], cluster: Cluster
+    timeline: list[Action], reported: list[AnyEvent], cluster: Cluster
 ) -> None:
     """Without a trace the same events come, but for those about single messages."""
     about_messages = (MessagesSent, MessagesHeld, MessagesReleased, MessagesCounted)
     untold, other = run(timeline, trace=False)
-    assert [event for event in told if not isinstance(event, about_messages)] == [
+    assert [event for event in reported if not isinstance(event, about_messages)] == [
         event for event in untold if not isinstance(event, about_messages)
     ]
     assert cluster.snapshot().keys == other.snapshot().keys
@@ -143,8 +145,8 @@ def assert_the_counts_of_a_tick_add_up(events: list[AnyEvent]) -> None:
         if isinstance(event, MessagesSent):
             originals = len(event.kinds) - len(event.copies)
             links = list(zip(event.sources, event.targets, event.fates, strict=True))[:originals]
-            sent[event.tick] += sum(fate in (ARRIVES, HELD) for _, _, fate in links)
-            lost[event.tick] += sum(fate in (LOST, CUT) for _, _, fate in links)
+            sent[event.tick] += sum(outcome in (ARRIVES, HELD) for _, _, outcome in links)
+            lost[event.tick] += sum(outcome in (LOST, CUT) for _, _, outcome in links)
         elif isinstance(event, TickEnded):
             assert (event.sent, event.lost) == (sent[event.tick], lost[event.tick])
 

@@ -61,35 +61,35 @@ class Broadcast(LocalHost):
 
 
 @pytest.fixture
-def play(monkeypatch):
+def simulate(monkeypatch):
     monkeypatch.setattr("ringscope.simulation.cluster.host_class", lambda scenario: Broadcast)
 
-    def play(*lines, until=80):
+    def simulate(*lines, until=80):
         text = "\n".join(["MAX_NNB: 4", "TICKS: 80", *lines])
         cluster, events = Cluster(parse_scenario(text, "hosts"), trace=False), []
         while cluster.tick < until:
             events += cluster.advance(until)
         return cluster, events
 
-    return play
+    return simulate
 
 
-def test_a_host_gets_the_turns_of_a_tick_in_one_call_and_faults_apply_to_its_messages(play):
-    cluster, _ = play("AT 29 CUT FROM 1 TO 3 UNTIL 33", "AT 30 CREATE k v VIA 1")
+def test_a_host_gets_the_turns_of_a_tick_in_one_call_and_faults_apply_to_its_messages(simulate):
+    cluster, _ = simulate("AT 29 CUT FROM 1 TO 3 UNTIL 33", "AT 30 CREATE k v VIA 1")
     assert [call for call in cluster._host.exchanges if call[0] > 30] == [(31, [1, 2, 4])]
     [key] = cluster.snapshot().keys
     assert (key.key, key.value, key.holders) == ("k", "v", [1, 2, 4])
 
 
-def test_an_operation_not_declared_by_the_host_is_rejected(play):
-    _, events = play("AT 30 READ k")
+def test_an_operation_not_declared_by_the_host_is_rejected(simulate):
+    _, events = simulate("AT 30 READ k")
     assert [event.reason for event in events if isinstance(event, ActionRejected)] == [
         "The node all has no handler for the operation read."
     ]
 
 
-def test_a_peer_reported_as_crashed_by_the_host_fails_in_the_same_tick(play):
-    cluster, events = play("AT 30 CREATE k boom VIA 1")
+def test_a_peer_reported_as_crashed_by_the_host_fails_in_the_same_tick(simulate):
+    cluster, events = simulate("AT 30 CREATE k boom VIA 1")
     assert [(event.tick, event.peer) for event in events if isinstance(event, PeerFailed)] == [
         (31, 2)
     ]
@@ -97,8 +97,8 @@ def test_a_peer_reported_as_crashed_by_the_host_fails_in_the_same_tick(play):
 
 
 @pytest.mark.parametrize("can_be_copied", [True, False])
-def test_checkpoints_are_made_only_if_the_host_can_be_copied(play, can_be_copied):
-    cluster, checkpoints = play("AT 30 CREATE k v", until=50)[0], Checkpoints()
+def test_checkpoints_are_made_only_if_the_host_can_be_copied(simulate, can_be_copied):
+    cluster, checkpoints = simulate("AT 30 CREATE k v", until=50)[0], Checkpoints()
     cluster.capabilities = cluster.capabilities._replace(can_be_copied=can_be_copied)
     checkpoints.save(cluster)
     assert checkpoints.latest_until(50) == (50 if can_be_copied else None)

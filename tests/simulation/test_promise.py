@@ -112,12 +112,12 @@ class Told:
 
 @pytest.mark.parametrize("name", BROKEN)
 def test_confirmed_writes_persist_and_failed_writes_are_never_read(name: str) -> None:
-    text, told = BROKEN[name][0], Told()
+    text, reported = BROKEN[name][0], Told()
     scenario = parse_scenario(text, "promise")
-    run(scenario, observers=[told], trace=False)
-    assert told.ends == BROKEN[name][1]
-    standing = {verdict.name: verdict.violated_at for verdict in judge_run(scenario, scenario.seed)}
-    assert standing["consistency"] is standing["durability"] is None
+    run(scenario, observers=[reported], trace=False)
+    assert reported.ends == BROKEN[name][1]
+    status = {verdict.name: verdict.violated_at for verdict in judge_run(scenario, scenario.seed)}
+    assert status["consistency"] is status["durability"] is None
 
 
 @pytest.mark.slow

@@ -29,7 +29,7 @@ def write(*files: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("files", "given", "taken", "remark"),
+    ("files", "given", "taken", "note"),
     [
         ([], "gossip", EXAMPLE, ""),
         ([], "gossip/", "gossip", ""),
@@ -49,11 +49,11 @@ def write(*files: str) -> None:
         (["gossip/dbg.log"], "gossip", EXAMPLE, "to use your own, pass gossip/"),
     ],
 )
-def test_look_up_treats_paths_as_user_files_and_notes_ambiguous_names(files, given, taken, remark):
+def test_look_up_treats_paths_as_user_files_and_notes_ambiguous_names(files, given, taken, note):
     write(*files)
     named = look_up(given)
     assert named.path == Path(taken)
-    assert (remark in named.remark, bool(named.remark)) == (True, bool(remark))
+    assert (note in named.note, bool(named.note)) == (True, bool(note))
     assert look_up(named.word).path == named.path
 
 

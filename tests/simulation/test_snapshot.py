@@ -104,12 +104,14 @@ def test_the_member_list_of_a_paused_peer_does_not_age() -> None:
     assert [view.pace for view in cluster.snapshot().peers] == [1, 1, 0, 1, 1, 1]
 
 
-@pytest.mark.parametrize(("virtual_nodes", "places"), [(1, 0), (4, 4)])
-def test_a_snapshot_lists_the_positions_of_virtual_nodes(virtual_nodes: int, places: int) -> None:
+@pytest.mark.parametrize(("virtual_nodes", "positions"), [(1, 0), (4, 4)])
+def test_a_snapshot_lists_the_positions_of_virtual_nodes(
+    virtual_nodes: int, positions: int
+) -> None:
     text = f"MAX_NNB: 10\nVIRTUAL_NODES: {virtual_nodes}\n"
     seen = Cluster(parse_scenario(text, "places"), trace=False).snapshot()
     assert seen.places is not None
-    assert [len(positions) for positions in seen.places] == [places] * 10 * (places > 0)
+    assert [len(positions) for positions in seen.places] == [positions] * 10 * (positions > 0)
     for peer, (first, *_) in zip(seen.peers, seen.places, strict=False):
         assert first == pytest.approx(peer.position, abs=1e-4)
 

@@ -68,11 +68,11 @@ def test_a_planted_bug_violates_the_invariant(name):
     schedules = (plan.schedule(number)[:2] for number in range(60))
     with planted(change):
         found = (
-            drawn for drawn in schedules if name in judge.judge_with_invariants(*drawn).broken()
+            drawn for drawn in schedules if name in judge.check_with_invariants(*drawn).broken()
         )
         schedule = next(found, None)
     assert schedule is not None
-    assert judge.judge_with_invariants(*schedule).broken() == set()
+    assert judge.check_with_invariants(*schedule).broken() == set()
 
 
 @pytest.mark.slow
@@ -124,9 +124,9 @@ LIMITS = [("old", "split"), ("old", "all-leaving"), ("failure", "all-leaving")]
 def test_a_documented_limit_example_loses_a_write_and_is_exempt(text, limit):
     (read, exemption), scenario, exempted = limit, parse_scenario(text, "limit"), []
     assert results(scenario)[-1] == read
-    assert first_violation(scenario, scenario.seed, on_excused=exempted.extend) is None
+    assert first_violation(scenario, scenario.seed, on_exempt=exempted.extend) is None
     assert {violation.excuse_name for violation in exempted if violation.key} == {exemption}
-    assert judge.judge_with_invariants(scenario).broken() == set()
+    assert judge.check_with_invariants(scenario).broken() == set()
 
 
 @pytest.mark.parametrize(("skew", "read"), [(0, "new"), (200, "old")])

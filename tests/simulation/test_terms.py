@@ -22,22 +22,22 @@ REBOOT += [f"47 RESTART {peer} KEEP" for peer in (2, 3, 4)]
 def test_a_peer_unreachable_while_all_others_rebooted_serves_no_old_value(absence):
     lines = ["30 CREATE coffee old", f"45 {absence} UNTIL 93", *REBOOT]
     lines += ["80 CUT BETWEEN 2 AND 3 UNTIL 105", "80 UPDATE coffee new VIA 3"]
-    played = scenario(4, *lines, "94 READ coffee VIA 1", ticks=130)
-    assert results(played.with_(rules=8)) == ["old", "new", "old"]
-    assert results(played) == ["old", "new", "new"]
+    setup = scenario(4, *lines, "94 READ coffee VIA 1", ticks=130)
+    assert results(setup.with_(rules=8)) == ["old", "new", "old"]
+    assert results(setup) == ["old", "new", "new"]
 
 
 def test_a_resumed_peer_adopts_the_new_term_without_a_client_request():
-    played = scenario(4, "30 CREATE k a", "45 PAUSE 1 UNTIL 93", *REBOOT)
+    setup = scenario(4, "30 CREATE k a", "45 PAUSE 1 UNTIL 93", *REBOOT)
 
-    def standing(tick):
-        cluster = at(played, tick)
+    def status(tick):
+        cluster = at(setup, tick)
         return [(node.hand_over.recovery.term, node.hand_over.state) for node in cluster.nodes]
 
-    assert standing(60) == [(0, State.SERVING), *[(0, State.RECOVERING)] * 3]
-    survivor, *others = standing(90)
+    assert status(60) == [(0, State.SERVING), *[(0, State.RECOVERING)] * 3]
+    survivor, *others = status(90)
     assert survivor == (0, State.SERVING) != others[0]
-    assert standing(105) == [(others[0][0], State.SERVING)] * 4
+    assert status(105) == [(others[0][0], State.SERVING)] * 4
 
 
 #: The state at the end as release 0.9 computed it.
@@ -95,9 +95,9 @@ def test_a_missing_peer_is_awaited_if_the_forgotten_peer_was_still_listed(crash,
     lines = ["15 CREATE k a", f"{crash} FAIL 5", "55 FORGET 5"]
     lines += [f"60 FAIL {peer}" for peer in (1, 2, 3, 4)]
     lines += [f"70 RESTART {peer} KEEP" for peer in (1, 2, 3)]
-    played = scenario(5, *lines, "180 READ k")
-    assert results(played) == ["a", answer]
-    assert first_violation(played, played.seed) is None
+    setup = scenario(5, *lines, "180 READ k")
+    assert results(setup) == ["a", answer]
+    assert first_violation(setup, setup.seed) is None
 
 
 def explanation(name):
@@ -106,11 +106,11 @@ def explanation(name):
 
 
 def test_a_wait_with_a_known_end_gets_no_suggested_fix():
-    text, played = explanation("needless-cure"), load("needless-cure")
-    wait = at(played, 66).store_node(3).hand_over.outage_wait()
+    text, scenario = explanation("needless-cure"), load("needless-cure")
+    wait = at(scenario, 66).store_node(3).hand_over.outage_wait()
     assert "FORGET" not in text
     assert f"continues by itself at tick {wait.ends_at}" in text
-    assert at(played, wait.ends_at + 3).store_node(1).hand_over.state is State.SERVING
+    assert at(scenario, wait.ends_at + 3).store_node(1).hand_over.state is State.SERVING
 
 
 def test_the_explanation_of_a_wait_names_the_lost_disk():
@@ -148,21 +148,21 @@ def test_the_first_member_does_not_answer_polls_while_nothing_changes():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "cure",
+    "fix",
     [
         [f"130 FORGET {peer}" for peer in range(MANY - 4, MANY + 1)],
         [f"110 RESTART {peer} KEEP" for peer in range(MANY - 4, MANY)],
     ],
 )
-def test_a_long_wait_of_many_peers_ends_after_forget_or_restart(cure):
-    assert results(outage(MANY, BACK, *cure)) == ["a", "a"]
+def test_a_long_wait_of_many_peers_ends_after_forget_or_restart(fix):
+    assert results(outage(MANY, BACK, *fix)) == ["a", "a"]
 
 
 @pytest.mark.slow
 def test_a_single_survivor_admits_many_restarted_peers():
     lines = ["30 CREATE k a", *(f"60 FAIL {peer}" for peer in range(1, MANY))]
-    played = scenario(MANY, *lines, *(f"100 RESTART {peer} KEEP" for peer in BACK))
-    cluster = at(played, 150)
+    setup = scenario(MANY, *lines, *(f"100 RESTART {peer} KEEP" for peer in BACK))
+    cluster = at(setup, 150)
     assert {cluster.store_node(peer).hand_over.state for peer in BACK} == {State.SERVING}
 
 

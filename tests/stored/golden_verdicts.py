@@ -11,7 +11,7 @@ from typing import NamedTuple
 import msgspec
 from tests.stored.golden_runs import LONG_SEEDS, SHORT_SEEDS, make_conf
 
-from ringscope.course.run_verdict import RunJudge
+from ringscope.course.run_verdict import RunChecker
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
@@ -88,9 +88,9 @@ SLOW_RUNS = [
 
 def describe_verdict(run):
     """Return the fields of the verdict on `run` as text. Empty fields and wording are left out."""
-    judge = RunJudge(run.inputs())
-    verdict = judge.verdict(judge.play())
-    checks = [check for section in judge.points(judge.results()) for check in section.checks]
+    checker = RunChecker(run.inputs())
+    verdict = checker.verdict(checker.run())
+    checks = [check for section in checker.points(checker.results()) for check in section.checks]
     tolerance = verdict.tolerance
     key_counts = msgspec.structs.asdict(tolerance.keys) if tolerance.keys else {}
     fields = {

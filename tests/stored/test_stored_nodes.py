@@ -57,7 +57,7 @@ LINES = [
 
 
 def assert_is_only_an_attribute(line, handlers):
-    def played(line):
+    def simulated(line):
         name = line.split()[0]
         source = NODE.format(own=line, mixed_in="pass", name=name)
         scenario = scenario_of(from_source("old", source + handlers)).with_(peers=5)
@@ -65,7 +65,7 @@ def assert_is_only_an_attribute(line, handlers):
         verdicts = run.properties[["name", "standing", "text"]].to_dict()
         return verdicts, scenario.membership, scenario.code.features, scenario.timeline
 
-    assert played(line) == played("harmless = 1")
+    assert simulated(line) == simulated("harmless = 1")
 
 
 @pytest.mark.slow
@@ -147,8 +147,8 @@ class Phases(rs.Node):
 '''
 
 
-def passes(played, **settings):
-    return rs.run(played, **settings).properties.kept.all()
+def passes(simulated, **settings):
+    return rs.run(simulated, **settings).properties.kept.all()
 
 
 @pytest.mark.parametrize("rules", [9, 10, None])

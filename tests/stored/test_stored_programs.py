@@ -6,7 +6,7 @@ The expected output and hashes were recorded with release 0.10.0.
 import pytest
 from click.testing import CliRunner
 from tests.programs.conftest import own_cache as own_cache
-from tests.programs.conftest import play as play
+from tests.programs.conftest import run_program as run_program
 from tests.programs.conftest import write as write
 from tests.server.conftest import application
 
@@ -172,15 +172,19 @@ def write_caller(write, calls):
 
 
 @pytest.mark.parametrize("rules", [9, 10])
-def test_system_calls_that_were_correct_in_release_0_10_give_the_same_results(write, play, rules):
-    played = play(write_caller(write, CORRECT), rules=rules)
-    assert dict(zip(CORRECT, played.printed, strict=True)) == CORRECT
-    assert {kind for kind, _ in played.observed} == (set() if rules == 9 else {"option", "limit"})
+def test_system_calls_that_were_correct_in_release_0_10_give_the_same_results(
+    write, run_program, rules
+):
+    simulated = run_program(write_caller(write, CORRECT), rules=rules)
+    assert dict(zip(CORRECT, simulated.printed, strict=True)) == CORRECT
+    assert {kind for kind, _ in simulated.observed} == (
+        set() if rules == 9 else {"option", "limit"}
+    )
 
 
-def test_rules_9_keep_the_results_that_rules_10_refuse_or_correct(write, play):
-    played = play(write_caller(write, INCORRECT), rules=9)
-    assert dict(zip(INCORRECT, played.printed, strict=True)) == INCORRECT
+def test_rules_9_keep_the_results_that_rules_10_refuse_or_correct(write, run_program):
+    simulated = run_program(write_caller(write, INCORRECT), rules=9)
+    assert dict(zip(INCORRECT, simulated.printed, strict=True)) == INCORRECT
 
 
 @pytest.mark.parametrize(

@@ -51,14 +51,14 @@ def test_an_interrupted_chapter_is_continued_later() -> None:
     assert "after the crash, all five other peers suspect peer 5" in continued.text
 
 
-def told(text: str) -> list[str]:
+def captions_of(text: str) -> list[str]:
     *_, story = build_story(run_of(text))
     return [step.text.replace("\n\n", " ") for step in story.steps]
 
 
 @pytest.mark.parametrize("last", ["30 FAIL", "35 FAIL", "35 LEAVE"])
 def test_the_story_reports_an_empty_group_when_all_peers_are_gone(last: str) -> None:
-    *_, gone, end = texts = told(f"MAX_NNB: 2\nTICKS: 60\nAT 30 FAIL 1\nAT {last} 2\n")
+    *_, gone, end = texts = captions_of(f"MAX_NNB: 2\nTICKS: 60\nAT 30 FAIL 1\nAT {last} 2\n")
     assert gone.endswith("No peer is left in the group.")
     assert end == "At the end, no peer is left in the group."
     assert not any("no peer lists" in text for text in texts)
@@ -78,20 +78,24 @@ def test_the_story_gives_the_true_reason_for_the_winning_value_after_a_split(
 ) -> None:
     split = "MAX_NNB: 6\nTICKS: 200\nAT 20 CREATE tea old\nAT 30 PARTITION 1-3 | 4-6 UNTIL 140\n"
     writes = "AT 105 UPDATE tea early VIA 1\nAT 115 UPDATE tea late VIA 6\n"
-    [winner] = [text for text in told(f"{split}{writes}{line}\n") if " win" in text]
+    [winner] = [text for text in captions_of(f"{split}{writes}{line}\n") if " win" in text]
     assert caption in winner
 
 
 def test_a_paused_peer_crashes_in_the_same_scene_as_other_peers() -> None:
-    texts = told("MAX_NNB: 6\nTICKS: 60\nAT 49 PAUSE 4\nAT 54 FAIL 4\nAT 54 FAIL 2\n")
+    texts = captions_of("MAX_NNB: 6\nTICKS: 60\nAT 49 PAUSE 4\nAT 54 FAIL 4\nAT 54 FAIL 2\n")
     assert any(text.startswith("Peers 2 and 4 crash at the same moment.") for text in texts)
 
 
 def test_the_story_claims_no_mutual_suspicion_if_a_peer_restarted_during_the_split() -> None:
     lines = "AT 10 FAIL 6\nAT 45 PARTITION 1-3 | 4-6\nAT 46 RESTART 6\n"
-    assert not any("suspects all" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))
+    assert not any(
+        "suspects all" in text for text in captions_of(f"MAX_NNB: 6\nTICKS: 80\n{lines}")
+    )
 
 
 def test_a_replaced_partition_is_not_reported_as_healed() -> None:
     lines = "AT 45 PARTITION 1-2 | 3-6\nAT 45 PARTITION HALVES\n"
-    assert not any("connected again" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))
+    assert not any(
+        "connected again" in text for text in captions_of(f"MAX_NNB: 6\nTICKS: 80\n{lines}")
+    )

@@ -13,8 +13,10 @@ FORGET = Cure.of("Continue without them", ["FORGET 2", "FORGET 3"])
 
 
 def waits(tick, brief="The store waits."):
-    cures = (RESTART, FORGET)
-    return PropertyChange(tick, "progress", "open", "", cures=cures, brief=brief, advice="Restart.")
+    suggested_fixes = (RESTART, FORGET)
+    return PropertyChange(
+        tick, "progress", "open", "", cures=suggested_fixes, brief=brief, advice="Restart."
+    )
 
 
 def holds(tick, name="progress"):

@@ -1,7 +1,7 @@
 """Shortcuts to the answer on a run's fault tolerance."""
 
 import ringscope as rs
-from shortcuts import judge_seed
+from shortcuts import check_seed
 
 COURSE = [
     "singlefailure", "multifailure", "msgdropsinglefailure", "create", "delete", "read", "update",
@@ -10,7 +10,7 @@ COURSE = [
 
 def verdict_on(scenario, timeline="", **settings):
     scenario = rs.load(scenario, timeline, **settings)
-    return judge_seed(scenario, scenario.seed).verdict
+    return check_seed(scenario, scenario.seed).verdict
 
 
 def report_on(scenario, timeline="", **settings):

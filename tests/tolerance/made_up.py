@@ -39,7 +39,7 @@ from ringscope.simulation.play import EventDispatcher
 from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._finding import DAMAGED_KEYS, Finding, limit_of
 from ringscope.tolerance._harm import Period
-from ringscope.tolerance.assessment import ToleranceJudge
+from ringscope.tolerance.assessment import ToleranceChecker
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.report import KeyCounts
 
@@ -144,9 +144,9 @@ def listed(tick, member, by=None):
     return [MembersJoined(tick, observers, [member] * len(observers))]
 
 
-def status(tick, name, standing="violated", **details):
+def status(tick, name, status="violated", **details):
     """Return the change of a property in `tick`."""
-    return [PropertyChange(tick + 1, name, standing, "Text.", **details)]
+    return [PropertyChange(tick + 1, name, status, "Text.", **details)]
 
 
 def intact(keys=1, **details):
@@ -207,26 +207,26 @@ class MadeUpRun:
         control_audits=None,
     ):
         scenario = scenario_of(node, settings)
-        self.judge = ToleranceJudge(scenario, is_course_test=is_course_test)
-        self.judged = self.judge._run
-        self.record = self.judged.record
+        self.checker = ToleranceChecker(scenario, is_course_test=is_course_test)
+        self.checked = self.checker._run
+        self.record = self.checked.record
         self._audits = {0: intact(), **(audits or {})}
-        self.judged.audit = self._audit
-        self.judged.measure_limit = lambda timeout: None
+        self.checked.audit = self._audit
+        self.checked.measure_limit = lambda timeout: None
         same = {"node": node, "settings": settings, "is_course_test": is_course_test}
-        new_control = cache(lambda: MadeUpRun(*control, **same, audits=control_audits).judged)
-        self.judged.control = lambda faults, tick: new_control()
+        new_control = cache(lambda: MadeUpRun(*control, **same, audits=control_audits).checked)
+        self.checked.control = lambda faults, tick: new_control()
 
         story = events_of(*parts, [TickEnded(tick, 0, 0, 0) for tick in range(TICKS)])
         self.events = [event for event in story if not isinstance(event, PropertyChange)]
-        observers = list(self.judge.observers)
+        observers = list(self.checker.observers)
         if holding is None:
             monitor, needed = new_monitor(scenario)
-            self.judged.changes = monitor.changes
+            self.checked.changes = monitor.changes
             observers += needed
         else:
-            self.judged.changes = [PropertyChange(1, name, "holds", "") for name in holding]
-            self.judged.changes += [part for part in story if isinstance(part, PropertyChange)]
+            self.checked.changes = [PropertyChange(1, name, "holds", "") for name in holding]
+            self.checked.changes += [part for part in story if isinstance(part, PropertyChange)]
         EventDispatcher(observers).dispatch(self.events)
 
     def _audit(self, tick):
@@ -234,7 +234,7 @@ class MadeUpRun:
         return self._audits[latest]._replace(tick=tick)
 
     def report(self, tick=TICKS):
-        return self.judge.report(self.judged.properties_at(tick), tick)
+        return self.checker.report(self.checked.properties_at(tick), tick)
 
     def period(self, since=None, tick=TICKS):
-        return Period(self.judged, since, tick, self._audit(tick))
+        return Period(self.checked, since, tick, self._audit(tick))

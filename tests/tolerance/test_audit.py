@@ -10,14 +10,14 @@ from tests.tolerance.stores import NO_REPAIR, WRONG_VALUE, Mirror, OneCopy, edit
 import ringscope as rs
 from ringscope.course.campaign import grade_seed
 from ringscope.course.junit import grading_as_junit
-from ringscope.history.properties import judge_events, judge_run
+from ringscope.history.properties import check_events, judge_run
 from ringscope.runs.engine import RunEngine
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
 from ringscope.tolerance._key_states import KeyState
 from ringscope.tolerance.blame import sort_violations
 from ringscope.tolerance.excuses.evidence import Evidence
-from ringscope.tolerance.excuses.table import excuses_of
+from ringscope.tolerance.excuses.table import exemptions_of
 from ringscope.tolerance.report import KeyCounts
 from ringscope.tolerance.wording import describe_damage
 
@@ -166,8 +166,8 @@ def test_an_invented_value_is_a_bug_even_behind_an_exempt_answer():
         scenario = rs.load(f"{TWO_KEYS}{crashes}AT 120 READ jam VIA 1", node=node)
         cluster = RunInputs.of(scenario).cluster()
         events = [event for _ in range(scenario.ticks) for event in cluster.step()]
-        verdicts = judge_events(scenario, events)
-        counted, _ = sort_violations(Evidence(scenario, events), verdicts, excuses_of(scenario))
+        verdicts = check_events(scenario, events)
+        counted, _ = sort_violations(Evidence(scenario, events), verdicts, exemptions_of(scenario))
         assert [violation.tick for violation in counted] == bugs
 
 

@@ -4,7 +4,7 @@ import pytest
 from tests.tolerance.conftest import report_on
 
 import ringscope as rs
-from ringscope.course.run_verdict import RunJudge
+from ringscope.course.run_verdict import RunChecker
 from ringscope.history.properties import judge_run
 from ringscope.runs.engine import RunEngine
 from ringscope.simulation.inputs import RunInputs
@@ -122,8 +122,8 @@ def test_the_reason_for_a_timeout_agrees_with_why():
 
 def test_a_judge_that_only_observes_the_run_gives_the_same_answer():
     scenario = rs.load(TEA, "AT 40 FAIL REPLICAS 3 tea", seed=7)
-    judge = RunJudge(RunInputs.of(scenario))
-    verdict = judge.verdict(judge_run(scenario, observers=judge.observers))
+    checker = RunChecker(RunInputs.of(scenario))
+    verdict = checker.verdict(judge_run(scenario, observers=checker.observers))
     assert verdict.tolerance == report_on(scenario) == rs.run(scenario).verdict.tolerance
 
 

@@ -22,7 +22,7 @@ import ringscope as rs
 from ringscope.events import CopyDropped, CopyStored
 from ringscope.history.properties import PropertyChange, PropertySummary
 from ringscope.tolerance.blame import find_dirty_read, find_late_lists, sort_violations
-from ringscope.tolerance.excuses.table import EXCUSES, STORE_EXCUSES, excuses_of
+from ringscope.tolerance.excuses.table import EXEMPTIONS, STORE_EXEMPTIONS, exemptions_of
 from ringscope.tolerance.lost_state import find_excess_loss
 from ringscope.tolerance.violation import Violation
 
@@ -32,7 +32,7 @@ ALL_DOWN = ["AT 40 FAIL 2", "AT 40 FAIL 3", "AT 40 FAIL 4"]
 
 def since(name, violation, *parts, **options):
     """Return the tick from which the exemption `name` covers `violation`, or None."""
-    return EXCUSES[name].since(evidence_of(*parts, **options), violation)
+    return EXEMPTIONS[name].since(evidence_of(*parts, **options), violation)
 
 
 def wrong(tick, name="consistency", **details):
@@ -52,7 +52,7 @@ def removal(tick, observer, member):
     [(None, "active-fault", "lost-newest"), (OffRing, "lost-newest", "active-fault")],
 )
 def test_each_kind_of_code_has_its_own_exemptions(node, has, lacks):
-    names = excuses_of(evidence_of(node=node).scenario)
+    names = exemptions_of(evidence_of(node=node).scenario)
     assert (has in names, lacks in names) == (True, False)
 
 
@@ -314,7 +314,7 @@ def test_a_promised_property_counts_although_it_is_exempt(chosen, counts):
     violated = PropertySummary("consistency", "violated", "", 100, False, "wrong-answer", "tea")
     recovered = PropertySummary("agreement", "holds", "", 50, True)
     found = sort_violations(
-        evidence_of(TEA, *ALL_DOWN), [violated, recovered], STORE_EXCUSES, chosen
+        evidence_of(TEA, *ALL_DOWN), [violated, recovered], STORE_EXEMPTIONS, chosen
     )
     assert tuple(map(len, found)) == counts
 
@@ -324,12 +324,12 @@ def test_a_promised_property_counts_although_it_is_exempt(chosen, counts):
 )
 def test_a_run_outside_the_assumptions_is_exempt_only_if_a_guarantee_failed(names, count):
     verdicts = [PropertySummary(name, "open", "", None, True, "outside") for name in names]
-    counted, exempt = sort_violations(evidence_of(), verdicts, STORE_EXCUSES)
+    counted, exempt = sort_violations(evidence_of(), verdicts, STORE_EXEMPTIONS)
     assert (counted, [found.excuse_name for found in exempt]) == ([], ["outside"] * count)
 
 
 @pytest.mark.parametrize(
-    ("fault", "standings", "missed"),
+    ("fault", "statuses", "missed"),
     [
         ("AT 90 PAUSE 5", ["violated", "holds"], 89),
         ("AT 89 PAUSE 5", ["violated", "holds"], None),
@@ -337,14 +337,12 @@ def test_a_run_outside_the_assumptions_is_exempt_only_if_a_guarantee_failed(name
         ("AT 30 PAUSE 5 UNTIL 95", ["violated", "holds", "violated"], 109),
     ],
 )
-def test_late_member_lists_count_unless_they_were_exempt_at_their_deadline(
-    fault, standings, missed
-):
+def test_late_member_lists_count_unless_they_were_exempt_at_their_deadline(fault, statuses, missed):
     changes = [
-        PropertyChange(90 + 10 * index, "completeness", standing, "")
-        for index, standing in enumerate(standings)
+        PropertyChange(90 + 10 * index, "completeness", status, "")
+        for index, status in enumerate(statuses)
     ]
-    late = find_late_lists(evidence_of(fault), changes, STORE_EXCUSES)
+    late = find_late_lists(evidence_of(fault), changes, STORE_EXEMPTIONS)
     assert (late and late.tick) == missed
 
 
@@ -397,7 +395,7 @@ def test_a_split_lasts_until_every_member_lists_all_others(listed_again, is_spli
 
 
 def test_cpp_has_the_exemptions_of_the_assignment():
-    assert "missed-write" in excuses_of(Mock(capabilities=Mock(kind="C++")))
+    assert "missed-write" in exemptions_of(Mock(capabilities=Mock(kind="C++")))
 
 
 @pytest.mark.parametrize(

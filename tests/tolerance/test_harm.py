@@ -70,11 +70,11 @@ def test_a_bug_counts_in_every_later_period():
 
 
 @pytest.mark.parametrize(
-    ("since", "excuse", "count"),
+    ("since", "exemption", "count"),
     [(50, "split", 1), (61, "split", 0), (None, "split", 0), (50, "", 0)],
 )
-def test_an_episode_gets_its_exempt_answers_from_the_audit(since, excuse, count):
-    answer = Violation("consistency", 60, "", excuse, excuse)
+def test_an_episode_gets_its_exempt_answers_from_the_audit(since, exemption, count):
+    answer = Violation("consistency", 60, "", exemption, exemption)
     run = MadeUpRun(audits={0: intact(wrong_answers=[answer])})
     assert outline(run.period(since)) == [("beyond_limits", "split")] * count
 
@@ -221,7 +221,7 @@ def test_a_student_may_remove_a_peer_that_has_restarted(member, options, result)
 
 
 @pytest.mark.parametrize(
-    ("excuse", "removal_at", "result"),
+    ("exemption", "removal_at", "result"),
     [
         ("removed-for-good", 99, "unchecked"),
         ("left-or-returned", 99, "unchecked"),
@@ -229,11 +229,11 @@ def test_a_student_may_remove_a_peer_that_has_restarted(member, options, result)
         ("active-fault", 99, "broken"),
     ],
 )
-def test_a_removal_may_be_no_bug_after_a_fault_has_divided_the_group(excuse, removal_at, result):
+def test_a_removal_may_be_no_bug_after_a_fault_has_divided_the_group(exemption, removal_at, result):
     period = MadeUpRun().period()
     period.violations = [
         Violation("accuracy", removal_at, "", "Exempt.", "silence"),
-        Violation("completeness", 150, "", "Exempt.", excuse),
+        Violation("completeness", 150, "", "Exempt.", exemption),
         Violation("accuracy", 100, ""),
     ]
     assert [found.result for found in period.findings if found.kind == "accuracy"] == [result]
@@ -431,7 +431,7 @@ def test_a_group_that_forms_again_gets_its_own_time_for_its_lists(tick, results)
     new_group = "AT 110 RESTART 1", "AT 110 RESTART 2", listed(120, 1, by=[2])
     run = MadeUpRun(*outage, *new_group, status(90, "completeness"))
     without_group = Violation("completeness", 90, "", "Exempt.", "no-member")
-    run.judged.blame._first_violations["completeness"] = without_group
+    run.checked.blame._first_violations["completeness"] = without_group
     assert [found.result for found in run.period(tick=tick).findings] == results
 
 
@@ -459,14 +459,14 @@ def test_a_read_of_a_failed_write_is_not_examined_in_a_run_with_too_many_events(
 
 def test_an_earlier_clean_audit_does_not_hide_a_later_loss():
     run = MadeUpRun(written(10), *ALL_DOWN, node=OnRing)
-    period = Period(run.judged, None, 50, intact()._replace(tick=30))
+    period = Period(run.checked, None, 50, intact()._replace(tick=30))
     assert outline(period) == [("beyond_limits", "lost-holders")]
 
 
 def test_the_measured_limit_replaces_the_time_to_recover():
     run = MadeUpRun("AT 40 FAIL 5", timeout(50))
     assert run.report().limit == "recovery-time"
-    run.judged.measure_limit = lambda timeout: Limit("hand-over", "a peer waited")
+    run.checked.measure_limit = lambda timeout: Limit("hand-over", "a peer waited")
     assert run.report().limit == "hand-over"
 
 

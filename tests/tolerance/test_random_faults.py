@@ -13,7 +13,7 @@ from tests.tolerance.simple_judge import Clients
 from tests.tolerance.stores import NO_REPAIR, WRONG_VALUE, Mirror, OneCopy, edited_node
 
 import ringscope as rs
-from ringscope.course.run_verdict import RunJudge
+from ringscope.course.run_verdict import RunChecker
 from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import shipped
 from shortcuts import parse_injected
@@ -45,8 +45,8 @@ def draw_clicks(scenario, random):
 
 
 def answer_for(scenario, clicks):
-    judge = RunJudge(RunInputs.of(scenario, actions=clicks))
-    return judge.verdict(judge.play()).tolerance
+    checker = RunChecker(RunInputs.of(scenario, actions=clicks))
+    return checker.verdict(checker.run()).tolerance
 
 
 def count_damaged(keys):
@@ -65,7 +65,7 @@ def check_counts(answer, clients, story):
     assert abs(count_damaged(answer.keys) - damaged) <= may_differ, story
 
 
-def play_and_compare(name, scenarios, **settings):
+def run_and_compare(name, scenarios, **settings):
     """Return the answer for each random run, after checking it against the simple judge."""
     answers = []
     for number in range(RUNS):
@@ -101,7 +101,7 @@ def play_and_compare(name, scenarios, **settings):
     ],
 )
 def test_a_correct_store_is_never_broken(scenarios, settings):
-    answers = play_and_compare("correct", scenarios, **settings)
+    answers = run_and_compare("correct", scenarios, **settings)
     assert [story for answer, story in answers if answer.result == "broken"] == []
     assert any(fault.result == "survived" for answer, _ in answers for fault in answer.faults)
 
@@ -113,23 +113,23 @@ def assert_damage_was_found(answers):
 @pytest.mark.parametrize("edit", [WRONG_VALUE, NO_REPAIR], ids=["wrong value", "no repair"])
 def test_a_wrong_ring_store_never_survives_damage(tmp_path, edit):
     node = edited_node(tmp_path, "store", *edit)
-    assert_damage_was_found(play_and_compare("ring", TESTS, node=node, keys=30))
+    assert_damage_was_found(run_and_compare("ring", TESTS, node=node, keys=30))
 
 
 @pytest.mark.parametrize("node", [Mirror, OneCopy])
 def test_a_wrong_store_off_the_ring_never_survives_damage(node):
-    assert_damage_was_found(play_and_compare("off", [OFF_RING], node=node))
+    assert_damage_was_found(run_and_compare("off", [OFF_RING], node=node))
 
 
 @needs_cpp
 @pytest.mark.release
 def test_wrong_cpp_never_survives_damage(tmp_path):
     node = edited(tmp_path / "wrong", old="findNodes(pair.first)", new="vector<Node>()")
-    assert_damage_was_found(play_and_compare("C++", TESTS, node=node, keys=30))
+    assert_damage_was_found(run_and_compare("C++", TESTS, node=node, keys=30))
 
 
 def test_a_built_in_store_with_one_replica_never_survives_damage():
-    assert_damage_was_found(play_and_compare("built-in", TESTS, replicas=1))
+    assert_damage_was_found(run_and_compare("built-in", TESTS, replicas=1))
 
 
 def test_a_harmless_fault_is_never_blamed_for_the_harm_in_a_demonstration():

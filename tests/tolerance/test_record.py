@@ -25,7 +25,7 @@ from ringscope.tolerance import record
 from ringscope.tolerance._added_lines import list_added_faults
 from ringscope.tolerance._episodes import list_incidents
 from ringscope.tolerance._experiments import Experiments, NotReadyError, as_part
-from ringscope.tolerance._judged_run import JudgedRun
+from ringscope.tolerance._judged_run import CheckedRun
 from ringscope.tolerance.assignment import follows_assignment
 from ringscope.tolerance.report import KeyCounts
 from ringscope.tolerance.wording import as_clause, describe_damage, name_faults
@@ -71,7 +71,7 @@ def test_the_record_answers_for_the_ticks_before_a_given_one():
     run = MadeUpRun("AT 30 FAIL 2", added("AT 40 FAIL 3"), "AT 50 FAIL 4")
     down = [run.record.faults_before(tick).presence.down for tick in (30, 31, 41, 31, 51)]
     assert down == [set(), {2}, {2, 3}, {2}, {2, 3, 4}]
-    assert [run.judge.has_added_fault(tick) for tick in (40, 41)] == [False, True]
+    assert [run.checker.has_added_fault(tick) for tick in (40, 41)] == [False, True]
 
 
 @pytest.mark.parametrize(("spare", "last_tick"), [(0, 10), (-1, 9), (4, 10), (5, 11)])
@@ -162,11 +162,11 @@ def test_a_part_of_an_experiment_has_its_share_of_the_progress():
 def test_a_control_repeats_the_run_without_the_given_faults():
     lines = "AT 10 FAIL 1", "AT 10 FAIL 2", "AT 20 FAIL 3", "AT 20 FAIL 4"
     run = MadeUpRun(*lines[:2], *map(added, lines[2:]), settings="\n".join(lines[:2])).record
-    judged = JudgedRun(run, Experiments(run.scenario))
-    control = judged.control([parse_line(lines[1]), parse_line(lines[2])], 21)
+    checked = CheckedRun(run, Experiments(run.scenario))
+    control = checked.control([parse_line(lines[1]), parse_line(lines[2])], 21)
     assert control.record.faults_before(21).presence.down == {1, 4}
-    standings = {summary.name: summary.standing for summary in judged.properties_at(21)}
-    assert standings["completeness"] == "open"
+    statuses = {summary.name: summary.standing for summary in checked.properties_at(21)}
+    assert statuses["completeness"] == "open"
 
 
 @pytest.mark.parametrize(

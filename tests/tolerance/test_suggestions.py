@@ -8,7 +8,7 @@ import pytest
 from tests.tolerance.conftest import report_on
 
 import ringscope as rs
-from shortcuts import judge_seed
+from shortcuts import check_seed
 
 pytestmark = pytest.mark.slow
 
@@ -20,7 +20,7 @@ MEMBERSHIP_TESTS = ["singlefailure", "multifailure", "msgdropsinglefailure"]
 def test_suggested_crash_of_all_replicas_fails_the_run(name):
     timeline = "AT 400 CREATE tea green\nAT 450 FAIL REPLICAS 3 tea"
     scenario = rs.load(name, timeline)
-    verdict = judge_seed(scenario, scenario.seed).verdict
+    verdict = check_seed(scenario, scenario.seed).verdict
     assert (verdict.outcome, verdict.cause) == ("failed", "data")
 
 

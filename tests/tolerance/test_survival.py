@@ -545,7 +545,7 @@ def test_an_added_fault_that_changes_nothing_in_the_planned_timeout_is_survived(
     own = [*TWO_DOWN, timeout(35)]
     control = ["AT 30 FAIL 2", added("AT 30 FAIL 3"), timeout(35)]
     run = MadeUpRun(*own, added(CRASH), is_course_test=True, control=control)
-    [answer] = run.judge._answer_episodes(200)
+    [answer] = run.checker._answer_episodes(200)
     assert (answer.harms, answer.planned) == ([], {35})
 
 

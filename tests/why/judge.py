@@ -128,8 +128,8 @@ def is_wrong(result: Result, results: Collection[Result]) -> bool | None:
     return None
 
 
-def root_lines(told: Explanation) -> set[str]:
-    roots = " ".join(step.text for step in told.steps if step.part == "root")
+def root_lines(explanation: Explanation) -> set[str]:
+    roots = " ".join(step.text for step in explanation.steps if step.part == "root")
     return {*re.findall(r"\((AT .*?)\)\.", roots)}
 
 
@@ -142,20 +142,20 @@ def are_causes(lines: set[str], prevents: Callable[[frozenset[str]], bool]) -> b
     )
 
 
-class Judgement(NamedTuple):
+class CheckedAnswer(NamedTuple):
     kind: str
     is_true: bool
-    told: Explanation
+    explanation: Explanation
 
 
-def judge_operation(
+def check_operation_answer(
     text: str, name: tuple[str, int], results: dict[tuple[str, int], Result]
-) -> Iterator[Judgement]:
+) -> Iterator[CheckedAnswer]:
     result = results[name]
-    told = WhyOperation(result.transaction).answer(run_of(text))
-    kind = "wrong" if "wrong answer" in told.question else result.outcome
+    explanation = WhyOperation(result.transaction).answer(run_of(text))
+    kind = "wrong" if "wrong answer" in explanation.question else result.outcome
     if result.is_answered and is_wrong(result, results.values()) == (kind != "wrong"):
-        yield Judgement("verdict", False, told)
+        yield CheckedAnswer("verdict", False, explanation)
 
     def ends_better(lines: frozenset[str]) -> bool:
         others = results_without(text, lines)
@@ -173,29 +173,31 @@ def judge_operation(
             "success": other.outcome == "success" and other.ended < result.ended,
         }[kind]
 
-    roots = " ".join(step.text for step in told.steps if step.part == "root")
+    roots = " ".join(step.text for step in explanation.steps if step.part == "root")
     clients = {*map(int, re.findall(r"operation (\d+) had", roots))}
-    lines = root_lines(told) | {
+    lines = root_lines(explanation) | {
         n[0] for n, other in results.items() if other.transaction in clients
     }
-    if kind in ("wrong", "timeout", "lost") or root_lines(told):
+    if kind in ("wrong", "timeout", "lost") or root_lines(explanation):
         faults = (
             fault for fault in parse_scenario(text, "test").timeline if isinstance(fault, Fault)
         )
         others = {str(fault) for fault in faults if fault.tick <= result.ended} - lines
-        left_out = (line for line in sorted(others) if f"without {line}" not in repr(told))
+        left_out = (line for line in sorted(others) if f"without {line}" not in repr(explanation))
         # These two endings mean that the explanation does not name all the lines.
-        if not re.search("or without (any one of|one other line)", repr(told)):
-            yield Judgement(
-                "complete", not any(ends_better(frozenset([n])) for n in left_out), told
+        if not re.search("or without (any one of|one other line)", repr(explanation)):
+            yield CheckedAnswer(
+                "complete", not any(ends_better(frozenset([n])) for n in left_out), explanation
             )
-    if longer := re.search(r"(OPERATION_TIMEOUT: \d+) instead of .* after (\d+) ticks", repr(told)):
+    if longer := re.search(
+        r"(OPERATION_TIMEOUT: \d+) instead of .* after (\d+) ticks", repr(explanation)
+    ):
         other = results_without(f"{longer[1]}\n{text}")[name]
-        yield Judgement("time", other.ended - other.started == int(longer[2]), told)
+        yield CheckedAnswer("time", other.ended - other.started == int(longer[2]), explanation)
     if not lines:
         return
     is_true = are_causes(lines, ends_better)
-    if is_true and (claim := re.search(r" the operation would have (.*?)[.,]", told.answer)):
+    if is_true and (claim := re.search(r" the operation would have (.*?)[.,]", explanation.answer)):
         other = results_without(text, frozenset(lines))[name]
         done = {"success": "succeeded", "failure": "failed", "timeout": "timed out"}.get(
             other.outcome, "been lost"
@@ -205,15 +207,15 @@ def judge_operation(
             f"got '{other.value}' at tick {other.ended}",
             f"taken {other.ended - other.started} ticks",
         )
-    yield Judgement(kind, is_true, told)
+    yield CheckedAnswer(kind, is_true, explanation)
 
 
-def judge_detection(
+def check_detection_answer(
     text: str, event: events.MembersSuspected | events.MembersRemoved
-) -> Iterator[Judgement]:
+) -> Iterator[CheckedAnswer]:
     by, of = int(event.observers[0]), int(event.members[0])
     suspects = isinstance(event, events.MembersSuspected)
-    told = WhyDetection("suspect" if suspects else "remove", by, of, event.tick + 1).answer(
+    explanation = WhyDetection("suspect" if suspects else "remove", by, of, event.tick + 1).answer(
         run_of(text)
     )
 
@@ -224,13 +226,13 @@ def judge_detection(
         seen = int(cluster.group.last_seen[by - 1, of - 1])
         return seen >= 0 and not (suspects and event.tick - seen > cluster.scenario.t_fail)
 
-    if lines := root_lines(told):
-        yield Judgement("detection", are_causes(lines, prevents), told)
+    if lines := root_lines(explanation):
+        yield CheckedAnswer("detection", are_causes(lines, prevents), explanation)
 
 
-def judge_loss(text: str, sent: events.MessagesSent, number: int) -> Judgement:
+def check_loss_answer(text: str, sent: events.MessagesSent, number: int) -> CheckedAnswer:
     """Only the same past has the same message, so the faults end just before it is sent."""
-    told = WhyMessage(f"{sent.tick}{sent.layer[0]}{number}").answer(run_of(text))
+    explanation = WhyMessage(f"{sent.tick}{sent.layer[0]}{number}").answer(run_of(text))
 
     def gets_through(lines: frozenset[str]) -> bool:
         cluster = cluster_without(text, trace=True)
@@ -240,35 +242,40 @@ def judge_loss(text: str, sent: events.MessagesSent, number: int) -> Judgement:
         layers = {e.layer: e for e in cluster.step() if isinstance(e, events.MessagesSent)}
         return layers[sent.layer].fates[number] not in (1, 2)
 
-    return Judgement(
-        "message", are_causes({*re.findall(r"\((AT .*?)\)", told.answer)}, gets_through), told
+    return CheckedAnswer(
+        "message",
+        are_causes({*re.findall(r"\((AT .*?)\)", explanation.answer)}, gets_through),
+        explanation,
     )
 
 
-def judge_run(seed: int, rules: int) -> Iterator[Judgement]:
+def check_answers_of_run(seed: int, rules: int) -> Iterator[CheckedAnswer]:
     """Judge all operations of a random run, one detection and one lost message."""
     text, random = random_scenario(seed, rules), Random(seed)
     results = results_without(text)
     for name in results:
-        yield from judge_operation(text, name, results)
+        yield from check_operation_answer(text, name, results)
     cluster = cluster_without(text, trace=True)
     past = [event for _ in range(cluster.ticks) for event in cluster.step()]
     if found := [e for e in past if isinstance(e, events.MembersSuspected | events.MembersRemoved)]:
-        yield from judge_detection(text, random.choice(found))
+        yield from check_detection_answer(text, random.choice(found))
     begins = {event.tick for event in past if isinstance(event, events.FaultBegan)}
     sent = [e for e in past if isinstance(e, events.MessagesSent) and e.tick not in begins]
-    if lost := [(e, n) for e in sent for n, fate in enumerate(e.fates) if fate in (1, 2)]:
-        yield judge_loss(text, *random.choice(lost))
+    if lost := [(e, n) for e in sent for n, outcome in enumerate(e.fates) if outcome in (1, 2)]:
+        yield check_loss_answer(text, *random.choice(lost))
 
 
 if __name__ == "__main__":
     answers, rules = map(int, sys.argv[1:])
     tally: Counter[tuple[str, bool]] = Counter()
-    for seed, judged in islice(
-        ((s, judged) for s in count() for judged in judge_run(s, rules)), answers
+    for seed, checked in islice(
+        ((s, checked) for s in count() for checked in check_answers_of_run(s, rules)), answers
     ):
-        tally[judged.kind, judged.is_true] += 1
-        if not judged.is_true:
-            told = judged.told
-            print(f"{random_scenario(seed, rules)}{judged.kind}: {told.question} {told.answer}\n")
+        tally[checked.kind, checked.is_true] += 1
+        if not checked.is_true:
+            explanation = checked.explanation
+            print(
+                f"{random_scenario(seed, rules)}{checked.kind}: "
+                f"{explanation.question} {explanation.answer}\n"
+            )
     print(sorted(tally.items()))

@@ -17,7 +17,7 @@ from ringscope.nodes.runner import NodeRunner
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
 
-FATES = {1: "lost", 2: "cut off"}
+OUTCOMES = {1: "lost", 2: "cut off"}
 NEVER = 10**9
 
 
@@ -60,7 +60,7 @@ class Spy(NodeRunner):
         self._set.append(method.__name__)
 
 
-class Played:
+class SimulatedRun:
     """The run `inputs`, without the actions whose lines are given, or with another change.
 
     spies: whether to keep the `calls` of a Python node, which takes longer than its run.
@@ -85,7 +85,7 @@ class Played:
         for event in self.events:
             self._by_kind[type(event)].append(event)
         self.defects = ()  # the titles that fit the bugs which were planted in its code
-        self.other = cache(partial(Played, inputs))
+        self.other = cache(partial(SimulatedRun, inputs))
         self.started = {event.transaction: event for event in self.of(e.OperationStarted)}
         self.ended = {event.transaction: event for event in self.of(e.OperationEnded)}
 
@@ -110,7 +110,7 @@ class Played:
                         name = f"{original}+{copies[original]}"
                     message = by_position[event.layer, event.tick, at] = SimpleNamespace(
                         tick=event.tick, layer=event.layer, kind=kind, source=event.sources[at],
-                        target=event.targets[at], lost=FATES.get(event.fates[at]),
+                        target=event.targets[at], lost=OUTCOMES.get(event.fates[at]),
                         arrival=event.arrivals[at] if event.arrivals[at] > 0 else NEVER,
                         keys=event.keys[at] if event.keys else (), is_copy=at >= originals,
                         transaction=event.transactions[at] if event.transactions else 0,
@@ -130,14 +130,16 @@ class Played:
 
     def is_up(self, peer, tick):
         """Whether a peer runs after a tick."""
-        return self._life(peer, tick) is e.PeerStarted
+        return self._incarnation(peer, tick) is e.PeerStarted
 
-    def _life(self, peer, tick):
-        changes = (event for event in self._lives if event.peer == peer and event.tick <= tick)
+    def _incarnation(self, peer, tick):
+        changes = (
+            event for event in self._incarnations if event.peer == peer and event.tick <= tick
+        )
         return next((type(event) for event in changes), None)
 
     @cached_property
-    def _lives(self):
+    def _incarnations(self):
         kinds = e.PeerStarted, e.PeerFailed, e.PeerLeft
         return [event for event in reversed(self.events) if isinstance(event, kinds)]
 

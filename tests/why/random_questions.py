@@ -16,7 +16,7 @@ from typing import get_args
 from tests.history.runs import FAULTS
 from tests.why import judge
 from tests.why.fact_checks import check
-from tests.why.played import Played
+from tests.why.played import SimulatedRun
 
 from ringscope import events as e
 from ringscope.benchmarks.planted import BUGS, planted_source
@@ -191,8 +191,8 @@ RUNS = {
 }  # fmt: skip
 
 
-def played(kind, seed):
-    run = Played(RUNS[kind](seed))
+def simulated(kind, seed):
+    run = SimulatedRun(RUNS[kind](seed))
     if kind == "graded":
         run.defects = PLANTED[seed % len(PLANTED)][-1]
     return run
@@ -228,19 +228,25 @@ def explanations(run, random):
         verdict.name for verdict in run.verdicts if verdict.standing == "violated"
     ):
         yield WhyProperty(name).answer(rerun)
-    for failed in some([judged for judged in run.checks.values() if not judged.passed], 2):
+    for failed in some([checked for checked in run.checks.values() if not checked.passed], 2):
         yield explain_check(run.inputs, failed.id, run.scenario.ticks, advise=causes_of_check)
 
 
-def false_facts(told, run, kinds):
+def false_facts(explanation, run, kinds):
     """Yield each false fact of an explanation with the assertion that it fails; count `kinds`."""
-    assert " ".join([told.answer, *told.notes]) == " ".join(fact.text for fact in told.facts)
-    assert all(step.text == step.fact.text for step in told.steps)
-    assert len(told.facts) - len(told.notes) <= 2
-    assert not [step for step in told.steps if step.text in told.answer], told
-    assert [step.tick for step in told.steps] == sorted(step.tick for step in told.steps), told
-    stated = [(fact, ()) for fact in told.facts]
-    stated += [(step.fact, [run.messages[ref.id] for ref in step.messages]) for step in told.steps]
+    assert " ".join([explanation.answer, *explanation.notes]) == " ".join(
+        fact.text for fact in explanation.facts
+    )
+    assert all(step.text == step.fact.text for step in explanation.steps)
+    assert len(explanation.facts) - len(explanation.notes) <= 2
+    assert not [step for step in explanation.steps if step.text in explanation.answer], explanation
+    assert [step.tick for step in explanation.steps] == sorted(
+        step.tick for step in explanation.steps
+    ), explanation
+    stated = [(fact, ()) for fact in explanation.facts]
+    stated += [
+        (step.fact, [run.messages[ref.id] for ref in step.messages]) for step in explanation.steps
+    ]
     for fact, refs in stated:
         kinds[type(fact).__name__] += 1
         try:
@@ -249,12 +255,13 @@ def false_facts(told, run, kinds):
             yield f"{fact.text}\n{fact}\n{traceback.extract_tb(error.__traceback__)[-1].line}"
 
 
-def judge_facts(kind, seed, kinds):
+def check_facts(kind, seed, kinds):
     """Yield for each explanation of a random run what is false in it, with the run."""
-    run = played(kind, seed)
-    for told in explanations(run, Random(seed)):
+    run = simulated(kind, seed)
+    for explanation in explanations(run, Random(seed)):
         yield [
-            f"{kind} {seed}: {told.question}\n{report}" for report in false_facts(told, run, kinds)
+            f"{kind} {seed}: {explanation.question}\n{report}"
+            for report in false_facts(explanation, run, kinds)
         ]
 
 
@@ -262,17 +269,17 @@ if __name__ == "__main__":
     wanted, first = (*map(int, sys.argv[1:]), 0)[:2]
     rota = [*4 * ["store"], *3 * ["odd"], *6 * ["Python"], *3 * ["planted"], "course", "graded"]
     rota += ["C++"] if which("g++") else []
-    facts, judged, wrong = Counter(), Counter(), 0
+    facts, checked, wrong = Counter(), Counter(), 0
     for seed in count(first):
         kind = Random(f"kind {seed}").choice(rota)
         try:
-            for false in judge_facts(kind, seed, facts):
-                judged[kind], wrong = judged[kind] + 1, wrong + bool(false)
+            for false in check_facts(kind, seed, facts):
+                checked[kind], wrong = checked[kind] + 1, wrong + bool(false)
                 print(*false, sep="\n\n", end="\n\n" if false else "", flush=True)
         except Exception:
             wrong += 1
             print(kind, seed, traceback.format_exc(limit=-3), flush=True)
-        if judged.total() >= wanted:
+        if checked.total() >= wanted:
             break
-    print(f"{wrong} of {dict(judged)} are false; {facts.total()} facts of {len(facts)} kinds")
+    print(f"{wrong} of {dict(checked)} are false; {facts.total()} facts of {len(facts)} kinds")
     print("Never stated:", *sorted({cls.__name__ for cls in get_args(AnyFact)} - {*facts}))

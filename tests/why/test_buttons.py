@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from tests.why.fact_checks import check
-from tests.why.played import Played
+from tests.why.played import SimulatedRun
 
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.check import explain_check
@@ -38,16 +38,16 @@ def course_run(name, *lines):
     return RunInputs(name, text, 425, lines)
 
 
-def lost_checks(played):
+def lost_checks(simulated):
     inputs, lost = (
-        played.inputs,
-        [result.id for result in played.checks.values() if not result.passed],
+        simulated.inputs,
+        [result.id for result in simulated.checks.values() if not result.passed],
     )
     return [explain_check(inputs, check_id, inputs.ticks) for check_id in lost]
 
 
-def names_a_mechanism(told):
-    first = told.facts[0]
+def names_a_mechanism(explanation):
+    first = explanation.facts[0]
     return first.how if isinstance(first, CheckOutgrown) else not isinstance(first, CheckJudged)
 
 
@@ -56,32 +56,36 @@ def names_a_mechanism(told):
 def test_lost_check_names_the_clicked_fault_button_and_the_mechanism(name):
     """Each button is clicked in each scenario, and from one to the next in another of `TICKS`."""
     draw, explained = random.Random(f"{name} 0"), 0
-    assert lost_checks(Played(course_run(name))) == []  # which proves that the click is the cause
+    assert (
+        lost_checks(SimulatedRun(course_run(name))) == []
+    )  # which proves that the click is the cause
     for turn, (button, deed) in enumerate(BUTTONS.items(), COURSE.index(name)):
         peer = draw.randint(1, 10)
         line = f"AT {draw.randrange(*TICKS[turn % len(TICKS)])} {button.format(peer)}"
-        played = Played(course_run(name, line))
-        for told in lost_checks(played):
+        simulated = SimulatedRun(course_run(name, line))
+        for explanation in lost_checks(simulated):
             explained += 1
-            assert told.without == (line,)
-            assert told.headline.startswith(deed.format(peer)), (line, told.headline)
-            assert names_a_mechanism(told), (line, told.question)
-            check(told.facts[0], played)
-            assert len(told.headline.split()) <= 28, told.headline
-            assert words_in(repr(told)) <= SCREEN_WORDS + 10
+            assert explanation.without == (line,)
+            assert explanation.headline.startswith(deed.format(peer)), (line, explanation.headline)
+            assert names_a_mechanism(explanation), (line, explanation.question)
+            check(explanation.facts[0], simulated)
+            assert len(explanation.headline.split()) <= 28, explanation.headline
+            assert words_in(repr(explanation)) <= SCREEN_WORDS + 10
     assert explained
 
 
 @pytest.mark.slow
 def test_read_that_should_fail_in_a_partition_is_explained_by_the_new_replica():
     inputs = course_run("read", "AT 158 PARTITION HALVES")
-    told = explain_check(inputs, "read.3.1", 320)
-    assert told.headline == (
+    explanation = explain_check(inputs, "read.3.1", 320)
+    assert explanation.headline == (
         "You split the network, so peer 6 took over the key, and the read still had a quorum, "
         "although the test requires it to fail."
     )
-    assert "tick  183  Peer 6 stored 'value96' for key banut." in repr(told)
-    assert told.steps[-1].text.startswith("The read succeeded, but the test requires it to fail.")
+    assert "tick  183  Peer 6 stored 'value96' for key banut." in repr(explanation)
+    assert explanation.steps[-1].text.startswith(
+        "The read succeeded, but the test requires it to fail."
+    )
 
 
 @pytest.mark.slow

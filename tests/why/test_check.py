@@ -4,7 +4,7 @@ import re
 from collections import Counter
 
 import pytest
-from tests.why.random_questions import false_facts, played
+from tests.why.random_questions import false_facts, simulated
 
 from ringscope.grader import causes_of_check
 from ringscope.simulation.inputs import RunInputs
@@ -56,8 +56,8 @@ def test_failed_check_blames_exactly_the_injected_actions_that_cost_the_points()
 def test_had_you_not_sentence_uses_the_past_participle():
     lines = ("AT 30 FAIL 3", "AT 40 FORGET 3")
     rerun = RunInputs("read", READ, 425, lines).rerun()
-    told = new_explanation(rerun, "Why?", [CheckOtherwise(50, (), lines[1:], "read.1")], [])
-    assert told.answer.startswith("If you had not given up on peer 3 at tick 40,")
+    explanation = new_explanation(rerun, "Why?", [CheckOtherwise(50, (), lines[1:], "read.1")], [])
+    assert explanation.answer.startswith("If you had not given up on peer 3 at tick 40,")
 
 
 @pytest.mark.slow
@@ -89,7 +89,7 @@ def test_injected_action_is_worded_with_you_and_a_scenario_line_is_quoted():
 def test_failed_check_of_a_python_node_names_the_mechanism_and_the_defect(
     planted, check, mechanism
 ):
-    run = played("graded", planted)
+    run = simulated("graded", planted)
     found = explain_check(run.inputs, check, run.scenario.ticks, advise=causes_of_check)
     assert isinstance(found.facts[1], DefectFound)
     assert any(isinstance(step.fact, mechanism) for step in found.steps)

@@ -19,12 +19,12 @@ def inputs_of(node, *lines):
 
 def printed_calls(node, name, *lines):
     """Return the printed steps by (tick, peer, handler)."""
-    told = WhyProperty(name).answer(inputs_of(node, *lines).rerun())
-    assert all(step.line in told.in_full() for step in told.steps)
+    explanation = WhyProperty(name).answer(inputs_of(node, *lines).rerun())
+    assert all(step.line in explanation.in_full() for step in explanation.steps)
     return {
         (step.tick, peer, step.fact.trigger.handler): step
-        for step in told.steps
-        if isinstance(step.fact, HandlerRan) and step.line in repr(told)
+        for step in explanation.steps
+        if isinstance(step.fact, HandlerRan) and step.line in repr(explanation)
         for peer in step.peers
     }
 

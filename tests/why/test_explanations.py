@@ -113,8 +113,8 @@ def test_every_operation_can_be_explained(text: str, seed: int) -> None:
 
 @pytest.mark.slow
 @settings(max_examples=8)
-@given(text=scenarios, seed=st.integers(0, 99), place=st.floats(0, 1, exclude_max=True))
-def test_every_message_can_be_explained(text: str, seed: int, place: float) -> None:
+@given(text=scenarios, seed=st.integers(0, 99), fraction=st.floats(0, 1, exclude_max=True))
+def test_every_message_can_be_explained(text: str, seed: int, fraction: float) -> None:
     rerun = run_of(text, seed)
     events = list(events_of(rerun))
     messages = [
@@ -123,7 +123,7 @@ def test_every_message_can_be_explained(text: str, seed: int, place: float) -> N
         if isinstance(event, MessagesSent)
         for number in range(len(event.kinds))
     ]
-    check(WhyMessage(messages[int(place * len(messages))]).answer(rerun), events, text)
+    check(WhyMessage(messages[int(fraction * len(messages))]).answer(rerun), events, text)
 
 
 def test_rerun_in_spans_gives_the_same_events_as_single_ticks_even_without_a_fault():

@@ -14,7 +14,7 @@ TEN = "MAX_NNB: 10\nTICKS: 120\n"
 COFFEE = f"{TEN}AT 50 CREATE coffee black\n"
 
 
-def told(text, query, *clicks):
+def explain(text, query, *clicks):
     return query.answer(RunInputs("test", text, 425, clicks).rerun())
 
 
@@ -51,14 +51,14 @@ def told(text, query, *clicks):
     ],
 )
 def test_headline_starts_with_the_cause(text, query, headline):
-    assert told(text, query).headline.startswith(headline)
+    assert explain(text, query).headline.startswith(headline)
 
 
 @pytest.mark.parametrize(
     ("verb", "did"), [("suspect", "suspected it after 11"), ("remove", "removed it after 21")]
 )
 def test_detection_headline_gives_the_silent_ticks_and_names_the_member_once(verb, did):
-    found = told(TEN, WhyDetection(verb, 1, 3), "AT 40 FAIL 3")
+    found = explain(TEN, WhyDetection(verb, 1, 3), "AT 40 FAIL 3")
     assert found.headline == f"You crashed peer 3, so peer 1 {did} ticks without a new heartbeat."
 
 
@@ -66,7 +66,7 @@ def test_long_explanation_prints_root_causes_effect_and_fix_and_counts_the_rest(
     crashes = "".join(f"AT 60 FAIL {peer}\n" for peer in range(1, 6))
     text = f"MAX_NNB: 5\nTICKS: 160\nAT 40 CREATE k v\n{crashes}"
     text += "".join(f"AT 80 RESTART {peer} KEEP\n" for peer in (1, 2, 3)) + "AT 130 READ k\n"
-    found = told(text, WhyOperation(2))
+    found = explain(text, WhyOperation(2))
     *shown, rest = repr(found).splitlines()
     assert words_in(" ".join(shown)) <= SCREEN_WORDS < words_in(found.in_full())
     assert {step.line for step in found.steps if step.part in ("root", "effect")} <= {*shown}

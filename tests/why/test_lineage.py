@@ -63,7 +63,7 @@ class Batching(Backup):
 STALE = "AT 20 CUT FROM 1 TO 3\nAT 20 UPDATE tea new VIA 1\nAT 30 READ tea VIA 3"
 
 
-def played(node, timeline="", **values):
+def simulated(node, timeline="", **values):
     scenario = rs.load(node, timeline, **values)
     return RunInputs.of(scenario).rerun()
 
@@ -77,7 +77,7 @@ def story(run):
 
 
 def test_handler_tracking_does_not_change_the_events():
-    run = played(Backup, "AT 5 DUPLICATE 0.5\nAT 20 UPDATE tea poison")
+    run = simulated(Backup, "AT 5 DUPLICATE 0.5\nAT 20 UPDATE tea poison")
     watched = HandlerTracker(range(60), detailed=[2]).ticks(run)
     assert [repr(t.events) for t in watched] == [
         repr(t.events) for t in run.ticks(traced=range(60))
@@ -86,14 +86,14 @@ def test_handler_tracking_does_not_change_the_events():
 
 @pytest.mark.parametrize("node", [Backup, Batching])
 def test_success_names_the_answering_peer_and_the_handlers_that_led_to_it(node):
-    why = WhyOperation(1).answer(played(node))
+    why = WhyOperation(1).answer(simulated(node))
     assert "Peer 1 answered at tick 12, when it handled written(client=1) from peer 2" in why.answer
     assert "stored 'old' for key tea and sent written(client=1) to peer 1" in why.in_full()
 
 
 @pytest.mark.parametrize("node", [Backup, Batching])
 def test_only_the_fault_that_changed_the_outcome_is_a_root_cause(node):
-    why = WhyOperation(1).answer(played(node, "AT 5 FAIL 3\nAT 5 CUT FROM 2 TO 1"))
+    why = WhyOperation(1).answer(simulated(node, "AT 5 FAIL 3\nAT 5 CUT FROM 2 TO 1"))
     assert roots(why) == ["AT 5 CUT FROM 2 TO 1"]
     assert "from peer 2 to peer 1 (written) was cut off" in why.in_full()
     assert why.answer.endswith(
@@ -103,14 +103,16 @@ def test_only_the_fault_that_changed_the_outcome_is_a_root_cause(node):
 
 @pytest.mark.parametrize("via", [1, 2])
 def test_an_exception_is_named_and_no_fault_is_blamed(via):
-    why = WhyOperation(2).answer(played(Backup, f"AT 5 FAIL 3\nAT 20 UPDATE tea poison VIA {via}"))
+    why = WhyOperation(2).answer(
+        simulated(Backup, f"AT 5 FAIL 3\nAT 20 UPDATE tea poison VIA {via}")
+    )
     assert why.in_full().count("Peer 2 crashed at tick 21 in on_write") == 1
     assert "ValueError: cannot stand it" in why.in_full()
     assert roots(why) == []
 
 
 def test_a_wrong_answer_shows_the_write_that_was_missed():
-    why = WhyOperation(3).answer(played(Backup, STALE))
+    why = WhyOperation(3).answer(simulated(Backup, STALE))
     assert "wrong answer" in why.question
     assert "1 message of operation 2 from peer 1 to peer 3 (write) was cut off" in why.in_full()
     assert "stored 'new' for key tea" in why.in_full()
@@ -122,12 +124,12 @@ def test_no_answer_is_wrong_if_the_node_does_not_promise_consistency():
     class Eventual(Backup):
         properties = ()
 
-    run = played(Eventual, STALE)
+    run = simulated(Eventual, STALE)
     assert "wrong" not in repr(WhyOperation(3).answer(run)) + story(run)
 
 
 def test_message_explanation_shows_only_the_changes_of_its_own_handler():
-    answer = WhyMessage("10s4").answer(played(Backup, "AT 10 CREATE rum dark VIA 3")).answer
+    answer = WhyMessage("10s4").answer(simulated(Backup, "AT 10 CREATE rum dark VIA 3")).answer
     assert "Peer 3 sent peer 2 write(client=2, key='rum', value='dark')" in answer
     assert answer.endswith(
         "writes from 1 to 2, stored 'dark' for key rum and sent written(client=2) to peer 3."
@@ -136,7 +138,7 @@ def test_message_explanation_shows_only_the_changes_of_its_own_handler():
 
 @pytest.mark.parametrize(("fault", "verdict"), [("FAIL 3", "correct"), ("PAUSE 3", "wrong")])
 def test_a_removal_names_its_handler_and_its_cause(fault, verdict):
-    run = played(f"MAX_NNB: 4\nTICKS: 60\nNODE: gossip\nAT 15 CUT FROM 4 TO 2\nAT 20 {fault}")
+    run = simulated(f"MAX_NNB: 4\nTICKS: 60\nNODE: gossip\nAT 15 CUT FROM 4 TO 2\nAT 20 {fault}")
     why = WhyDetection("remove", 1, 3).answer(run)
     assert roots(why) == [f"AT 20 {fault}"]
     assert f"when it ran tick. The removal was {verdict}" in why.answer
@@ -145,7 +147,7 @@ def test_a_removal_names_its_handler_and_its_cause(fault, verdict):
 @pytest.mark.slow
 def test_raft_story_mentions_leaders_and_terms_but_no_store_concepts():
     silent = str(NODES_DIR / "legacy/raft@97b464ce2191.py")  # a version that says nothing itself
-    text = story(played(silent, "AT 210 PARTITION 1-3 | 4,5 UNTIL 295"))
+    text = story(simulated(silent, "AT 210 PARTITION 1-3 | 4,5 UNTIL 295"))
     assert re.search(r"now has `role = leader`.\s+.*`term = 2`", text)
     assert "had `role = leader`" in text
     assert "has no answer" in text
@@ -157,13 +159,13 @@ def test_story_mentions_a_numeric_attribute_only_if_its_value_is_stable():
         def tick(self):
             self.target, self.boss = self.now % 3, 1 if self.now < 20 else 2
 
-    text = story(played(Busy, peers=4))
+    text = story(simulated(Busy, peers=4))
     assert "Peers 1, 2, 3 and 4 now have `boss = 2`." in text
     assert not re.search("now ha(s|ve) `target", text)
 
 
 def test_exceptions_and_violated_invariants_appear_in_the_story_and_the_exports():
-    run = played(Backup, "AT 20 CREATE milk cold\nAT 30 UPDATE tea poison VIA 1")
+    run = simulated(Backup, "AT 20 CREATE milk cold\nAT 30 UPDATE tea poison VIA 1")
     files = {
         name: b"".join(export.write(run, range(60))).decode() for name, export in FORMATS.items()
     }

@@ -5,7 +5,7 @@ from difflib import SequenceMatcher
 from functools import cache
 
 import pytest
-from tests.why.played import Played
+from tests.why.played import SimulatedRun
 from tests.why.random_questions import SHOWN
 
 from ringscope.benchmarks import planted
@@ -25,7 +25,7 @@ def faulty_lines(sound, wrong):
 
 def faulty_steps(source, conf, faulty):
     """Yield each step about a call, and whether that call ran one of the `faulty` lines."""
-    run = Played(RunInputs.of(parse_with_node(conf, "", "", from_source("node", source))))
+    run = SimulatedRun(RunInputs.of(parse_with_node(conf, "", "", from_source("node", source))))
     name = next(verdict.name for verdict in run.verdicts if verdict.standing == "violated")
     for step in WhyProperty(name).answer(run.inputs.rerun()).steps:
         if isinstance(step.fact, HandlerRan):

@@ -21,7 +21,7 @@ def ids(rerun: Rerun, **query: object) -> list[str]:
     return list(query_.answer(rerun).ids)
 
 
-def told(explanation: Explanation) -> str:
+def text_of(explanation: Explanation) -> str:
     """The answer, and the further effects that follow the steps of its sending and arrival."""
     return " ".join([explanation.answer, *(step.text for step in explanation.steps[2:])])
 
@@ -38,7 +38,7 @@ def test_gossip_carries_newer_heartbeats() -> None:
 def test_the_two_rounds_of_a_write_are_followed_message_by_message() -> None:
     rerun = run_of(SIX)
     query, reply, write, confirmation = (
-        told(WhyMessage(ids(rerun, **wanted)[0]).answer(rerun))
+        text_of(WhyMessage(ids(rerun, **wanted)[0]).answer(rerun))
         for wanted in (
             {"kind": "create"},
             {"first": 31, "kind": "reply"},

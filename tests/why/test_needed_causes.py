@@ -47,11 +47,11 @@ def test_active_faults_are_root_causes_even_if_each_alone_is_sufficient():
 @pytest.mark.slow
 def test_a_cut_that_still_blocks_a_hand_over_is_named():
     rerun = case("why-omits-cut")
-    told = WhyOperation(2).answer(rerun)
-    assert {"AT 40 CUT FROM 2 TO 4,5", "AT 50 FAIL 4", "AT 150 FAIL 5"} <= root_lines(told)
+    explanation = WhyOperation(2).answer(rerun)
+    assert {"AT 40 CUT FROM 2 TO 4,5", "AT 50 FAIL 4", "AT 150 FAIL 5"} <= root_lines(explanation)
     assert (
         "Several faults caused the timeout, but only AT 40 CUT FROM 2 TO 4,5 was still active."
-        in told.notes
+        in explanation.notes
     )
     assert "came back; no message gets through from peer 2 to peers 4 and 5. Without" in story(
         rerun
@@ -85,9 +85,9 @@ def test_all_crashes_that_lose_a_raft_log_are_root_causes_and_the_loss_is_shown(
     text += "".join(f"AT 22 FAIL {peer}\n" for peer in (1, 3, 4))
     text += "".join(f"AT 22 RESTART {peer} KEEP\n" for peer in (4, 3, 1))
     scenario = parse_with_node(text + "AT 22 READ coffee VIA 3", "", "", from_source("a", source))
-    told = WhyOperation(2).answer(RunInputs.of(scenario).rerun())
-    assert root_lines(told) == {"AT 22 FAIL 1", "AT 22 FAIL 3", "AT 22 FAIL 4"}
-    assert re.search("ran start after the restart.*lost .*'old'", told.in_full())
+    explanation = WhyOperation(2).answer(RunInputs.of(scenario).rerun())
+    assert root_lines(explanation) == {"AT 22 FAIL 1", "AT 22 FAIL 3", "AT 22 FAIL 4"}
+    assert re.search("ran start after the restart.*lost .*'old'", explanation.in_full())
 
 
 def test_a_timeout_that_is_too_short_is_named():
@@ -112,9 +112,9 @@ def test_crash_that_only_changes_the_coordinator_is_not_a_root_cause():
 
     text = "MAX_NNB: 4\nTICKS: 30\nAT 3 FAIL 2\nAT 4 CUT FROM 3 TO 1\nAT 5 READ k\nSEED: "
     runs = (rs.run(f"{text}{seed}", node=Echo) for seed in range(30))
-    told = [run.why(1) for run in runs if run.history.operations[0].outcome == "timeout"]
-    assert {line for why in told for line in root_lines(why)} == {"AT 4 CUT FROM 3 TO 1"}
+    explanation = [run.why(1) for run in runs if run.history.operations[0].outcome == "timeout"]
+    assert {line for why in explanation for line in root_lines(why)} == {"AT 4 CUT FROM 3 TO 1"}
     assert any(
         "also disappears without AT 3 FAIL 2. But that may be a coincidence" in why.in_full()
-        for why in told
+        for why in explanation
     )

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 from tests.history.runs import FAULTS
-from tests.why.played import Played
+from tests.why.played import SimulatedRun
 from tests.why.random_questions import edited_node
 
 from ringscope import events as e
@@ -32,9 +32,9 @@ OF_MESSAGES = [
 FOR_VOTES = ["PARTITION 1,2 | 3-6 UNTIL {u}", "DUPLICATE MESSAGES answer UNTIL {u}"]
 
 
-def named(told):
-    doubts = (fact for fact in told.facts if isinstance(fact, MaybeLuck))
-    return {*told.without, *(line for fact in doubts for line in fact.lines)}
+def named(explanation):
+    doubts = (fact for fact in explanation.facts if isinstance(fact, MaybeLuck))
+    return {*explanation.without, *(line for fact in doubts for line in fact.lines)}
 
 
 @pytest.mark.parametrize("query", [WhyOperation(2), WhyProperty("consistency")])
@@ -70,7 +70,7 @@ def random_run(seed):
         with suppress(ScenarioError):
             parse(f"{text}AT {tick} {line}\n")
             text += f"AT {tick} {line}\n"
-    return Played(RunInputs.of(parse(text)), spies=False)
+    return SimulatedRun(RunInputs.of(parse(text)), spies=False)
 
 
 def trusts(run, line, observer, member, tick):
@@ -90,8 +90,8 @@ def outcomes(run):
     """Yield explanations, each with a test of whether its outcome is gone without a line."""
     rerun = run.inputs.rerun()
     for number, own in run.ended.items():
-        told = WhyOperation(number).answer(rerun)
-        is_wrong = "wrong answer" in told.question
+        explanation = WhyOperation(number).answer(rerun)
+        is_wrong = "wrong answer" in explanation.question
 
         def is_gone(line, number=number, own=own, is_wrong=is_wrong):
             other = run.other((line,))
@@ -104,26 +104,26 @@ def outcomes(run):
             return outcome == "success" or (outcome == "failure" != own.outcome)
 
         if is_wrong or own.outcome != "success":
-            yield told, is_gone
+            yield explanation, is_gone
     for name in dict.fromkeys(
         verdict.name for verdict in run.verdicts if verdict.standing == "violated"
     ):
-        told = WhyProperty(name).answer(rerun)
+        explanation = WhyProperty(name).answer(rerun)
 
         def is_kept(line, name=name):
             other = run.other((line,))
             last = [verdict.standing for verdict in other.verdicts if verdict.name == name][-1:]
             # No recovery is due while a fault lasts, but its end is not to blame for a missed one.
-            is_excused = line.split()[2] in ("HEAL", "RESUME") and last == ["open"]
-            return not (other.violation(name) or is_excused)
+            is_exempt = line.split()[2] in ("HEAL", "RESUME") and last == ["open"]
+            return not (other.violation(name) or is_exempt)
 
-        yield told, is_kept
+        yield explanation, is_kept
     for verb, kind in (("suspect", e.MembersSuspected), ("remove", e.MembersRemoved)):
         for event in run.of(kind)[-1:]:
             about = int(event.observers[0]), int(event.members[0]), event.tick
             if not run.may_be_down(*about[1:]):  # else a line can only shift the tick
-                told = WhyDetection(verb, *about[:2], event.tick + 1).answer(rerun)
-                yield told, lambda line, about=about: trusts(run, line, *about)
+                explanation = WhyDetection(verb, *about[:2], event.tick + 1).answer(rerun)
+                yield explanation, lambda line, about=about: trusts(run, line, *about)
 
 
 def needed_lines(seed):
@@ -131,8 +131,10 @@ def needed_lines(seed):
     run = random_run(seed)
     # Without a start there may be no peer to ask, but that does not make it a fault.
     faults = [a for a in run.scenario.timeline if isinstance(a, Fault) and a.does != "starts"]
-    for told, is_gone in outcomes(run):
-        yield from ((str(a), told) for a in faults if a.tick <= told.tick and is_gone(str(a)))
+    for explanation, is_gone in outcomes(run):
+        yield from (
+            (str(a), explanation) for a in faults if a.tick <= explanation.tick and is_gone(str(a))
+        )
 
 
 @pytest.mark.slow

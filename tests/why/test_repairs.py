@@ -4,7 +4,7 @@ import pytest
 from tests.simulation.test_changes import load
 from tests.simulation.test_specification import EXAMPLES
 from tests.why.fact_checks import check
-from tests.why.played import Played
+from tests.why.played import SimulatedRun
 
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
@@ -36,7 +36,7 @@ CASES = {
 @pytest.mark.parametrize("case", CASES)
 def test_violation_blames_the_repair_for_a_refused_create_and_not_a_read_repair(case, violated):
     (scenario, sentence), question = CASES[case], WhyProperty(violated)
-    run = Played(RunInputs.of(scenario))
+    run = SimulatedRun(RunInputs.of(scenario))
     explanation = question.answer(run.inputs.rerun())
     assert sentence in repr(explanation)
     assert "read repair" not in explanation.in_full()

@@ -1,7 +1,7 @@
 """A root is what it comes down to: the simulator itself says so, without the line of the root."""
 
 import pytest
-from tests.why.judge import judge_run
+from tests.why.judge import check_answers_of_run
 
 from ringscope.faults.peers import Fail
 from ringscope.history.incidents import Incident
@@ -11,10 +11,10 @@ from ringscope.why.minimal_causes import Actions, minimal_causes
 @pytest.mark.slow
 @pytest.mark.parametrize("rules", [pytest.param(6, marks=pytest.mark.release), 7])
 def test_root_causes_in_random_runs_are_confirmed_by_independent_reruns(rules: int) -> None:
-    judged = [judgement for seed in range(8) for judgement in judge_run(seed, rules)]
-    assert [judgement.told for judgement in judged if not judgement.is_true] == []
+    checked = [answer for seed in range(8) for answer in check_answers_of_run(seed, rules)]
+    assert [answer.explanation for answer in checked if not answer.is_true] == []
     kinds = {"success", "failure", "timeout", "complete", "detection", "message"}
-    assert {judgement.kind for judgement in judged} >= kinds
+    assert {answer.kind for answer in checked} >= kinds
 
 
 def crash(tick: int) -> Incident:

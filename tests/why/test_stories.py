@@ -4,7 +4,7 @@ from collections import Counter
 from pathlib import Path
 
 import pytest
-from tests.why.played import Played
+from tests.why.played import SimulatedRun
 from tests.why.random_questions import false_facts
 
 import ringscope as rs
@@ -33,8 +33,8 @@ AT 110 READ x VIA 3
 """
 
 
-def calls(told):
-    return [step for step in told.steps if isinstance(step.fact, HandlerRan)]
+def calls(explanation):
+    return [step for step in explanation.steps if isinstance(step.fact, HandlerRan)]
 
 
 def inputs_of(node, *lines):
@@ -46,21 +46,21 @@ def inputs_of(node, *lines):
 @pytest.mark.parametrize("query", [WhyProperty("consistency"), WhyOperation(2)])
 def test_late_duplicate_message_that_wipes_a_log_is_marked_as_suspicious(query):
     run = RunInputs.of(parse_with_node(LATE_COPY, "", "", from_source("vr", VIEWSTAMPED)))
-    told = query.answer(run.rerun())
-    [wipe] = (step for step in calls(told) if step.fact.trigger.is_copy)
+    explanation = query.answer(run.rerun())
+    [wipe] = (step for step in calls(explanation) if step.fact.trigger.is_copy)
     assert (wipe.tick, wipe.fact.trigger.sent, wipe.fact.changes[0].how) == (55, 24, "cut")
     handler, _, line = wipe.suspect.partition(", vr.py:")
     assert (handler, "log=log" in VIEWSTAMPED.splitlines()[int(line) - 1]) == (
         "on_start_view → enter",
         True,
     )
-    before = [step.fact for step in calls(told) if step.tick < wipe.tick]
+    before = [step.fact for step in calls(explanation) if step.tick < wipe.tick]
     assert any(fact.answers for fact in before)
     assert any(change.new == wipe.fact.changes[0].old for fact in before for change in fact.changes)
     assert wipe.fact.unusual.reasons == ("copy",)
-    assert DUPLICATE in told.without
-    assert len(calls(told)) <= STEPS
-    assert [step for step in told.steps if step.suspect] == [wipe]
+    assert DUPLICATE in explanation.without
+    assert len(calls(explanation)) <= STEPS
+    assert [step for step in explanation.steps if step.suspect] == [wipe]
 
 
 class Turnstile(rs.Node):
@@ -83,21 +83,21 @@ class Turnstile(rs.Node):
 @pytest.mark.slow
 def test_restart_step_shows_the_lost_state_but_not_later_changes_in_the_tick():
     run = inputs_of(Turnstile, "20 FAIL 2", "29 RESTART 2")
-    told = WhyProperty("invariant").answer(run.rerun())
-    start, tick = (step.fact for step in calls(told) if (step.tick, step.peers) == (29, (2,)))
+    explanation = WhyProperty("invariant").answer(run.rerun())
+    start, tick = (
+        step.fact for step in calls(explanation) if (step.tick, step.peers) == (29, (2,))
+    )
     assert start.trigger.is_restart
     assert start.changes == (StateChange("cut", "entered", old="0"),)
     assert StateChange("changed", "state", "", "'released'", "'held'") in tick.changes
-    assert not [*false_facts(told, Played(run), Counter())]
+    assert not [*false_facts(explanation, SimulatedRun(run), Counter())]
 
 
 def test_finding_of_a_violated_invariant_includes_the_values_and_steps():
     run = inputs_of(Turnstile, "20 FAIL 2", "29 RESTART 2")
-    remarks = explain_violation(run, "invariant").steps
-    assert "> Tick 29: Peers 1 and 2 have state = 'held'." in remarks
-    assert any(
-        "Peer 2 ran start after the restart: lost 0 from entered" in line for line in remarks
-    )
+    steps = explain_violation(run, "invariant").steps
+    assert "> Tick 29: Peers 1 and 2 have state = 'held'." in steps
+    assert any("Peer 2 ran start after the restart: lost 0 from entered" in line for line in steps)
 
 
 class Asking(rs.Node):
@@ -116,12 +116,12 @@ class Asking(rs.Node):
 
 def test_stuck_peer_is_shown_with_the_awaited_peers_and_no_pending_timer():
     run = inputs_of(Asking, "5 FAIL 1", "6 RESTART 1", "90 READ k VIA 2")
-    told = WhyProperty("progress").answer(run.rerun())
-    [waits] = (step.fact for step in told.steps if isinstance(step.fact, PeerWaits))
+    explanation = WhyProperty("progress").answer(run.rerun())
+    [waits] = (step.fact for step in explanation.steps if isinstance(step.fact, PeerWaits))
     assert (waits.peers, waits.awaited, waits.name, waits.timers) == ((2,), [1], "ask", [])
-    [ignored] = (step for step in calls(told) if step.fact.trigger.handler == "on_ask")
+    [ignored] = (step for step in calls(explanation) if step.fact.trigger.handler == "on_ask")
     assert ignored.fact.kept == (("is_new", "False"),)
-    assert not [*false_facts(told, Played(run), Counter())]
+    assert not [*false_facts(explanation, SimulatedRun(run), Counter())]
 
 
 @pytest.mark.parametrize(
@@ -168,14 +168,14 @@ class Archive(rs.Node):
 @pytest.mark.slow
 def test_explanation_shows_the_missed_message_and_flags_no_compaction_or_reload():
     run = inputs_of(Archive, "11 FAIL 2", "14 RESTART 2 KEEP")
-    told = WhyProperty("invariant").answer(run.rerun())
-    by_tick = {step.tick: step.fact for step in calls(told)}
+    explanation = WhyProperty("invariant").answer(run.rerun())
+    by_tick = {step.tick: step.fact for step in calls(explanation)}
     assert [change.name for change in by_tick[10].changes] == ["log", "offset"]
     assert by_tick[10].unusual is None
     assert (by_tick[14].trigger.is_restart, by_tick[14].changes) == (True, ())
-    [missed] = (step.fact for step in told.steps if isinstance(step.fact, MessagesMissed))
+    [missed] = (step.fact for step in explanation.steps if isinstance(step.fact, MessagesMissed))
     assert (missed.names, by_tick[12].sendings[0].name) == (("news",), "news")
-    assert not [*false_facts(told, Played(run), Counter())]
+    assert not [*false_facts(explanation, SimulatedRun(run), Counter())]
 
 
 class Mirror(rs.Node):
@@ -229,13 +229,15 @@ class Saver(rs.Node):
 
 def test_aliasing_a_disk_entry_with_an_attribute_reports_no_spurious_changes():
     run = inputs_of(Saver)
-    told = WhyProperty("invariant").answer(run.rerun())
-    assert {step.tick: {c.name: c.how for c in step.fact.changes} for step in calls(told)} == {
+    explanation = WhyProperty("invariant").answer(run.rerun())
+    assert {
+        step.tick: {c.name: c.how for c in step.fact.changes} for step in calls(explanation)
+    } == {
         0: {"disk['history']": "set", "disk['data']": "set", "log": "set"},
         5: {"disk['history']": "replaced", "draft": "set", "log": "appended"},
         6: {"draft": "replaced", "log": "appended"},
     }
-    assert not [*false_facts(told, Played(run), Counter())]
+    assert not [*false_facts(explanation, SimulatedRun(run), Counter())]
 
 
 class Acceptor(rs.Node):
@@ -264,12 +266,12 @@ class Acceptor(rs.Node):
 
 def test_stale_vote_that_overwrites_a_newer_vote_is_shown_with_the_unchecked_epoch():
     run = inputs_of(Acceptor)
-    told = WhyProperty("invariant").answer(run.rerun())
-    vote = calls(told)[-1].fact
+    explanation = WhyProperty("invariant").answer(run.rerun())
+    vote = calls(explanation)[-1].fact
     assert vote.kept == (("epoch", "2"), ("role", "'backup'"))
     assert (vote.unusual.reasons, vote.unusual.place) == (("stale", "lowers"), "votes[0]")
-    assert [step.fact.trigger.handler for step in calls(told)].count("idle") == 1
-    assert not [*false_facts(told, Played(run), Counter())]
+    assert [step.fact.trigger.handler for step in calls(explanation)].count("idle") == 1
+    assert not [*false_facts(explanation, SimulatedRun(run), Counter())]
 
 
 class Deaf(rs.Node):

@@ -45,8 +45,8 @@ def story(rerun):
     return [(step.tick - 1, step.text) for step in [*build_story(rerun)][-1].steps]
 
 
-def values(told):
-    return " ".join(step.text for step in told.steps if step.part == "effect")
+def values(explanation):
+    return " ".join(step.text for step in explanation.steps if step.part == "effect")
 
 
 def why(node, *lines, name="invariant", peers=3):
@@ -58,14 +58,14 @@ def why(node, *lines, name="invariant", peers=3):
 @pytest.mark.parametrize("source", [NO_GRACE, COUNTING], ids=["plain", "counting"])
 def test_lock_violation_shows_both_holders_and_how_they_acquired_the_lock(source):
     rerun = inputs(source, REBOOT).rerun()
-    told = WhyProperty("invariant").answer(rerun)
-    assert "is false at tick 59. " in told.answer
-    assert values(told) == "Peers 3 and 4 have role = 'holder'."
-    assert root_lines(told) == {"AT 58 FAIL 1", "AT 58 RESTART 1 KEEP"}
+    explanation = WhyProperty("invariant").answer(rerun)
+    assert "is false at tick 59. " in explanation.answer
+    assert values(explanation) == "Peers 3 and 4 have role = 'holder'."
+    assert root_lines(explanation) == {"AT 58 FAIL 1", "AT 58 RESTART 1 KEEP"}
     assert re.search(
-        r"52  Peer 4 ran give_up.*changed role from 'holder' to 'waiting'", told.in_full()
+        r"52  Peer 4 ran give_up.*changed role from 'holder' to 'waiting'", explanation.in_full()
     )
-    assert "changed owner from None to (4, 1, 6) and" in told.in_full()
+    assert "changed owner from None to (4, 1, 6) and" in explanation.in_full()
     scenes = story(rerun)
     of_4 = [
         (tick, m[1]) for tick, text in scenes if (m := re.match(r"Peer 4 now has `(.*?)`", text))
@@ -100,12 +100,12 @@ CHOICES = "5 CREATE w z VIA 1", "6 CREATE x a VIA 1", "7 CREATE x a VIA 1", "9 C
 
 
 def test_only_the_key_and_the_peers_that_disagree_are_shown():
-    told = why(Chooser, "4 CREATE y c VIA 2", *CHOICES)
-    assert (told.tick, values(told)) == (
+    explanation = why(Chooser, "4 CREATE y c VIA 2", *CHOICES)
+    assert (explanation.tick, values(explanation)) == (
         9,
         "Peer 1 has chosen['x'] = 'a'. Peer 3 has chosen['x'] = 'b'.",
     )
-    assert told.answer.endswith(
+    assert explanation.answer.endswith(
         "No fault had happened, so the cause is in the code or the settings."
     )
     run = rs.run("MAX_NNB: 3\nTICKS: 20\nAT " + "\nAT ".join(CHOICES), node=Chooser)
@@ -156,16 +156,16 @@ def test_invariant_that_bypasses_the_proxies_is_shown_with_all_attributes():
 
 def test_later_fault_that_violates_a_property_again_does_not_hide_the_first_cause():
     lines = "10 UPDATE k a", "12 FAIL 1", "13 RESTART 1", "66 FAIL 2", "67 RESTART 2"
-    told = why(Spreading, *lines, name="convergence")
-    assert "peer 1 has no value" in told.answer
-    assert root_lines(told) == {"AT 12 FAIL 1", "AT 13 RESTART 1"}
-    assert told.answer.endswith("would not have been violated up to tick 65.")
+    explanation = why(Spreading, *lines, name="convergence")
+    assert "peer 1 has no value" in explanation.answer
+    assert root_lines(explanation) == {"AT 12 FAIL 1", "AT 13 RESTART 1"}
+    assert explanation.answer.endswith("would not have been violated up to tick 65.")
 
 
 @pytest.mark.slow
 def test_liveness_violations_are_explained():
-    told = why(Leaderless, "40 FAIL 1", "50 RESTART 1", name="eventually")
-    assert (values(told), told.without) == (
+    explanation = why(Leaderless, "40 FAIL 1", "50 RESTART 1", name="eventually")
+    assert (values(explanation), explanation.without) == (
         "Peers 1, 2 and 3 have leads = False.",
         ("AT 40 FAIL 1",),
     )
@@ -193,7 +193,7 @@ def test_why_command_explains_a_violated_invariant(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 def test_reruns_confirm_that_root_causes_of_random_violations_are_true_and_complete():
-    judged = 0
+    checked = 0
     for seed in range(40):
         random, lines = Random(seed), []
         for peer in (1, 1, random.randint(2, 4)):
@@ -203,17 +203,19 @@ def test_reruns_confirm_that_root_causes_of_random_violations_are_true_and_compl
         run = inputs(NO_GRACE, with_valid_lines(f"MAX_NNB: 4\nTICKS: 70\nSEED: {seed}\n", lines))
         if (tick := violated_at(run, ())) is None:
             continue
-        told = WhyProperty("invariant").answer(run.rerun())
-        until = int(m[1]) if (m := re.search(r"violated up to tick (\d+)", told.answer)) else 70
+        explanation = WhyProperty("invariant").answer(run.rerun())
+        until = (
+            int(m[1]) if (m := re.search(r"violated up to tick (\d+)", explanation.answer)) else 70
+        )
 
         def holds_without(lines, run=run, until=until):
             return (violated_at(run, lines) or 99) > until
 
-        assert are_causes(root_lines(told), holds_without), told
+        assert are_causes(root_lines(explanation), holds_without), explanation
         for line in (str(action) for action in run.scenario.timeline if action.tick <= tick):
-            assert line in told.in_full() or not holds_without({line}), (line, told)
-        judged += 1
-    assert judged >= 10
+            assert line in explanation.in_full() or not holds_without({line}), (line, explanation)
+        checked += 1
+    assert checked >= 10
 
 
 def violated_at(run, lines):

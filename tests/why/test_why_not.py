@@ -23,12 +23,12 @@ from ringscope.why.violation import WhyProperty
 HEAD = "MAX_NNB: 4\nTICKS: 120\n"
 
 
-def played(node, timeline=""):
+def simulated(node, timeline=""):
     return RunInputs.of(rs.run(HEAD + timeline, node=node).scenario).rerun()
 
 
-def facts(told, kind):
-    return [step.fact for step in told.steps if isinstance(step.fact, kind)]
+def facts(explanation, kind):
+    return [step.fact for step in explanation.steps if isinstance(step.fact, kind)]
 
 
 class Unwelcoming(rs.Node):
@@ -42,7 +42,7 @@ class Unwelcoming(rs.Node):
 
 
 def test_failed_join_is_explained_by_the_handler_that_sent_no_reply():
-    state, end = WhyListed(2, 1).answer(played(Unwelcoming)).facts
+    state, end = WhyListed(2, 1).answer(simulated(Unwelcoming)).facts
     assert (state.is_listed, state.since) == (False, None)
     assert isinstance(end, TrailEnded)
     assert (end.peers, end.trigger.handler, end.sent_nothing) == ((1,), "on_join", True)
@@ -67,17 +67,17 @@ class Credulous(rs.Node):
 
 @pytest.mark.slow
 def test_a_crashed_peer_that_stays_listed_shows_the_line_that_undid_its_removal():
-    told = WhyProperty("completeness").answer(played(Credulous, "AT 20 FAIL 4"))
-    assert told.facts[0].undid < told.facts[0].since
-    removed, added = facts(told, ListChanged)[-2:]
+    explanation = WhyProperty("completeness").answer(simulated(Credulous, "AT 20 FAIL 4"))
+    assert explanation.facts[0].undid < explanation.facts[0].since
+    removed, added = facts(explanation, ListChanged)[-2:]
     assert (removed.is_added, added.is_added, added.again) == (False, True, True)
     assert (removed.place.split(",")[0], added.place.split(",")[0]) == ("tick", "on_gossip")
 
 
 def test_cut_that_blocks_a_join_request_is_the_root_cause():
-    told = WhyListed(1, 3).answer(run_of(f"{HEAD}AT 0 CUT FROM 3 TO OTHERS"))
-    assert told.without == ("AT 0 CUT FROM 3 TO OTHERS",)
-    assert any(step.part == "missing" and step.fact.fate == "cut off" for step in told.steps)
+    explanation = WhyListed(1, 3).answer(run_of(f"{HEAD}AT 0 CUT FROM 3 TO OTHERS"))
+    assert explanation.without == ("AT 0 CUT FROM 3 TO OTHERS",)
+    assert any(step.part == "missing" and step.fact.fate == "cut off" for step in explanation.steps)
 
 
 class Careless(rs.Node):
@@ -90,15 +90,19 @@ class Careless(rs.Node):
 
 
 def test_a_key_that_is_not_repaired_shows_the_crash_and_that_nothing_was_sent():
-    told = WhyKey("tea").answer(played(Careless, "AT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 1 tea"))
-    [now], [silence] = told.facts, facts(told, NoCopySent)
+    explanation = WhyKey("tea").answer(
+        simulated(Careless, "AT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 1 tea")
+    )
+    [now], [silence] = explanation.facts, facts(explanation, NoCopySent)
     assert (len(now.peers), len(now.lacking), silence.since) == (2, 1, 30)
-    assert [step.tick for step in told.steps][:2] == [21, 30]
+    assert [step.tick for step in explanation.steps][:2] == [21, 30]
 
 
 def test_repaired_key_is_reported_as_missing_on_no_replica():
-    told = WhyKey("tea").answer(run_of(f"{HEAD}AT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 1 tea"))
-    assert (told.facts[0].lacking, facts(told, NoCopySent)) == ([], [])
+    explanation = WhyKey("tea").answer(
+        run_of(f"{HEAD}AT 20 CREATE tea hot\nAT 30 FAIL REPLICAS 1 tea")
+    )
+    assert (explanation.facts[0].lacking, facts(explanation, NoCopySent)) == ([], [])
 
 
 @pytest.mark.parametrize(
@@ -132,7 +136,7 @@ def test_conf_without_a_crash_also_omits_the_restart():
 
 
 @pytest.mark.parametrize(
-    ("test", "place"),
+    ("test", "index"),
     [
         ("SINGLE_FAILURE: 1\nDROP_MSG: 1\nMSG_DROP_PROB: 0.2", 0),
         ("SINGLE_FAILURE: 0\nDROP_MSG: 1\nMSG_DROP_PROB: 0.2", 1),
@@ -140,14 +144,14 @@ def test_conf_without_a_crash_also_omits_the_restart():
         ("CRUD_TEST: UPDATE\nKEYS: 3\nSINGLE_FAILURE: 1\nNODE: store", 0),
     ],
 )
-def test_conf_without_a_course_fault_reproduces_the_rerun_without_the_fault(test, place):
+def test_conf_without_a_course_fault_reproduces_the_rerun_without_the_fault(test, index):
     inputs = RunInputs("", f"MAX_NNB: 8\nTICKS: 240\n{test}\n", 3, ("AT 120 FAIL RANDOM",))
     fault = [action for action in course_timeline(inputs.scenario, 3) if isinstance(action, Fault)][
-        place
+        index
     ]
     other = RunInputs.of(rs.load(conf_without(inputs, [str(fault)])))
-    assert state_hash(other.play()) == state_hash(inputs.play(without=[fault]))
-    assert state_hash(other.play()) != state_hash(inputs.play())
+    assert state_hash(other.run()) == state_hash(inputs.run(without=[fault]))
+    assert state_hash(other.run()) != state_hash(inputs.run())
 
 
 @pytest.mark.parametrize(

@@ -184,10 +184,10 @@ def files_in(folder):
 
 def test_run_writes_the_same_bytes_and_ids_as_on_linux(wine, folder):
     command = "run", "read", "mine.py", "--jobs", "1", "--out"
-    said = wine.run(wine.ringscope, *command, "windows", cwd=folder)
+    output = wine.run(wine.ringscope, *command, "windows", cwd=folder)
     ids = re.findall(r"run (\w{16})", on_linux(*command, "linux", cwd=folder))
     assert len(ids) == 2
-    assert re.findall(r"run (\w{16})", said) == ids
+    assert re.findall(r"run (\w{16})", output) == ids
     assert "read/dbg.log" in files_in(folder / "linux")
     assert files_in(folder / "windows") == files_in(folder / "linux")
 

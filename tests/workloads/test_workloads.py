@@ -127,8 +127,8 @@ def verdict(source, *lines):
     return consistency
 
 
-def story(played):
-    return " ".join(step.text for step in [*build_story(RunInputs.of(played).rerun())][-1].steps)
+def story(scenario):
+    return " ".join(step.text for step in [*build_story(RunInputs.of(scenario).rerun())][-1].steps)
 
 
 CUT = "10 CUT FROM 1 TO 2 UNTIL 12"
@@ -269,47 +269,47 @@ def test_only_the_store_warns_that_an_extra_word_may_be_part_of_the_key():
 
 @pytest.mark.parametrize("value", ["tea", "7"])
 def test_a_read_of_the_newest_value_is_not_stale(value):
-    played = scenario(LOCAL_REGISTER, f"10 WRITE x {value} VIA 1", "20 READ x VIA 1", "30 READ x VIA 2")  # fmt: skip
-    RunInputs.of(played).play([measure := rs.measures.staleness(played)])
+    setup = scenario(LOCAL_REGISTER, f"10 WRITE x {value} VIA 1", "20 READ x VIA 1", "30 READ x VIA 2")  # fmt: skip
+    RunInputs.of(setup).run([measure := rs.measures.staleness(setup)])
     assert measure.result() == {"reads": 2, "stale": 1}
 
 
 def test_workload_lines_survive_formatting_pickling_and_recording(tmp_path):
-    played = scenario(LOCAL_REGISTER, '10 cas "my key" "via" -3 via 2', "11 READ x")
-    assert [*map(str, played.timeline)] == ['AT 10 CAS "my key" "via" -3 VIA 2', "AT 11 READ x"]
-    assert played.notes == scenario(SET, "10 READ VIA 1").notes == ()
-    assert played.with_(timeline=played.timeline).timeline == played.timeline
-    inputs = RunInputs.of(played).with_action(parse_injected('write x "a b"', 20, played))
+    setup = scenario(LOCAL_REGISTER, '10 cas "my key" "via" -3 via 2', "11 READ x")
+    assert [*map(str, setup.timeline)] == ['AT 10 CAS "my key" "via" -3 VIA 2', "AT 11 READ x"]
+    assert setup.notes == scenario(SET, "10 READ VIA 1").notes == ()
+    assert setup.with_(timeline=setup.timeline).timeline == setup.timeline
+    inputs = RunInputs.of(setup).with_action(parse_injected('write x "a b"', 20, setup))
     assert pickle.loads(pickle.dumps(inputs)).actions == inputs.actions
     assert RunInputs(inputs.name, inputs.text, inputs.seed, inputs.lines).run_id == inputs.run_id
     with (tmp_path / "events").open("wb") as file:
-        inputs.play([EventRecorder(file)])
+        inputs.run([EventRecorder(file)])
     events = map(json.loads, (tmp_path / "events").read_bytes().splitlines())
     applied = [event["line"] for event in events if event["event"] == "ActionApplied"]
     assert applied == ['AT 20 WRITE x "a b"']
 
 
 def test_history_why_and_story_use_the_operation_names_of_the_workload():
-    played = scenario(BROADCAST, CUT, "10 BROADCAST 7 VIA 1", "100 READ VIA 2")
-    why = WhyOperation(2).answer(RunInputs.of(played).rerun())
+    setup = scenario(BROADCAST, CUT, "10 BROADCAST 7 VIA 1", "100 READ VIA 2")
+    why = WhyOperation(2).answer(RunInputs.of(setup).rerun())
     assert why.question == "Why did operation 2 (read through peer 2) get a wrong answer?"
     assert "Without AT 10 CUT FROM 1 TO 2 UNTIL 12, the operation would have got [7]" in why.answer
-    assert "A client sends `read` to peer 2. It gets `[]`. That is wrong." in story(played)
-    engine = RunEngine(RunInputs.of(played), "run")
+    assert "A client sends `read` to peer 2. It gets `[]`. That is wrong." in story(setup)
+    engine = RunEngine(RunInputs.of(setup), "run")
     while not engine.cluster.finished:
-        engine.advance(played.ticks)
+        engine.advance(setup.ticks)
     [before], [after] = (engine.keys(tick).keys for tick in (100, 101))
     assert (before.standing, before.checked, before.operations) == ("open", 0, 1)
     assert (after.standing, after.misplaced, after.wrong) == ("violated", [1, 2], [2])
-    run = rs.run(played)
+    run = rs.run(setup)
     assert [*run.operations.value] == ["7", "[]"]
     assert "A client sends “broadcast 7” to peer 1." in [mark.text for mark in run.history.marks]
 
 
 def test_the_story_of_the_counter_is_about_counting():
-    told = story(scenario_of(find_node("counter")))
-    assert "A client sends `add 1` to peer 1." in told
-    assert "It gets `10`." in told
+    reported = story(scenario_of(find_node("counter")))
+    assert "A client sends `add 1` to peer 1." in reported
+    assert "It gets `10`." in reported
 
 
 @pytest.mark.parametrize("source", [LOCK, SET, COUNTER, IDS, LOCAL_REGISTER])
@@ -346,8 +346,8 @@ def test_notebook_nodes_that_differ_only_in_their_model_are_checked_separately()
         return Machine
 
     runs = (rs.run("MAX_NNB: 2\nTICKS: 20\nAT 9 TAKE", node=node(step)) for step in (1, 2))
-    standings = [run.properties.set_index("name").standing["consistency"] for run in runs]
-    assert standings == ["holds", "violated"]
+    statuses = [run.properties.set_index("name").standing["consistency"] for run in runs]
+    assert statuses == ["holds", "violated"]
 
 
 @pytest.mark.parametrize(

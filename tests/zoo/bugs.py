@@ -224,7 +224,8 @@ BUGS: dict[str, Bug] = {
                 "self._send_round(operation)",
                 """if request.kind != "read":
         operation.writes = True
-        operation.goal = Copy(request.version, None if request.kind == "delete" else request.value)
+        value = None if request.kind == "delete" else request.value
+        operation.proposal = Copy(request.version, value)
     self._send_round(operation)""",
             ),
             Change(
@@ -701,8 +702,8 @@ BUGS: dict[str, Bug] = {
     "never-resumes": bug(
         "A peer that was paused never takes a turn again.",
         "completeness",
-        MemberLists.set_resting,
-        "self._peers[:, RESTS] = 0",
+        MemberLists.set_paused_or_slowed,
+        "self._peers[:, SKIPS_TURN] = 0",
         "pass",
         faults="pause",
     ),

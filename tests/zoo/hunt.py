@@ -21,10 +21,10 @@ def catch(name: str) -> None:
     within = partial(planted, *bug.changes)
     for found in hunt(plan, promise=bug.promise, within=within):
         tried = f"{found.schedule + 1} schedule{'s' if found.schedule else ''}"
-        remark = f"# {bug.what}\n# Caught within {tried}.\n#\n"
+        comment = f"# {bug.what}\n# Caught within {tried}.\n#\n"
         # Bugs are planted in today's code, so the scenario follows the newest rules.
         conf = found.conf.replace(f"RULES: {plan.scenario.rules}\n", "")
-        (CAUGHT / f"{name}.conf").write_text(remark + conf, encoding="utf-8")
+        (CAUGHT / f"{name}.conf").write_text(comment + conf, encoding="utf-8")
         print(f"{name}: {found.broken.property}, within {tried}", flush=True)
         return
     print(f"{name}: not caught", flush=True)

@@ -47,13 +47,13 @@ class ScenarioError(ValueError):
     def __init__(
         self,
         reason: str,
-        place: str = "",
+        location: str = "",
         line: int | None = None,
         *,
         keys: Sequence[str] = (),
         raised_at: tuple[str, int] | None = None,
     ) -> None:
-        super().__init__(f"{place}: {reason}" if place else reason)
+        super().__init__(f"{location}: {reason}" if location else reason)
         self.reason = reason
         self.line = line
         self.keys = keys
@@ -69,8 +69,8 @@ class ScenarioError(ValueError):
 
     def with_location(self, source: str, line: int | None = None) -> "ScenarioError":
         """Return a copy of this error whose message starts with the file `source` and `line`."""
-        place = source if line is None else f"{source}, line {line}"
-        return ScenarioError(self.reason, place, line, keys=self.keys, raised_at=self.raised_at)
+        location = source if line is None else f"{source}, line {line}"
+        return ScenarioError(self.reason, location, line, keys=self.keys, raised_at=self.raised_at)
 
     def _render_traceback_(self) -> list[str]:
         """Return the lines that IPython shows instead of a traceback."""

@@ -25,7 +25,7 @@ from urllib.parse import urlsplit
 
 from ringscope.benchmarks.browser import Viewer, ask, start_run, started
 from ringscope.benchmarks.measure import Bench
-from ringscope.parallel.start import _package_folders
+from ringscope.parallel.start import package_folders
 
 T = TypeVar("T")
 
@@ -128,7 +128,7 @@ def misused(address: str, idle: int, hasty: int = _FLOOD_THREADS) -> Iterator[IO
         disconnected.
     """
     program = (
-        f"import sys; sys.path += {_package_folders()!r}; from ringscope.benchmarks import abuse; "
+        f"import sys; sys.path += {package_folders()!r}; from ringscope.benchmarks import abuse; "
         f"abuse.misuse({address!r}, {idle}, {hasty})"
     )
     process = subprocess.Popen([sys.executable, "-P", "-c", program], stdout=subprocess.PIPE)

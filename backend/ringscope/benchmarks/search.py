@@ -46,9 +46,9 @@ def nodes(bench: Bench) -> None:
     repeats = range(bench.scale.repeats)
     for name in ("store", "raft", "gossip"):
         scenario = scenario_of(find_node(name)).with_(peers=10, ticks=700)
-        play = RunInputs.of(scenario).play
-        play()
-        rates = [scenario.ticks / _processor_time(play) for _ in repeats]
+        run_scenario = RunInputs.of(scenario).run
+        run_scenario()
+        rates = [scenario.ticks / _processor_time(run_scenario) for _ in repeats]
         bench.add(f"node.{name}", "tick/s", rates, "10 peers, processor time")
     plan = RandomSchedules(quiet_scenario().with_(node="store"))
     rates = [count / _processor_time(partial(_run_search, count, None, plan)) for _ in repeats]
@@ -66,7 +66,7 @@ def _count_messages(count: int) -> int:
     plan = RandomSchedules(quiet_scenario())
     for number in range(count):
         schedule = plan.schedule(number)
-        RunInputs.of(schedule.scenario, schedule.seed).play([listener])
+        RunInputs.of(schedule.scenario, schedule.seed).run([listener])
     return listener.sent
 
 

@@ -296,7 +296,7 @@ def _time_operations(bench: Bench, scenario: Scenario) -> tuple[int, float]:
     """Run `scenario`. Return the number of successes, and the seconds from the first operation."""
     successes = Successes(bench.clock)
     with open(os.devnull, "w", encoding="utf-8") as nowhere:
-        RunInputs.of(scenario, SEED).play([DebugLog(True, nowhere), successes])
+        RunInputs.of(scenario, SEED).run([DebugLog(True, nowhere), successes])
     return successes.count, bench.clock() - successes.began
 
 

@@ -29,31 +29,31 @@ class AdvicePrinter:
         # The grades whose advice has been printed as provisional, by the reference of their code.
         self._provisional: dict[str, Standing] = {}
 
-    def print_provisional(self, standing: "Standing") -> None:
+    def print_provisional(self, current_grade: "Standing") -> None:
         """Print the advice from the live runs to stderr, where the progress goes too."""
-        if standing.next and standing._reference not in self._provisional:
-            self._provisional[standing._reference] = standing
-            _print_paragraph(self._list_lines(standing), err=True)
+        if current_grade.next and current_grade._reference not in self._provisional:
+            self._provisional[current_grade._reference] = current_grade
+            _print_paragraph(self._list_lines(current_grade), err=True)
 
-    def print_final(self, standing: "Standing | None", run: "RunName") -> None:
-        """Print what to fix in the code of `run`, whose final grade is `standing`.
+    def print_final(self, current_grade: "Standing | None", run: "RunName") -> None:
+        """Print what to fix in the code of `run`, whose final grade is `current_grade`.
 
         Compiler warnings come first, because they name exact lines.
         """
-        mark_as_reported(standing)
+        mark_as_reported(current_grade)
         print_code_warnings(run.scenario)
-        if standing is None:
+        if current_grade is None:
             return
-        lines = self._list_lines(standing)
-        earlier = self._provisional.get(standing._reference)
+        lines = self._list_lines(current_grade)
+        earlier = self._provisional.get(current_grade._reference)
         # Output that is saved apart from the progress must be complete.
         if earlier and _has_one_output():
-            lines = self._list_news(earlier, standing)
-        if standing.confirmation:
-            lines += standing.confirmation.notes
+            lines = self._list_updates(earlier, current_grade)
+        if current_grade.confirmation:
+            lines += current_grade.confirmation.notes
         _print_paragraph(lines, err=False)
 
-    def _list_news(self, earlier: "Standing", final: "Standing") -> list[str]:
+    def _list_updates(self, earlier: "Standing", final: "Standing") -> list[str]:
         """Return the lines of the `final` advice for a reader who has seen the `earlier` one."""
         before = earlier.next
         after = final.next
@@ -72,13 +72,13 @@ class AdvicePrinter:
             lines.append(addition)
         return lines
 
-    def _list_lines(self, standing: "Standing") -> list[str]:
-        lines = list(standing.advice())
+    def _list_lines(self, current_grade: "Standing") -> list[str]:
+        lines = list(current_grade.advice())
         for run in self._runs:
             code = run.scenario.code
-            is_of_code = code is not None and code.reference == standing._reference
-            if is_of_code and run.scenario.name == standing.scenario:
-                command = replace(run, seed=standing.seed).command("run")
+            is_of_code = code is not None and code.reference == current_grade._reference
+            if is_of_code and run.scenario.name == current_grade.scenario:
+                command = replace(run, seed=current_grade.seed).command("run")
                 return [*lines, f"  See the run: {command}"]
         return lines
 

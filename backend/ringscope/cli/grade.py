@@ -114,25 +114,25 @@ def grade(
                 reports.append(report)
                 if as_json and not has_cpp:
                     click.echo(report_json(report, run_ids(scenarios, report.seed)))
-        decided, standings = _confirm_with_official_runs(
+        decided, current_grades = _confirm_with_official_runs(
             runs, reports, jobs, None if as_json else advice
         )
     except KeyboardInterrupt:
         _print_interrupted(scenarios, reports, as_json, has_cpp)
         raise
     if as_json:
-        _print_json(runs, decided if has_cpp else [], standings)
+        _print_json(runs, decided if has_cpp else [], current_grades)
         _print_cause(decided)
     else:
         # After a list of scenarios, readers look for the result at the end.
         is_result_first = len(runs) == 1 and not has_only_course_tests(decided[0])
         if is_result_first:
-            print_verdict(decided, standings)
+            print_verdict(decided, current_grades)
             click.echo()
-        _print_advice(advice, runs, standings)
-        _print_text(names, runs, decided, reports[0], standings, shows_table)
+        _print_advice(advice, runs, current_grades)
+        _print_text(names, runs, decided, reports[0], current_grades, shows_table)
         if not is_result_first:
-            print_verdict(decided, standings)
+            print_verdict(decided, current_grades)
     _point_to_ungraded_solution(decided[0], err=as_json)
     exit_with_result(context, verdict_of(decided))
 
@@ -192,8 +192,8 @@ def _confirm_with_official_runs(
     shown = confirmation_progress(advice.print_provisional) if advice else confirmation_progress()
     with shown as show, ThreadPoolExecutor(1) as examiner:
 
-        def on_progress(standing: "Standing") -> None:
-            show(standing)
+        def on_progress(current_grade: "Standing") -> None:
+            show(current_grade)
             # The build leaves a core idle, so we use it for the memory check. `print_code_warnings`
             # later finds the results in the cache.
             while unexamined:
@@ -215,9 +215,9 @@ def _pick_one_per_code(scenarios: "Sequence[Scenario]") -> "list[Scenario]":
 
 
 def _print_advice(
-    advice: "AdvicePrinter", runs: "Sequence[RunName]", standings: "Sequence[Standing]"
+    advice: "AdvicePrinter", runs: "Sequence[RunName]", current_grades: "Sequence[Standing]"
 ) -> None:
-    by_reference = {standing._reference: standing for standing in standings}
+    by_reference = {current_grade._reference: current_grade for current_grade in current_grades}
     for code in dict.fromkeys(run.scenario.code for run in runs if run.scenario.code):
         first = next(run for run in runs if run.scenario.code is code)
         advice.print_final(by_reference.get(code.reference), first)
@@ -228,7 +228,7 @@ def _print_text(
     runs: "Sequence[RunName]",
     reports: Sequence[Report],
     live_report: Report,
-    standings: "Sequence[Standing]",
+    current_grades: "Sequence[Standing]",
     shows_table: bool,
 ) -> None:
     scenarios = [run.scenario for run in runs]
@@ -236,28 +236,30 @@ def _print_text(
         print_report(reports[0])
     elif shows_table:
         grade_report.print_summary(reports)
-    print_scenarios(scenarios, reports, live_report, any(standing.next for standing in standings))
+    print_scenarios(
+        scenarios, reports, live_report, any(current_grade.next for current_grade in current_grades)
+    )
     if len(reports) > 1 and verdict_of(reports) != "passed":
         command = replace(names[0], seed=worst_of(reports).seed).command("grade", others=names[1:])
         click.echo(f"See it again: {command}")
 
 
 def _print_json(
-    runs: "Sequence[RunName]", reports: Sequence[Report], standings: "Sequence[Standing]"
+    runs: "Sequence[RunName]", reports: Sequence[Report], current_grades: "Sequence[Standing]"
 ) -> None:
     scenarios = [run.scenario for run in runs]
     for report in reports:
         click.echo(report_json(report, run_ids(scenarios, report.seed)))
-    for standing in standings:
+    for current_grade in current_grades:
         # `_print_cause` prints the obstacle.
-        causes = [standing.next, *standing.warnings]
+        causes = [current_grade.next, *current_grade.warnings]
         obstacles = [cause for cause in causes if cause and cause.kind == "build"]
-        mark_as_reported(msgspec.structs.replace(standing, next=None, warnings=obstacles))
+        mark_as_reported(msgspec.structs.replace(current_grade, next=None, warnings=obstacles))
     for scenario in _pick_one_per_code(scenarios):
         print_code_warnings(scenario)
-    for standing in standings:
-        if standing.confirmation and standing.confirmation.summary:
-            click.echo(escape_unprintable(standing.confirmation.summary), err=True)
+    for current_grade in current_grades:
+        if current_grade.confirmation and current_grade.confirmation.summary:
+            click.echo(escape_unprintable(current_grade.confirmation.summary), err=True)
 
 
 def _print_cause(reports: Sequence[Report]) -> None:
@@ -448,7 +450,7 @@ def _check_fields(check: Check) -> dict[str, object]:
 # --- a student's code in other commands -----------------------------------------------------------
 
 
-def print_standings(names: "Sequence[RunName]", err: bool) -> None:
+def print_current_grades(names: "Sequence[RunName]", err: bool) -> None:
     """Print the current grade and advice for each solution of a course assignment in `names`.
 
     `names` come from the command line. Those that refer to a scenario file are skipped. If `err` is
@@ -456,13 +458,13 @@ def print_standings(names: "Sequence[RunName]", err: bool) -> None:
     """
     for name in names:
         if (code := name.scenario.code) and name.scenario.name == code.name:
-            from ringscope.grader import is_for_the_course, standing_of
+            from ringscope.grader import current_grade_of, is_for_the_course
             from ringscope.scenario import ScenarioError
 
             if is_for_the_course(code):
                 # Even if grading fails, the requested run may still work.
                 with suppress(ScenarioError):
-                    _print_lines(standing_of(code, name.membership, remembers=True), err)
+                    _print_lines(current_grade_of(code, name.membership, remembers=True), err)
 
 
 @contextmanager
@@ -483,9 +485,9 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
         raise
 
 
-def _print_lines(standing: "Standing", err: bool) -> None:
-    mark_as_reported(standing)
-    heading, *advice = map(escape_unprintable, standing.lines())
+def _print_lines(current_grade: "Standing", err: bool) -> None:
+    mark_as_reported(current_grade)
+    heading, *advice = map(escape_unprintable, current_grade.lines())
     click.secho(heading, bold=True, err=err)
     click.echo("".join(f"{line}\n" for line in advice), err=err)
 
@@ -510,11 +512,11 @@ def lesson(files: tuple[Path, ...]) -> None:
 
     for path in files:
         try:
-            played = resolve_lesson(read_lesson(path))
+            lesson = resolve_lesson(read_lesson(path))
         except LessonError as error:
             raise BadInput(str(error)) from None
-        click.echo(f"{played.title}: {len(played.steps)} steps, about {played.minutes} minutes")
-        for number, step in enumerate(played.steps, start=1):
+        click.echo(f"{lesson.title}: {len(lesson.steps)} steps, about {lesson.minutes} minutes")
+        for number, step in enumerate(lesson.steps, start=1):
             text, prefix, note = step.text.partition(NOTE_PREFIX)
             click.echo(f"{number:3}. tick {step.tick:4}  {shorten(text, 72, placeholder=' …')}")
             if prefix:

@@ -389,7 +389,7 @@ def _print_closing(plan: "GradingPlan", book: "GradeBook", form: str, file: Text
     elif book.inventory:
         print_notes_and_errors(book.sheet.list_notes(book.notes, book.routine), [])
     else:
-        print_notes_and_errors(book.remarks, [])
+        print_notes_and_errors(book.staff_notes, [])
 
 
 def _print_book_location(folder: "BookFolder", *, unchanged: int) -> None:

@@ -30,7 +30,7 @@ _COLOURS = {"passed": "green", "failed": "red", "undecided": "yellow"}
 
 @contextmanager
 def confirmation_progress(
-    on_provisional: "Callable[[Standing], object]" = lambda standing: None,
+    on_provisional: "Callable[[Standing], object]" = lambda current_grade: None,
 ) -> "Iterator[Callable[[Standing], None]]":
     """Provide a callback that shows the progress of re-grading C++ with the course's own program.
 
@@ -41,20 +41,20 @@ def confirmation_progress(
         advance: Callable[[], object] | None = None
         total = 0
 
-        def show(standing: "Standing") -> None:
+        def show(current_grade: "Standing") -> None:
             nonlocal advance, total
-            step = standing.confirmation
+            step = current_grade.confirmation
             if step is None or step.state != "pending":
                 bars.close()
             elif not step.total:
-                on_provisional(standing)
-                points = sum(scenario.points for scenario in standing.scenarios)
+                on_provisional(current_grade)
+                points = sum(scenario.points for scenario in current_grade.scenarios)
                 purpose = f"Provisional points: {points}. To confirm the points"
-                if standing.next and standing.next.kind == "stop":
+                if current_grade.next and current_grade.next.kind == "stop":
                     purpose = "To get the points"
                 click.echo(
                     f"{purpose} with the course's driver, Ringscope is building "
-                    f"{escape_unprintable(standing.source)} with make ...",
+                    f"{escape_unprintable(current_grade.source)} with make ...",
                     err=True,
                 )
                 total = 0
@@ -167,16 +167,16 @@ def _describe_check(check: Check) -> str:
     return f"{check.id}{points}{premise}: {check.reason}"
 
 
-def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
+def print_verdict(reports: Sequence[Report], current_grades: "Sequence[Standing]") -> None:
     """Print the result of `ringscope grade`, with its cause and what to do next.
 
     For C++, it also says whether runs with the course's own driver confirmed the points.
     """
     summaries = []
-    for standing in standings:
-        if standing.confirmation and standing.confirmation.summary:
-            prefix = f"{standing.source}: " if len(standings) > 1 else ""
-            summaries.append(prefix + standing.confirmation.summary)
+    for current_grade in current_grades:
+        if current_grade.confirmation and current_grade.confirmation.summary:
+            prefix = f"{current_grade.source}: " if len(current_grades) > 1 else ""
+            summaries.append(prefix + current_grade.confirmation.summary)
     print_result(" ".join([describe_result(reports).text, *summaries]))
 
 

@@ -198,9 +198,9 @@ def hunt(
             if tried.broken:  # Show the violations found so far, despite the error.
                 console_on(sys.stderr).print(_violations_by_fault_class(tried))
             raise
-    played = tried.schedules.total()
-    noun = verb(played, "schedule", "schedules")
-    click.echo(f"{played:,} {noun} in {tried.seconds:.0f} s", err=as_json)
+    schedule_count = tried.schedules.total()
+    noun = verb(schedule_count, "schedule", "schedules")
+    click.echo(f"{schedule_count:,} {noun} in {tried.seconds:.0f} s", err=as_json)
     click.echo(describe_subjects([subject_of(plan.scenario)]), err=as_json)
     if count or coverage:
         console_on(sys.stderr if as_json else sys.stdout).print(_violations_by_fault_class(tried))

@@ -12,7 +12,7 @@ from rich.table import Table
 from ringscope.cli.formats import print_fixes
 from ringscope.cli.grade_report import Rate
 from ringscope.cli.group import console_on
-from ringscope.grader import what_to_mend
+from ringscope.grader import list_defects_to_fix
 from ringscope.phrasing import escape_unprintable, pluralize
 
 if TYPE_CHECKING:
@@ -75,7 +75,7 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
             console.print(f"    {escape(line)}", soft_wrap=True)
         console.print()
         return
-    print_fixes(console, what_to_mend(grade.checks))
+    print_fixes(console, list_defects_to_fix(grade.checks))
     if grade.scenarios:  # There are no scenarios if the student handed in logs.
         console.print(_scenario_table(grade.scenarios))
         console.print(

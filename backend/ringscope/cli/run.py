@@ -16,7 +16,7 @@ import msgspec
 from ringscope.cli.grade import (
     advice_if_unbuilt,
     join_seeds,
-    print_standings,
+    print_current_grades,
     processes_for,
 )
 from ringscope.cli.grade_report import Rate, print_result
@@ -41,7 +41,7 @@ from ringscope.parallel.start import python_command
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from ringscope.course.run_verdict import RunJudge, RunVerdict
+    from ringscope.course.run_verdict import RunChecker, RunVerdict
     from ringscope.history.properties import PropertyChange, PropertyMonitor, PropertySummary
     from ringscope.scenario import Scenario
     from ringscope.simulation.inputs import RunInputs
@@ -52,7 +52,7 @@ if TYPE_CHECKING:
 _JOIN_TICKS = 3
 
 
-class JudgedRun(msgspec.Struct, frozen=True):
+class CheckedRun(msgspec.Struct, frozen=True):
     """The verdict on a run, and the final status of each checked property, such as accuracy.
 
     Attributes:
@@ -127,13 +127,13 @@ def run(
             raise BadInput("--seeds only works with --properties; add --properties")
         if names[0].seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
-        exit_with_result(context, judge_seeds(names, join_seeds(seeds), jobs, in_json))
+        exit_with_result(context, check_seeds(names, join_seeds(seeds), jobs, in_json))
     with advice_if_unbuilt(is_shown=not in_json):
         scenarios = load(names)
     _check_folders_differ(scenarios, out)
     announce(scenarios)
-    print_standings(names, err=in_json)
-    judged = []
+    print_current_grades(names, err=in_json)
+    checked = []
     has_errors = False
     for name in names:
         inputs = name.inputs
@@ -143,17 +143,17 @@ def run(
             f"{folder}{os.sep}",
             err=in_json,
         )
-        observed = _ObservedRun(inputs, is_judged=properties)
+        observed = _ObservedRun(inputs, is_checked=properties)
         observed.write(folder, is_recorded=recorded)
         observed.print_warnings()
         has_errors |= observed.has_errors
-        if result := observed.judge():
-            judged.append(result)
-    _print_judged(judged, in_json=in_json)
+        if result := observed.check():
+            checked.append(result)
+    _print_checked(checked, in_json=in_json)
     if has_errors:
         context.exit(FAILED)
-    if judged:
-        exit_with_result(context, worst_outcome(run.verdict.outcome for run in judged))
+    if checked:
+        exit_with_result(context, worst_outcome(run.verdict.outcome for run in checked))
 
 
 def _check_folders_differ(scenarios: "Sequence[Scenario]", out: Path) -> None:
@@ -170,13 +170,13 @@ class _ObservedRun:
     """A run that writes its logs, with the observers that find its errors and check its properties.
 
     Args:
-        is_judged: Whether the run gets a verdict. If not, its properties only cause warnings.
+        is_checked: Whether the run gets a verdict. If not, its properties only cause warnings.
 
     Attributes:
         has_errors: Whether `print_warnings` has printed an error that fails the command.
     """
 
-    def __init__(self, inputs: "RunInputs", *, is_judged: bool) -> None:
+    def __init__(self, inputs: "RunInputs", *, is_checked: bool) -> None:
         from ringscope.history.node_errors import NodeErrors
         from ringscope.history.observations import Observations
 
@@ -186,32 +186,32 @@ class _ObservedRun:
         self._seen = Observations()
         self._observers: list[EventObserver] = [self._errors, self._seen]
         self._monitor: PropertyMonitor | None = None
-        self._judge: RunJudge | None = None
+        self._checker: RunChecker | None = None
         # Import the properties only if needed, because that takes a tenth of the time of a short
         # run.
         scenario = inputs.scenario
-        if is_judged or scenario.code or _may_need_warning(scenario, inputs.seed):
+        if is_checked or scenario.code or _may_need_warning(scenario, inputs.seed):
             from ringscope.history.properties import new_monitor
 
             self._monitor, observers = new_monitor(scenario)
             self._observers += observers
-        if self._monitor and is_judged:
+        if self._monitor and is_checked:
             from ringscope.course import run_verdict
 
-            self._judge = run_verdict.RunJudge(inputs)
-            self._observers += self._judge.observers
-            self._judge.follow(self._monitor.changes)
+            self._checker = run_verdict.RunChecker(inputs)
+            self._observers += self._checker.observers
+            self._checker.follow(self._monitor.changes)
 
     def write(self, folder: Path, *, is_recorded: bool) -> None:
         """Run the scenario, and write its logs into `folder`."""
         from ringscope.exports.run_folder import write_run
-        from ringscope.simulation.determinism import check_played
+        from ringscope.simulation.determinism import check_after_run
 
         scenario = self._inputs.scenario
         with late_progress(scenario.name, scenario.ticks) as advance:
             observers: list[EventObserver] = [TickCounter(advance), *self._observers]
             write_run(scenario, self._inputs.seed, folder, observers, is_recorded)
-        check_played(scenario, self._inputs.seed)
+        check_after_run(scenario, self._inputs.seed)
 
     def print_warnings(self) -> None:
         """Print the errors and warnings of the finished run to stderr."""
@@ -219,15 +219,15 @@ class _ObservedRun:
         if not self._monitor:
             return
         changes = self._monitor.changes
-        # The table of a judged run shows the violations, the remarks and the timeout.
-        if not self._judge:
+        # The table of a checked run shows the violations, the notes and the timeout.
+        if not self._checker:
             self._print_property_problems(changes)
         for change in changes:
             if change.name == "eventually" and change.advice:
                 _print_warning(f"Warning: {change.advice}")
                 break
         short_timeouts = [change for change in changes if change.needed_timeout]
-        if short_timeouts and not self._judge:
+        if short_timeouts and not self._checker:
             _print_warning(short_timeouts[-1].advice)
 
     def _print_node_problems(self) -> None:
@@ -252,40 +252,40 @@ class _ObservedRun:
             click.secho(
                 f"{violation.name.capitalize()} is violated. {violation.text}", fg="red", err=True
             )
-        for remark in summarize_properties(changes):
-            if remark.name in ("assumptions", "faults"):
-                _print_warning(remark.text)
+        for note in summarize_properties(changes):
+            if note.name in ("assumptions", "faults"):
+                _print_warning(note.text)
 
-    def judge(self) -> JudgedRun | None:
-        """Return the verdict on the finished run, or None if it is not judged."""
-        if not (self._monitor and self._judge):
+    def check(self) -> CheckedRun | None:
+        """Return the verdict on the finished run, or None if it is not checked."""
+        if not (self._monitor and self._checker):
             return None
         from ringscope.history.properties import summarize_properties
 
         found = summarize_properties(self._monitor.changes)
-        judged, _ = _judge_with_all_properties(self._inputs, self._judge, found)
-        return judged
+        checked, _ = _check_all_properties(self._inputs, self._checker, found)
+        return checked
 
 
-def _judge_with_all_properties(
-    inputs: "RunInputs", judge: "RunJudge", properties: "Sequence[PropertySummary]"
-) -> tuple[JudgedRun, Report]:
+def _check_all_properties(
+    inputs: "RunInputs", checker: "RunChecker", properties: "Sequence[PropertySummary]"
+) -> tuple[CheckedRun, Report]:
     from ringscope.course.run_verdict import RunVerdict
 
-    report = judge.report(properties, judge.results(), requires_all=True)
+    report = checker.report(properties, checker.results(), requires_all=True)
     verdict = RunVerdict._of_report(inputs, report, properties, report.facts[0].tolerance)
-    return JudgedRun(inputs.scenario.name, inputs.seed, inputs.run_id, properties, verdict), report
+    return CheckedRun(inputs.scenario.name, inputs.seed, inputs.run_id, properties, verdict), report
 
 
 def _print_warning(text: str) -> None:
     click.secho(text, fg="yellow", err=True)
 
 
-def _print_judged(judged: Sequence[JudgedRun], *, in_json: bool) -> None:
+def _print_checked(checked: Sequence[CheckedRun], *, in_json: bool) -> None:
     if in_json:
-        click.echo(msgspec.json.format(msgspec.json.encode(judged)))
-    elif judged:
-        for result in judged:
+        click.echo(msgspec.json.format(msgspec.json.encode(checked)))
+    elif checked:
+        for result in checked:
             console_on(sys.stdout).print(_properties_table(result))
             print_result(result.verdict.answers[0].text)
 
@@ -313,7 +313,7 @@ def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
 # --- Many runs ------------------------------------------------------------------------------------
 
 
-def judge_seeds(
+def check_seeds(
     names: "Sequence[RunName]", seeds: Sequence[int], jobs: int | None, in_json: bool
 ) -> GradingVerdict:
     """Run each scenario with each seed, check the properties, and print the results.
@@ -327,12 +327,12 @@ def judge_seeds(
     outcomes: list[GradingVerdict] = []
     with open_executor(processes) as executor:
         for name, scenario in zip(names, scenarios, strict=True):
-            runs: list[JudgedRun] = []
+            runs: list[CheckedRun] = []
             reports: list[Report] = []
             try:
                 with progress(scenario.name, len(seeds)) as advance:
-                    judge = partial(_judge_and_report, scenario)
-                    for result, report in map_parallel(judge, seeds, executor, 4):
+                    check_one = partial(_check_and_report, scenario)
+                    for result, report in map_parallel(check_one, seeds, executor, 4):
                         advance()
                         runs.append(result)
                         reports.append(report)
@@ -346,16 +346,16 @@ def judge_seeds(
     return worst_outcome(outcomes)
 
 
-def _judge_and_report(scenario: "Scenario", seed: int) -> tuple[JudgedRun, Report]:
-    from ringscope.course.run_verdict import RunJudge
+def _check_and_report(scenario: "Scenario", seed: int) -> tuple[CheckedRun, Report]:
+    from ringscope.course.run_verdict import RunChecker
     from ringscope.simulation.inputs import RunInputs
 
     inputs = RunInputs.of(scenario, seed)
-    judge = RunJudge(inputs)
-    return _judge_with_all_properties(inputs, judge, judge.play())
+    checker = RunChecker(inputs)
+    return _check_all_properties(inputs, checker, checker.run())
 
 
-def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
+def _print_summary(name: str, runs: Sequence[CheckedRun]) -> None:
     """Print a table of how many runs satisfied each property."""
     from rich.markup import escape
     from rich.table import Table
@@ -438,17 +438,17 @@ class TickCounter:
         self._advance()
 
 
-def _properties_table(judged: JudgedRun) -> "Table":
+def _properties_table(checked: CheckedRun) -> "Table":
     from rich.markup import escape
     from rich.table import Table
 
-    table = Table(title=f"{judged.name}, seed {judged.seed}", title_justify="left", expand=False)
+    table = Table(title=f"{checked.name}, seed {checked.seed}", title_justify="left", expand=False)
     table.add_column("Property", no_wrap=True)
     table.add_column("At the end", no_wrap=True)
     table.add_column("First violated", justify="right", no_wrap=True)
     table.add_column("Details")
     colours = {"holds": "green", "open": "yellow", "violated": "red"}
-    for prop in judged.properties:
+    for prop in checked.properties:
         tick = "never" if prop.violated_at is None else f"tick {prop.violated_at}"
         colour = "default" if prop.is_unchecked else colours[prop.standing]
         table.add_row(prop.name, f"[{colour}]{prop.status}[/]", tick, escape(prop.text_with_count))

@@ -175,7 +175,7 @@ def serve(
         trusted_proxies=trusted_proxies,
         embed_from=embed_from,
         instance=instance,
-        play=demo,
+        demo=demo,
         files=[file.path for file in named],
         membership=membership,
         node_folders=nodes,

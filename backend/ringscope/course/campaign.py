@@ -26,7 +26,7 @@ from ringscope.course.official import (
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Check, Report, Section
-from ringscope.course.run_verdict import RunJudge, as_incomplete, counts_properties, run_report
+from ringscope.course.run_verdict import RunChecker, as_incomplete, counts_properties, run_report
 from ringscope.course.stopped_run import explain_refusal
 from ringscope.course.verdict import unexercised_invariants, verdict_of
 from ringscope.exports.debug_log import DebugLog
@@ -68,8 +68,10 @@ def grade_seed(
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     untested = [scenario for scenario in scenarios if not has_test(scenario)]
-    play = partial(_play_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed)
-    reports = [*each(play, tested), *map(play, untested)]
+    run_scenario = partial(
+        _run_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed
+    )
+    reports = [*each(run_scenario, tested), *map(run_scenario, untested)]
     return merge_reports(
         list(map(GradedScenario, [*tested, *untested], reports, strict=False)), seed
     )
@@ -87,7 +89,7 @@ def needs_confirmation(scenario: Scenario) -> bool:
     return scenario.capabilities.is_remote and has_test(scenario)
 
 
-def _find_refusal(scenario: Scenario) -> str:
+def find_refusal(scenario: Scenario) -> str:
     """Return why only the course's driver can run the course test `scenario`, or else "".
 
     The course's driver runs no other scenarios. For those, the refusal stays an error of the run.
@@ -103,7 +105,7 @@ def has_test(scenario: Scenario) -> bool:
     return course_test(scenario) is not None
 
 
-def _play_and_report(
+def _run_and_report(
     scenario: Scenario, seed: int, yield_now: Callable[[], object], *, audits: bool
 ) -> Report:
     """Run `scenario` with only the observers that its report needs, because each one costs time.
@@ -111,7 +113,7 @@ def _play_and_report(
     A plain test is a course test without added actions or message loss. Only its points count.
     """
     run = RunInputs.of(scenario, seed)
-    if refusal := _find_refusal(scenario):
+    if refusal := find_refusal(scenario):
         # After no ticks, no check has points. An empty log would earn some.
         report = run_report(run, grade_run(scenario, [], tick=0), [], NodeErrors())
         return as_incomplete(report, run, explain_refusal(refusal))
@@ -154,19 +156,19 @@ class _LogEndedError(Exception):
 
 def _audit_test(run: RunInputs, yield_now: Callable[[], object]) -> Report:
     """Return the report on a plain test of a store, with an audit unless its log ends early."""
-    judge = RunJudge(run)
+    checker = RunChecker(run)
 
     def stop_after_crash() -> None:
-        if judge.log.has_ended:
+        if checker.log.has_ended:
             raise _LogEndedError
         yield_now()
 
     try:
         with yielding(stop_after_crash):
-            properties = judge.play()
+            properties = checker.run()
     except _LogEndedError:  # The test has failed, so the remaining ticks would only cost time.
-        return run_report(run, judge.points(judge.results()), [], judge.errors)
-    return judge.report(properties, judge.results())
+        return run_report(run, checker.points(checker.results()), [], checker.errors)
+    return checker.report(properties, checker.results())
 
 
 def _check_properties(run: RunInputs) -> Report:
@@ -178,16 +180,16 @@ def _check_properties(run: RunInputs) -> Report:
 def _check_everything(run: RunInputs) -> Report:
     """Return the report on a run, with any points, its properties and its answer on faults."""
     scenario = run.scenario
-    judge = RunJudge(run)
+    checker = RunChecker(run)
     if has_test(scenario) and scenario.peers > GRADED_PEERS:
-        # The judge's own log has no joins and removals for such a large group.
+        # The checker's own log has no joins and removals for such a large group.
         log = DebugLog(store=scenario.crud_test is not None)
-        properties = judge.play([log])
+        properties = checker.run([log])
         results = evaluate_rules(scenario, log.lines)
     else:
-        properties = judge.play()
-        results = judge.results()
-    return judge.report(properties, results)
+        properties = checker.run()
+        results = checker.results()
+    return checker.report(properties, results)
 
 
 # --- merging reports ------------------------------------------------------------------------------

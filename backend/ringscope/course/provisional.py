@@ -180,10 +180,10 @@ class ResultHistory:
             return False
         return None
 
-    def _has_become(self, name: str, standing: str, after: int, until: int) -> bool:
-        """Return whether a property got `standing` after the tick `after`, and by `until`."""
+    def _has_become(self, name: str, status: str, after: int, until: int) -> bool:
+        """Return whether a property got `status` after the tick `after`, and by `until`."""
         return any(
-            change.name == name and change.standing == standing
+            change.name == name and change.standing == status
             for change in self._changes
             if after < change.tick <= until
         )

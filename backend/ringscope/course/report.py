@@ -35,7 +35,7 @@ Task = Literal[
     "join", "receive", "tick", "ring", "serve", "stabilise", "create", "read", "update", "delete"
 ]
 #: A step in the processing of a heartbeat or a client operation.
-Link = Literal[
+AdviceStep = Literal[
     "joined", "raised", "sent", "arrived", "stored", "timed-out", "removed", "logged", "answered",
     "counted", "repaired",
 ]  # fmt: skip
@@ -74,7 +74,7 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
     id: str = ""
     task: Task | None = None
     detector: str = ""
-    link: Link | None = None
+    link: AdviceStep | None = None
     function: str = ""
     shows_at: str = ""
     key: str = ""

@@ -106,7 +106,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
     ) -> "RunVerdict":
         """Compute the verdict from a run's (MP1, MP2) sections, properties and node errors.
 
-        Without `tolerance`, which `RunJudge` computes, the fault tolerance is "unchecked".
+        Without `tolerance`, which `RunChecker` computes, the fault tolerance is "unchecked".
         """
         if find_cpp_stop(run, errors):
             tolerance = None
@@ -372,7 +372,7 @@ def _with_guarantees(
         report,
         properties=[*report.properties, *checks],
         unchecked=[check.id for check in checks if not check.applies],
-        unchanged=[claim for summary in properties for claim in summary.unchanged],
+        unchanged=[condition for summary in properties for condition in summary.unchanged],
     )
     required = [summary.name for summary in summaries] if facts.requires_all else facts.listed
     return apply_ending(report, facts, required)
@@ -395,7 +395,7 @@ def _check_property(summary: "PropertySummary", facts: RunFacts, *, applies: boo
     )
 
 
-class RunJudge:
+class RunChecker:
     """Collects the log and the node errors of a run, and computes the verdict from them.
 
     Args:
@@ -408,7 +408,7 @@ class RunJudge:
     """
 
     def __init__(self, run: RunInputs, *, is_live: bool = False) -> None:
-        from ringscope.tolerance.assessment import ToleranceJudge
+        from ringscope.tolerance.assessment import ToleranceChecker
 
         self._run = run
         self._test = course_test(run.scenario)
@@ -419,7 +419,7 @@ class RunJudge:
         self.observers: list[EventObserver] = [self.errors]
         if self._test:
             self.observers.append(self.log)
-        self._tolerance = ToleranceJudge(scenario, is_course_test=self._test is not None)
+        self._tolerance = ToleranceChecker(scenario, is_course_test=self._test is not None)
         self.observers += self._tolerance.observers
         self._counted: CountedLog | None = None
         if self._test in MEMBERSHIP_TESTS and not is_small:
@@ -436,9 +436,9 @@ class RunJudge:
         """Use the growing list of the run's property `changes`. Without it, the run is repeated."""
         self._tolerance._run.changes = changes
 
-    def play(self, also: Sequence[EventObserver] = ()) -> "list[PropertySummary]":
+    def run(self, also: Sequence[EventObserver] = ()) -> "list[PropertySummary]":
         """Compute the whole run with `observers` and `also`, and return its properties."""
-        return self._tolerance._play(self._run, [*self.observers, *also])
+        return self._tolerance._simulate(self._run, [*self.observers, *also])
 
     def results(self) -> list[OfficialResult]:
         """Return the results of the course's rules. Call this only after the run has ended."""

@@ -37,12 +37,12 @@ def cause_of_stop(stop: NodeFailed, *, is_cpp: bool = False) -> Cause:
     location = f"{stop.file}:{stop.line}" if stop.line else ""
     finding = f"{stop.text} {_COURSE_GOES_ON if is_cpp else POINTS_SO_FAR}"
     # The line that was sampled most often is not the reason why it runs so often.
-    place = "" if stop.limit == "time" else location
+    code_location = "" if stop.limit == "time" else location
     return Cause(
         title,
         finding,
         kind="stop",
-        place=place,
+        place=code_location,
         shows_at=location,
         tick=stop.tick,
         peer=stop.peer,

@@ -12,7 +12,7 @@ import msgspec
 import numpy as np
 
 from ringscope.emulnet.effect import CUT, HELD, IN_FLIGHT, LOST, Effect
-from ringscope.emulnet.fates import ANNOUNCED, CLOGGED, DUE, NUMBER, ORIGINAL, Fates, Messages
+from ringscope.emulnet.fates import ANNOUNCED, CLOGGED, DUE, NUMBER, ORIGINAL, Messages, Outcomes
 from ringscope.emulnet.message import Envelope
 from ringscope.randomness import draw_below
 
@@ -116,19 +116,21 @@ class KindEffects:
         return self.counted[fault] == only
 
 
-def apply_hits(hits: Hits, fates: Fates, sent: Messages) -> tuple[Fates, Messages]:
+def apply_hits(
+    hits: Hits, delivery_outcomes: Outcomes, sent: Messages
+) -> tuple[Outcomes, Messages]:
     """Apply the losses, delays and duplications in `hits` to the messages `sent` in one tick.
 
-    `fates` has the delivery outcome of each message so far. Returns updated copies of `fates` and
-    `sent`, with any new duplicates at the end.
+    `delivery_outcomes` has the delivery outcome of each message so far. Returns updated copies of
+    `delivery_outcomes` and `sent`, with any new duplicates at the end.
     """
     messages = sent.T.tolist()
-    outcomes = fates.tolist()
+    outcomes = delivery_outcomes.tolist()
     for index in range(len(messages)):
         message = messages[index]
         if not (own_hits := hits.get(message[ORIGINAL])) or outcomes[index] in (LOST, CUT):
             continue
-        if any(hit.effect.fate for hit in own_hits):
+        if any(hit.effect.outcome for hit in own_hits):
             outcomes[index] = LOST
             message[ANNOUNCED] = 0
             continue

@@ -91,7 +91,7 @@ class EmulNet:
     def state_for_hash(self) -> object:
         """Return the data that represents this object in the hash of a run's state."""
         queues = [
-            (queue.codes, queue.fates, queue.held, queue.needs_delivery(None))
+            (queue.codes, queue.outcomes, queue.held, queue.needs_delivery(None))
             for queue in (self.membership, self.store)
         ]
         counted = [list(counts.values())] if (counts := self.kind_effects.counted) else []
@@ -122,21 +122,21 @@ class EmulNet:
         self.store.send(now, np.array(ends, np.int64) if ends else NO_CODES, self.rules, hits)
         self.store_in_flight = posted
         if self.store.sent < len(posted):
-            arriving = (self.store.fates == IN_FLIGHT).tolist()
+            arriving = (self.store.outcomes == IN_FLIGHT).tolist()
             self.store_in_flight = list(compress(posted, arriving))
 
     # --- arriving ---------------------------------------------------------------------------
 
-    def deliver_membership(self, now: int, resting: PeerMask | None) -> Delivery:
+    def deliver_membership(self, now: int, paused_or_slowed: PeerMask | None) -> Delivery:
         """Return the membership messages that reach their targets in tick `now`.
 
-        `resting` marks the peers that skip this tick. Their messages are listed as waiting instead
-        of delivered.
+        `paused_or_slowed` marks the peers that skip this tick. Their messages are listed as waiting
+        instead of delivered.
         """
-        return self.membership.deliver(now, resting, self.rules)
+        return self.membership.deliver(now, paused_or_slowed, self.rules)
 
     def add_same_tick_messages(
-        self, now: int, arriving: list[Envelope[Any]], resting: PeerMask | None
+        self, now: int, arriving: list[Envelope[Any]], paused_or_slowed: PeerMask | None
     ) -> list[Envelope[Any]]:
         """Return `arriving` unchanged, because every message takes at least one tick here.
 
@@ -145,28 +145,28 @@ class EmulNet:
         return arriving
 
     def receive_store(
-        self, now: int, resting: PeerMask | None
+        self, now: int, paused_or_slowed: PeerMask | None
     ) -> tuple[Delivery | None, list[Envelope[Any]]]:
         """Return (delivery record, store messages that arrive in tick `now`).
 
-        `resting` marks the peers that skip this tick, and their messages stay in the network. The
-        record is None in the simple case in which no message has to be held back.
+        `paused_or_slowed` marks the peers that skip this tick, and their messages stay in the
+        network. The record is None in the simple case in which no message has to be held back.
         """
-        if self.store.needs_delivery(resting):
-            return self.deliver_store(now, resting)
+        if self.store.needs_delivery(paused_or_slowed):
+            return self.deliver_store(now, paused_or_slowed)
         return None, self.store_in_flight
 
     def deliver_store(
-        self, now: int, resting: PeerMask | None
+        self, now: int, paused_or_slowed: PeerMask | None
     ) -> tuple[Delivery, list[Envelope[Any]]]:
         """Return the store messages that arrive in tick `now`, as the second item of a pair.
 
         The first item records which messages were delivered and which must wait. A message waits if
-        `resting` marks its target as skipping this tick.
+        `paused_or_slowed` marks its target as skipping this tick.
         """
         by_tick = self.envelopes
         by_tick[now - 1] = self.store_sent
-        arrival = self.store.deliver(now, resting, self.rules)
+        arrival = self.store.deliver(now, paused_or_slowed, self.rules)
         ticks = arrival.delivered[SENT].tolist()
         numbers = arrival.delivered[ORIGINAL].tolist()
         envelopes = [by_tick[sent][number] for sent, number in zip(ticks, numbers)]  # noqa: B905
@@ -205,7 +205,9 @@ class EmulNet:
         membership, 1 for the store). `effect` must not be limited to one kind of message. `key`
         seeds its random decisions, and `peers` has all peer numbers.
         """
-        return partial(self._loses_any, compile_effects([(key, effect._replace(fate=LOST))], peers))
+        return partial(
+            self._loses_any, compile_effects([(key, effect._replace(outcome=LOST))], peers)
+        )
 
     def _loses_any(self, effect: CompiledEffects, layer: int, now: int) -> bool:
         queue = self.store if layer else self.membership
@@ -215,8 +217,10 @@ class EmulNet:
             codes = np.concatenate((codes, queue.held[CODE, queue.held[CLOGGED] > 0]))
         if not len(codes):
             return False
-        fates = np.empty(len(codes), np.int8)
-        return len(drop_messages(codes, now, layer, effect.rows, effect.ends, fates)) < len(codes)
+        outcomes = np.empty(len(codes), np.int8)
+        return len(drop_messages(codes, now, layer, effect.rows, effect.ends, outcomes)) < len(
+            codes
+        )
 
     def sent_in(self, layer: str) -> list[Envelope[Any]]:
         """Return the envelopes that `layer` sent in the last tick.
@@ -251,4 +255,4 @@ class EmulNet:
 
 
 def _columns(queue: LayerQueue) -> tuple[list[int], list[int], list[int]]:
-    return queue.fates.tolist(), queue.arrivals(), queue.copies.tolist()
+    return queue.outcomes.tolist(), queue.arrivals(), queue.copies.tolist()

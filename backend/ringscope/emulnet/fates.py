@@ -1,4 +1,4 @@
-"""Compute the delivery outcome, or *fate*, of each message from the effects of all active faults.
+"""Compute the delivery outcome of each message from the effects of all active faults.
 
 Most functions here are compiled to machine code, and number peers from 0. They take the effects as
 two arrays, `rows` and `ends`, which `compile_effects` builds. A message is identified by its tick,
@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 
 from ringscope.actions.param_types import LinkSet
 from ringscope.emulnet.codes import PEER_BITS, PEER_MASK, Codes, copy_into
-from ringscope.emulnet.effect import HELD, IN_FLIGHT, Effect, Places
+from ringscope.emulnet.effect import HELD, IN_FLIGHT, Effect, Positions
 from ringscope.kernel import borrowed, kernel
 from ringscope.randomness import draw, draw_below
 
@@ -38,12 +38,12 @@ UNKNOWN = -1
 Messages: TypeAlias = NDArray[np.int64]
 
 Column: TypeAlias = NDArray[np.int64]
-Fates: TypeAlias = NDArray[np.int8]
+Outcomes: TypeAlias = NDArray[np.int8]
 
 
 #: The columns of `CompiledEffects.rows`. KEY identifies the random stream, and BOUND is the
 #: probability times 2**32. The other columns are the fields of `Effect`.
-KEY, BOUND, FATE, COPIES, OVERTAKES, CLOGS, LEAST, MOST = range(8)
+KEY, BOUND, OUTCOME, COPIES, OVERTAKES, CLOGS, LEAST, MOST = range(8)
 BOTH, REACH, CIRCLE, SINCE, FIRST, EVERY = range(8, 14)
 
 
@@ -72,22 +72,23 @@ def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> Com
     may_delay = False
     for index, (key, effect) in enumerate(effects):
         links = effect.links
-        places = effect.places
+        positions = effect.positions
         both = links is not None and links.both
-        reach = -1 if places is None else effect.reach
+        reach = -1 if positions is None else effect.reach
         rows.append(
-            (key, int(effect.probability * (1 << 32)), effect.fate, effect.copies, effect.overtaken,
-             effect.clogged, *effect.late, both, reach, effect.circle, *effect.rhythm)
+            (key, int(effect.probability * (1 << 32)), effect.outcome, effect.copies,
+             effect.overtaken, effect.clogged, *effect.late, both, reach, effect.circle,
+             *effect.rhythm)
         )  # fmt: skip
-        if places is None and links is not None:
+        if positions is None and links is not None:
             ends[index, 0], ends[index, 1] = link_masks(links, peers)
         else:
-            ends[index] = 1 if places is None else places
+            ends[index] = 1 if positions is None else positions
         may_delay |= bool(effect.copies or effect.overtaken or effect.clogged or effect.late[1])
     return CompiledEffects(np.array(rows, np.int64).reshape(-1, EVERY + 1), ends, may_delay)
 
 
-def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:
+def link_masks(links: LinkSet | None, peers: Column) -> tuple[Positions, Positions]:
     """Return two boolean masks over `peers`: the sources of `links`, and their targets.
 
     If `links` is None, which means all links, both masks are true everywhere.
@@ -101,7 +102,7 @@ def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:
     return is_source, is_target
 
 
-def _among(peers: Column, side: Sequence[int] | None) -> Places:
+def _among(peers: Column, side: Sequence[int] | None) -> Positions:
     """Return a mask of the `peers` that are in `side`, or of all peers if `side` is None.
 
     `np.isin` would be much slower.
@@ -159,7 +160,7 @@ def applies_to_message(
 
 
 @kernel
-def worst_fate(
+def worst_outcome(
     rows: Column,
     ends: NDArray[np.int32],
     source: int,
@@ -173,35 +174,35 @@ def worst_fate(
     `rows` and `ends` are the arrays of `CompiledEffects`. If several effects apply, `CUT` wins over
     `LOST`. `number` is the index of the message among those that `layer` sends in tick `now`.
     """
-    fate = 0
+    outcome = 0
     for rule in range(rows.shape[0]):
-        if rows[rule, FATE] > fate and applies_to_message(
+        if rows[rule, OUTCOME] > outcome and applies_to_message(
             rows, ends, rule, source, target, now, number, layer
         ):
-            fate = rows[rule, FATE]
-    return int(fate)
+            outcome = rows[rule, OUTCOME]
+    return int(outcome)
 
 
 @kernel
 def drop_messages(
-    codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], fates: Fates
+    codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], outcomes: Outcomes
 ) -> Codes:
     """Return the messages in `codes` (packed as integers) that no fault drops in tick `now`.
 
-    Each message's delivery outcome is written to `fates`. `rows` and `ends` are the arrays of
+    Each message's delivery outcome is written to `outcomes`. `rows` and `ends` are the arrays of
     `CompiledEffects`. Delays and duplicates are ignored here, so use `delay_messages` for them.
     """
     rows = borrowed(rows)
     ends = borrowed(ends)
     codes = borrowed(codes)
-    fates = borrowed(fates)
+    outcomes = borrowed(outcomes)
     in_flight = np.empty(len(codes), np.int64)
     passed = 0
     for number in range(len(codes)):
         source = (codes[number] >> PEER_BITS) & PEER_MASK
         target = codes[number] & PEER_MASK
-        fates[number] = worst_fate(rows, ends, source, target, now, number, layer)
-        if fates[number] == IN_FLIGHT:
+        outcomes[number] = worst_outcome(rows, ends, source, target, now, number, layer)
+        if outcomes[number] == IN_FLIGHT:
             in_flight[passed] = codes[number]
             passed += 1
     return in_flight[:passed]
@@ -238,7 +239,7 @@ def compute_delay(
 @kernel
 def delay_messages(
     codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], held: Messages
-) -> tuple[Fates, Messages, Codes, Messages]:
+) -> tuple[Outcomes, Messages, Codes, Messages]:
     """Drop, delay, reorder or duplicate the messages `codes`, which are sent in tick `now`.
 
     `layer` is 0 for membership and 1 for the store. `rows` has the faults' settings, and `ends` the
@@ -256,17 +257,17 @@ def delay_messages(
     ends = borrowed(ends)
     codes = borrowed(codes)
     capacity = len(codes) * (1 + rows[:, COPIES].sum())
-    fates = np.zeros(capacity, np.int8)
+    outcomes = np.zeros(capacity, np.int8)
     messages = np.zeros((FIELDS, capacity), np.int64)
     total = len(codes)
     for number in range(len(codes)):
         source = (codes[number] >> PEER_BITS) & PEER_MASK
         target = codes[number] & PEER_MASK
-        fate = worst_fate(rows, ends, source, target, now, number, layer)
+        outcome = worst_outcome(rows, ends, source, target, now, number, layer)
         copies = 0
         overtaken = 0
         clogged = 0
-        if fate == IN_FLIGHT:
+        if outcome == IN_FLIGHT:
             for rule in range(rows.shape[0]):
                 if (
                     rows[rule, COPIES] or rows[rule, OVERTAKES] or rows[rule, CLOGS]
@@ -278,8 +279,8 @@ def delay_messages(
             index = number if copy == 0 else total
             total += copy > 0
             due = now + 1 + compute_delay(rows, ends, source, target, now, number, index, layer)
-            passes = fate == IN_FLIGHT
-            fates[index] = HELD if passes and (clogged or due > now + 1) else fate
+            passes = outcome == IN_FLIGHT
+            outcomes[index] = HELD if passes and (clogged or due > now + 1) else outcome
             messages[CODE, index] = codes[number]
             messages[SENT, index] = now
             messages[NUMBER, index] = index
@@ -297,13 +298,13 @@ def delay_messages(
         copy_into(all_held[field], held[field])
     originals = 0
     for index in range(total):
-        if fates[index] in (IN_FLIGHT, HELD):
+        if outcomes[index] in (IN_FLIGHT, HELD):
             copy_into(all_held[:, count], messages[:, index])
             count += 1
             if index < len(codes):
                 passed[originals] = codes[index]
                 originals += 1
-    return fates[:total], messages[:, :total], passed[:originals], all_held[:, :count].copy()
+    return outcomes[:total], messages[:, :total], passed[:originals], all_held[:, :count].copy()
 
 
 @kernel

@@ -27,8 +27,8 @@ from ringscope.emulnet.fates import (
     UNKNOWN,
     Column,
     CompiledEffects,
-    Fates,
     Messages,
+    Outcomes,
     clogged_mask,
     compile_effects,
     delay_messages,
@@ -39,7 +39,7 @@ from ringscope.kernel import kernel
 PeerMask: TypeAlias = NDArray[np.bool_]
 
 NO_CODES: Codes = np.empty(0, np.int64)
-_NO_FATES: Fates = np.empty(0, np.int8)
+_NO_OUTCOMES: Outcomes = np.empty(0, np.int8)
 _NO_PEERS: PeerMask = np.empty(0, np.bool_)
 _NO_MESSAGES: Messages = np.empty((FIELDS, 0), np.int64)
 _NO_EFFECTS = compile_effects([], NO_CODES)
@@ -70,7 +70,7 @@ class LayerQueue:
     Attributes:
         codes: The messages sent in the last tick, as packed integers.
         in_flight: The `codes` that no fault dropped.
-        fates: The delivery outcome of each of the `codes`, and then of each duplicate.
+        outcomes: The delivery outcome of each of the `codes`, and then of each duplicate.
         held: The messages queued for later delivery. While a fault can delay messages, every
             message that is not dropped goes through this queue.
         sent: The length of `in_flight`.
@@ -79,7 +79,7 @@ class LayerQueue:
 
     def __init__(self, number: int) -> None:
         self.codes = self.in_flight = NO_CODES
-        self.fates = _NO_FATES
+        self.outcomes = _NO_OUTCOMES
         self.held = _NO_MESSAGES
         self.sent = self.lost = 0
         self._number = number
@@ -102,18 +102,18 @@ class LayerQueue:
         if hits:
             self._send_with_hits(now, rules or _NO_EFFECTS, hits)
         elif not len(codes):
-            self.fates = _NO_FATES
+            self.outcomes = _NO_OUTCOMES
             self.in_flight = codes
         elif rules is None:
-            self.fates = np.zeros(len(codes), np.int8)
+            self.outcomes = np.zeros(len(codes), np.int8)
             self.in_flight = codes
         elif not rules.may_delay:
-            self.fates = np.empty(len(codes), np.int8)
+            self.outcomes = np.empty(len(codes), np.int8)
             self.in_flight = drop_messages(
-                codes, now, self._number, rules.rows, rules.ends, self.fates
+                codes, now, self._number, rules.rows, rules.ends, self.outcomes
             )
         else:
-            self.fates, self._sent, self.in_flight, self.held = delay_messages(
+            self.outcomes, self._sent, self.in_flight, self.held = delay_messages(
                 codes, now, self._number, rules.rows, rules.ends, self.held
             )
         self.sent = len(self.in_flight)
@@ -122,10 +122,10 @@ class LayerQueue:
     def _send_with_hits(self, now: int, rules: CompiledEffects, hits: Hits) -> None:
         codes = self.codes
         self._holds = True
-        fates, sent, _, _ = delay_messages(
+        outcomes, sent, _, _ = delay_messages(
             codes, now, self._number, rules.rows, rules.ends, _NO_MESSAGES
         )
-        self.fates, self._sent = apply_hits(hits, fates, sent)
+        self.outcomes, self._sent = apply_hits(hits, outcomes, sent)
         self.in_flight = codes
         passing = self._sent
         if 0 in passing[ANNOUNCED].tolist():
@@ -134,13 +134,13 @@ class LayerQueue:
             passing = passing[:, passes]
         self.held = np.ascontiguousarray(np.concatenate((self.held, passing), 1))
 
-    def needs_delivery(self, resting: PeerMask | None) -> bool:
+    def needs_delivery(self, paused_or_slowed: PeerMask | None) -> bool:
         """Return whether the caller must use `deliver` to find out which messages arrive now.
 
         If not, nothing is delayed, and the last tick's messages arrive unless they were dropped.
-        `resting` marks the peers that skip this tick and so cannot receive, or is None.
+        `paused_or_slowed` marks the peers that skip this tick and so cannot receive, or is None.
         """
-        may_be_held = len(self.codes) > 0 and (self._holds or resting is not None)
+        may_be_held = len(self.codes) > 0 and (self._holds or paused_or_slowed is not None)
         return may_be_held or self.held.size > 0
 
     @property
@@ -158,11 +158,11 @@ class LayerQueue:
             return announced
         next_tick = self._sent_in + 1
         if not self.lost:
-            return [next_tick] * len(self.fates)
-        return [next_tick if fate == IN_FLIGHT else 0 for fate in self.fates.tolist()]
+            return [next_tick] * len(self.outcomes)
+        return [next_tick if outcome == IN_FLIGHT else 0 for outcome in self.outcomes.tolist()]
 
     def deliver(
-        self, now: int, resting: PeerMask | None, rules: CompiledEffects | None
+        self, now: int, paused_or_slowed: PeerMask | None, rules: CompiledEffects | None
     ) -> Delivery:
         """Remove and return the messages that arrive in tick `now`.
 
@@ -171,15 +171,17 @@ class LayerQueue:
         tick.
 
         Args:
-            resting: Marks the peers (numbered from 0) that skip this tick, or None if no peer does.
-                Their messages wait.
+            paused_or_slowed: Marks the peers (numbered from 0) that skip this tick, or None if no
+                peer does. Their messages wait.
             rules: The effects of the active faults, which decide whether a link is still blocked.
         """
         if self.held.size and np.count_nonzero(self.held[CLOGGED]):
             self._free(now, rules)
-        codes, fates = (NO_CODES, _NO_FATES) if self._holds else (self.codes, self.fates)
-        resting = _NO_PEERS if resting is None else resting
-        taken, waiting, self.held = split_arrivals(self.held, codes, fates, now, resting)
+        codes, outcomes = (NO_CODES, _NO_OUTCOMES) if self._holds else (self.codes, self.outcomes)
+        paused_or_slowed = _NO_PEERS if paused_or_slowed is None else paused_or_slowed
+        taken, waiting, self.held = split_arrivals(
+            self.held, codes, outcomes, now, paused_or_slowed
+        )
         return Delivery(taken, waiting)
 
     def _free(self, now: int, rules: CompiledEffects | None) -> None:
@@ -203,7 +205,7 @@ class LayerQueue:
 
 @kernel
 def split_arrivals(
-    held: Messages, codes: Codes, fates: Fates, now: int, resting: PeerMask
+    held: Messages, codes: Codes, outcomes: Outcomes, now: int, paused_or_slowed: PeerMask
 ) -> tuple[Messages, Messages, Messages]:
     """Sort the messages in transit by what happens to them in tick `now`, into three tables.
 
@@ -213,8 +215,8 @@ def split_arrivals(
     Args:
         held: The messages that are already queued.
         codes: Further messages, sent in the last tick and packed as integers.
-        fates: The delivery outcome of each of the `codes`.
-        resting: Marks the peers that skip this tick. It is empty if no peer does.
+        outcomes: The delivery outcome of each of the `codes`.
+        paused_or_slowed: Marks the peers that skip this tick. It is empty if no peer does.
     """
     before = held.shape[1]
     capacity = held.shape[1] + len(codes)
@@ -223,7 +225,7 @@ def split_arrivals(
         copy_into(messages[field], held[field])
     count = before
     for number in range(len(codes)):
-        if fates[number] == IN_FLIGHT:
+        if outcomes[number] == IN_FLIGHT:
             messages[CODE, count] = codes[number]
             messages[SENT, count] = now - 1
             messages[NUMBER, count] = messages[ORIGINAL, count] = number
@@ -235,7 +237,9 @@ def split_arrivals(
     takes = waits = stays = 0
     for index in range(count):
         due = messages[DUE, index] <= now and not messages[CLOGGED, index]
-        if due and not (len(resting) and resting[messages[CODE, index] & PEER_MASK]):
+        if due and not (
+            len(paused_or_slowed) and paused_or_slowed[messages[CODE, index] & PEER_MASK]
+        ):
             taken[takes] = index
             takes += 1
             continue

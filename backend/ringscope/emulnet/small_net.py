@@ -44,9 +44,9 @@ class _LinkRules(dict[tuple[int, int], Sequence[_Rule]]):
 def _touches(effect: Effect, source: int, target: int) -> bool:
     if source == target:
         return False
-    if effect.places is None:
+    if effect.positions is None:
         return effect.links is None or effect.links.connects(source, target)
-    apart = abs(int(effect.places[source - 1]) - int(effect.places[target - 1]))
+    apart = abs(int(effect.positions[source - 1]) - int(effect.positions[target - 1]))
     return min(apart, effect.circle - apart) > effect.reach
 
 
@@ -137,7 +137,7 @@ class SmallNet(EmulNet):
         for key, effect in rules:
             if not _applies(key, effect, now, number):
                 continue
-            if effect.fate:
+            if effect.outcome:
                 self.store.lost += 1
                 return 0
             copies += effect.copies
@@ -147,7 +147,7 @@ class SmallNet(EmulNet):
                 delays.append((key, *effect.late))
         first = now + 1
         for hit in hits:
-            if hit.effect.fate:
+            if hit.effect.outcome:
                 self.store.lost += 1
                 return copies
             first += 0 if hit.effect.copies else hit.ticks
@@ -181,21 +181,23 @@ class SmallNet(EmulNet):
                 return True
         return False
 
-    def receive_store(self, now: int, resting: PeerMask | None) -> tuple[None, list[Envelope[Any]]]:
+    def receive_store(
+        self, now: int, paused_or_slowed: PeerMask | None
+    ) -> tuple[None, list[Envelope[Any]]]:
         """Return `(None, messages)`, with the store messages that arrive in tick `now`.
 
-        Messages wait if `resting` marks their target as skipping this tick. In place of None,
-        `EmulNet` returns delivery details for traces, which this network does not record.
+        Messages wait if `paused_or_slowed` marks their target as skipping this tick. In place of
+        None, `EmulNet` returns delivery details for traces, which this network does not record.
         """
         if self._clogged and self._may_free:
             self._free(now)
         due = self._by_arrival.pop(now, [])
-        if self._waiting or resting is not None:
+        if self._waiting or paused_or_slowed is not None:
             arrived = self._waiting + due
             due = []
             self._waiting = []
             for held in arrived:
-                must_wait = resting is not None and resting[held[4][1] - 1]
+                must_wait = paused_or_slowed is not None and paused_or_slowed[held[4][1] - 1]
                 (self._waiting if must_wait else due).append(held)
         due.sort()
         self._arrived = due

@@ -15,14 +15,14 @@ Keys: TypeAlias = tuple[str, ...]
 class MessageColumns(NamedTuple):
     """The messages of one tick as parallel lists, with the same fields as `events.MessagesSent`.
 
-    `fates` are the delivery outcomes, and `arrivals` the ticks of arrival. Duplicates come last,
+    `outcomes` has the delivery outcomes, and `arrivals` the ticks of arrival. Duplicates come last,
     and `copies` has the index of each one's original.
     """
 
     kinds: list[str]
     sources: list[int]
     targets: list[int]
-    fates: list[int]
+    outcomes: list[int]
     arrivals: list[int]
     keys: list[Keys]
     transactions: list[int]
@@ -30,7 +30,7 @@ class MessageColumns(NamedTuple):
 
 
 def membership_traffic(
-    names: Sequence[str], codes: Codes, fates: list[int], arrivals: list[int], copies: list[int]
+    names: Sequence[str], codes: Codes, outcomes: list[int], arrivals: list[int], copies: list[int]
 ) -> MessageColumns:
     """Unpack the membership messages `codes` (packed as integers) into parallel lists.
 
@@ -42,7 +42,7 @@ def membership_traffic(
         [names[kind] for kind in kinds.tolist()],
         (sources + 1).tolist(),
         (targets + 1).tolist(),
-        fates,
+        outcomes,
         arrivals,
         [],
         [],
@@ -51,11 +51,11 @@ def membership_traffic(
 
 
 def store_traffic(
-    sent: Sequence[Envelope[Any]], fates: list[int], arrivals: list[int], copies: list[int]
+    sent: Sequence[Envelope[Any]], outcomes: list[int], arrivals: list[int], copies: list[int]
 ) -> MessageColumns:
     """Convert the store messages `sent` into parallel lists, and append their duplicates.
 
-    `copies` has the index in `sent` of each duplicate's original. The delivery outcomes `fates` and
+    `copies` has the index in `sent` of each duplicate's original. The delivery `outcomes` and
     the arrival ticks `arrivals` must already cover the duplicates.
     """
     if not sent:
@@ -65,7 +65,7 @@ def store_traffic(
     kinds = [message.kind for message in messages]
     keys = [message.keys for message in messages]
     transactions = [message.transaction for message in messages]
-    return MessageColumns(kinds, sources, targets, fates, arrivals, keys, transactions, copies)
+    return MessageColumns(kinds, sources, targets, outcomes, arrivals, keys, transactions, copies)
 
 
 def hold_events(

@@ -50,9 +50,7 @@ def write_run(
             all_observers.append(
                 EventRecorder(files.enter_context(open(folder / "events.jsonl", "wb")))
             )
-        RunInputs.of(scenario, seed).play(
-            all_observers, until, trace=recorded, counted=counts.layer
-        )
+        RunInputs.of(scenario, seed).run(all_observers, until, trace=recorded, counted=counts.layer)
     (folder / "stats.log").write_bytes(b"")
     with writing_log(folder / "msgcount.log"):
         (folder / "msgcount.log").write_text(counts.text(), encoding="utf-8", newline="\n")

@@ -87,8 +87,8 @@ class VectorClocks:
         return self._line(message.target, tick, text)
 
     def _send(self, message: TracedMessage) -> str:
-        fate = {LOST: ", which is lost", CUT: ", which is cut off"}.get(message.fate, "")
-        text = f"sends {message.kind} {message.id} to peer {message.target}{fate}"
+        outcome = {LOST: ", which is lost", CUT: ", which is cut off"}.get(message.fate, "")
+        text = f"sends {message.kind} {message.id} to peer {message.target}{outcome}"
         line = self._line(message.source, message.tick, text)
         self._carried[message.position] = dict(self._clocks[message.source])
         return line

@@ -42,11 +42,11 @@ def _messages(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
     def in_span(event: MessagesSent) -> Iterable[int]:
         return all_message_numbers(event) if event.tick in span else ()
 
-    def row(message: TracedMessage, fate: str, arrival: int | None) -> TableRow:
+    def row(message: TracedMessage, outcome: str, arrival: int | None) -> TableRow:
         keys = tuple(message.keys_concerned(rerun.cache.operations))
         return (
             message.id, message.tick, message.layer, message.kind, message.source, message.target,
-            fate, arrival, keys, message.transaction or None,
+            outcome, arrival, keys, message.transaction or None,
         )  # fmt: skip
 
     tracker = MessageTracker(in_span)

@@ -83,7 +83,7 @@ def breached_by(fault: Fault, assumed: Assumptions, others: Sequence[Fault] = ()
     effect = effect_of(fault)
     if not effect.probability:
         return
-    if effect.fate and not assumed.loss:
+    if effect.outcome and not assumed.loss:
         yield "loss"
     if effect.copies and not assumed.duplication:
         yield "duplication"

@@ -265,7 +265,7 @@ class SpeedFault(LastingFault):
         """The number of ticks from one turn of the peer to the next, or 0 if it is paused."""
         return 0
 
-    def is_resting(self, now: int) -> bool:
+    def skips_turn(self, now: int) -> bool:
         """Return whether the peer takes no turn in tick `now`."""
         return not self.pace or (now - self.tick) % self.pace > 0
 
@@ -299,12 +299,12 @@ class NetworkFault(LastingFault):
         raise NotImplementedError
 
     def can_explain(
-        self, fate: int, source: int, target: int, tick: int, live: Sequence[int]
+        self, outcome: int, source: int, target: int, tick: int, live: Sequence[int]
     ) -> bool:
         """Return whether this fault could have caused the delivery outcome of a message.
 
         Args:
-            fate: The delivery outcome, such as `LOST`, `CUT` or `HELD`.
+            outcome: The delivery outcome, such as `LOST`, `CUT` or `HELD`.
             tick: The tick in which `source` sent the message to `target`.
             live: The live members at the time when the fault began.
         """
@@ -313,4 +313,4 @@ class NetworkFault(LastingFault):
         rows, ends, _ = compile_effects([(0, effect)], peers)
         if not applies_to_link(rows, ends, 0, source - 1, target - 1, tick):
             return False
-        return effect.holds if fate == HELD else effect.fate == fate
+        return effect.holds if outcome == HELD else effect.outcome == outcome

@@ -175,7 +175,7 @@ def _respell_numbers(text: str, action: type[Action]) -> str:
     plain = re.sub(r",(?= [A-Za-z])|(?<=\d) (?=%)", "", plain).rstrip(",;. ")
     if plain == typed and (not comment or (text[len(code)] == "#" and code[-1:].isspace())):
         return text
-    return f" {plain}".rstrip() + "".join(f" #{remark}" for remark in comment)
+    return f" {plain}".rstrip() + "".join(f" #{comment_text}" for comment_text in comment)
 
 
 def _respell_texts(

@@ -146,12 +146,12 @@ class SendCount:
 class Countdown:
     """A callback for each send of a peer, which decides when `fault` crashes that peer.
 
-    At the send that triggers the crash, it calls `on_strike` with the fault.
+    At the send that triggers the crash, it calls `on_effect` with the fault.
     """
 
-    def __init__(self, fault: StepCrash, on_strike: Callable[[StepCrash], None]) -> None:
+    def __init__(self, fault: StepCrash, on_effect: Callable[[StepCrash], None]) -> None:
         self._fault = fault
-        self._on_strike = on_strike
+        self._on_effect = on_effect
         self._sent = SendCount()
 
     def __call__(self, peer: int, kind: str, targets: Sequence[int]) -> Sequence[int] | None:
@@ -165,7 +165,7 @@ class Countdown:
         self._sent.add(kind, targets)
         if self._sent.of(fault.kind, to) < vars(fault)["number"]:
             return None
-        self._on_strike(fault)
+        self._on_effect(fault)
         if fault.is_before:
             return ()
         return [target for target in targets if not to or target in to]

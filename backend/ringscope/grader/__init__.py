@@ -7,8 +7,8 @@ Other packages use the grader only through this module. Begin with the function 
 - To grade programs, call `find_class`, run a `Batch`, and write the grades with `GradeBook`.
   `GradingPlan` adds what an existing grade book has stored.
 - To compute the final grades of logs or programs, use `MarkSheet`.
-- To get the current grade of a student's own code, call `standing_of`. For C++, `confirm_standing`
-  then confirms that grade with the course's own driver.
+- To get the current grade of a student's own code, call `current_grade_of`. For C++,
+  `confirm_current_grade` then confirms that grade with the course's own driver.
 """
 
 from typing import TYPE_CHECKING
@@ -29,9 +29,9 @@ if TYPE_CHECKING:
         list_common_kinds,
     )
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
-    from ringscope.grader.causes.summary import ToMend, what_to_mend
+    from ringscope.grader.causes.summary import ToMend, list_defects_to_fix
     from ringscope.grader.confirming.grading import (
-        confirm_standing,
+        confirm_current_grade,
         decide_grading,
         folders_of,
     )
@@ -127,9 +127,9 @@ if TYPE_CHECKING:
     from ringscope.grader.standing import (
         Standing,
         causes_of_check,
+        current_grade_in,
+        current_grade_of,
         is_for_the_course,
-        standing_in,
-        standing_of,
     )
 
 __all__ = [
@@ -194,8 +194,10 @@ __all__ = [
     "check_same_assignment",
     "class_in",
     "compute_maxima",
-    "confirm_standing",
+    "confirm_current_grade",
     "counting_logs",
+    "current_grade_in",
+    "current_grade_of",
     "decide_grading",
     "describe_changed_grades",
     "describe_improved_grades",
@@ -213,6 +215,7 @@ __all__ = [
     "is_readable_by_programs",
     "kind_title",
     "list_common_kinds",
+    "list_defects_to_fix",
     "list_exposed_secrets",
     "log_path",
     "logged_run",
@@ -230,11 +233,8 @@ __all__ = [
     "remove",
     "rubrics_of",
     "scenario_assignment",
-    "standing_in",
-    "standing_of",
     "summarize_class",
     "uploaded_log_class",
-    "what_to_mend",
     "write_csv",
     "write_gradescope",
     "write_gradescope_folders",

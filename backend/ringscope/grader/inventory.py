@@ -71,26 +71,24 @@ class Inventory(msgspec.Struct, frozen=True):
         return any(msgspec.structs.astuple(self))
 
     @property
-    def remarks(self) -> list[str]:
+    def staff_notes(self) -> list[str]:
         """Sentences for staff on how students were identified, and who is missing or has left."""
-        remarks = [
+        notes = [
             (
                 "Students are identified by folder and file names, because this does not look "
                 "like a download from a known platform."
             )
         ]
         if self.platforms:
-            remarks = [
-                f"The submissions were read as a download from {join_words(self.platforms)}."
-            ]
+            notes = [f"The submissions were read as a download from {join_words(self.platforms)}."]
         if self.missing:
-            remarks.append(describe_missing(self.missing))
+            notes.append(describe_missing(self.missing))
         if self.left:
-            remarks.append(
+            notes.append(
                 "These students have a submission, but are no longer on the roster: "
                 f"{'; '.join(self.left)}."
             )
-        return remarks
+        return notes
 
     @property
     def problems(self) -> list[str]:

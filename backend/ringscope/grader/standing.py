@@ -1,6 +1,6 @@
 """Compute the current grade of a student's code, and choose one defect to fix next.
 
-The result is called a `Standing`. Begin reading at `standing_of`, which has three steps:
+The result is called a `Standing`. Begin reading at `current_grade_of`, which has three steps:
 
 1. Run the code in each of the course's scenarios, and grade the logs.
 2. Repeat the first run that raised an error or lost points, this time recording the details that
@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.course._subject import Subject, subject_of
-from ringscope.course.campaign import _find_refusal, grade_seed, needs_confirmation
+from ringscope.course.campaign import find_refusal, grade_seed, needs_confirmation
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.course.official import course_test, evaluate_rules, grade_run
 from ringscope.course.official_mp2 import STORE_TESTS
@@ -34,7 +34,7 @@ from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import find_crash_text, with_crash_note
 from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
-from ringscope.grader.causes.summary import in_fixing_order, scenario_of_check, what_to_mend
+from ringscope.grader.causes.summary import in_fixing_order, list_defects_to_fix, scenario_of_check
 from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.logs.official_grade import MAX_EXPLAINED, grade_official
 from ringscope.grader.parallel_grading import grade_at_once
@@ -188,11 +188,13 @@ def is_for_the_course(code: NodeCode) -> bool:
     return not (code.invariants or code.eventualities)
 
 
-def standing_of(code: NodeCode, membership: str | None = None, remembers: bool = False) -> Standing:
+def current_grade_of(
+    code: NodeCode, membership: str | None = None, remembers: bool = False
+) -> Standing:
     """Run a student's code in the course's scenarios, and return its grade with advice.
 
-    For C++, the points are provisional. Call `confirm_standing` afterwards to confirm them with the
-    course's own test driver, and to get more precise advice.
+    For C++, the points are provisional. Call `confirm_current_grade` afterwards to confirm them
+    with the course's own test driver, and to get more precise advice.
 
     Args:
         membership: The name of a built-in membership protocol to use instead of the student's.
@@ -204,38 +206,42 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
     scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
     first = scenarios[0]
     if needs_confirmation(first):
-        if _find_refusal(first):
+        if find_refusal(first):
             remembers = False  # The cache needs a program.
         # The review takes as long as the runs, so it is computed and cached at the same time.
         with ThreadPoolExecutor(1) as compiler:
             compiler.submit(_review, code)
-            played = _grade_with_cache(scenarios) if remembers else _run_and_grade(scenarios)
-        return replace(_with_review(played, code), confirmation=Confirmation("pending"))
+            graded = _grade_with_cache(scenarios) if remembers else _run_and_grade(scenarios)
+        return replace(_with_review(graded, code), confirmation=Confirmation("pending"))
     with redirect_stdout(None):  # Hide whatever the student's code prints.
         report = grade_seed(scenarios, first.seed)
         flaw = find_nondeterminism(first)
-    standing = standing_in(scenarios, report)
+    current_grade = current_grade_in(scenarios, report)
     if flaw:
-        return replace(standing, next=defects.NOT_SEPARATE.cause(flaw, kind="build"), scenario="")
-    return standing
+        return replace(
+            current_grade, next=defects.NOT_SEPARATE.cause(flaw, kind="build"), scenario=""
+        )
+    return current_grade
 
 
-def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
+def current_grade_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
     """Return the grade and advice for a student's code, given its `report` for `scenarios`."""
     return _with_review(_grade_from_report(scenarios, report), scenarios[0].code)
 
 
-def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Standing:
-    """Add to the advice in the grade `standing` which C++ branch, such as an `if`, is at fault.
+def with_named_branch(current_grade: Standing, scenarios: Sequence[Scenario]) -> Standing:
+    """Add to the advice in `current_grade` which C++ branch, such as an `if`, is at fault.
 
     This repeats a run that lost points, which takes a few seconds. Advice on a crash or a build
     error is left unchanged.
     """
-    shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
-    if shown is None or standing.next is None or standing.next.kind:
-        return standing
-    run = _record_run(RunInputs.of(shown, standing.seed))
-    return replace(standing, next=run.with_branch(standing.next))
+    shown = next(
+        (scenario for scenario in scenarios if scenario.name == current_grade.scenario), None
+    )
+    if shown is None or current_grade.next is None or current_grade.next.kind:
+        return current_grade
+    run = _record_run(RunInputs.of(shown, current_grade.seed))
+    return replace(current_grade, next=run.with_branch(current_grade.next))
 
 
 def _run_and_grade(scenarios: Sequence[Scenario]) -> Standing:
@@ -250,39 +256,39 @@ def _grade_with_cache(scenarios: Sequence[Scenario]) -> Standing:
     inputs = Standing.__name__, program, [scenario.text for scenario in scenarios]
     if known := cache.recall(*inputs):
         return msgspec.json.decode(known, type=Standing)
-    standing = _run_and_grade(scenarios)
+    current_grade = _run_and_grade(scenarios)
     # A crash or an exceeded limit is not cached, because a slow machine may have caused it.
-    if not (standing.next and standing.next.kind in ("crash", "stop")):
-        cache.remember(msgspec.json.encode(standing).decode(), *inputs)
-    return standing
+    if not (current_grade.next and current_grade.next.kind in ("crash", "stop")):
+        cache.remember(msgspec.json.encode(current_grade).decode(), *inputs)
+    return current_grade
 
 
-def _with_review(standing: Standing, code: NodeCode | None) -> Standing:
-    """Return `standing` with the build errors and compiler warnings of C++ `code` added."""
+def _with_review(current_grade: Standing, code: NodeCode | None) -> Standing:
+    """Return `current_grade` with the build errors and compiler warnings of C++ `code` added."""
     review = _review(code)
     if review is None:
-        return standing
+        return current_grade
     if review.errors:
         return replace(
-            standing, next=_build_cause(defects.MAKE_FAILS, review.errors[0]), scenario=""
+            current_grade, next=_build_cause(defects.MAKE_FAILS, review.errors[0]), scenario=""
         )
-    if standing.next and standing.next.kind != "start":
-        standing = replace(standing, warnings=_warnings(review, standing))
-    return with_obstacle(standing, review)
+    if current_grade.next and current_grade.next.kind != "start":
+        current_grade = replace(current_grade, warnings=_warnings(review, current_grade))
+    return with_obstacle(current_grade, review)
 
 
-def with_obstacle(standing: Standing, review: "Review") -> Standing:
-    """Return `standing` with the main obstacle in `review`, in place of any earlier obstacle.
+def with_obstacle(current_grade: Standing, review: "Review") -> Standing:
+    """Return `current_grade` with the main obstacle in `review`, in place of any earlier obstacle.
 
     The obstacle does not hide another defect. If there is one, the obstacle becomes a warning.
     """
     cause = _find_obstacle_cause(review)
     if cause is None:
-        return standing
-    warnings = [warning for warning in standing.warnings if warning.kind != "build"]
-    if standing.next and standing.next.kind != "build":
-        return replace(standing, warnings=(cause, *warnings))
-    return replace(standing, next=cause, scenario="", warnings=tuple(warnings))
+        return current_grade
+    warnings = [warning for warning in current_grade.warnings if warning.kind != "build"]
+    if current_grade.next and current_grade.next.kind != "build":
+        return replace(current_grade, warnings=(cause, *warnings))
+    return replace(current_grade, next=cause, scenario="", warnings=tuple(warnings))
 
 
 def _find_obstacle_cause(review: "Review") -> Cause | None:
@@ -312,16 +318,16 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
             total = int(section.total)
             points.append(ScenarioPoints(scenario.name, total, section.max, scenario.text))
     source = scenarios[0].capabilities.words.source
-    standing = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
+    current_grade = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
     applying = [check for check in in_fixing_order(checks) if check.applies]
     lost = [check for check in applying if check.passed is False]
     losing = [tests[scenario_of_check(check)] for check in lost]
     losing = [scenario for scenario in losing if _can_diagnose(scenario, checks)]
     advice = _choose_advice(scenarios, losing, report)
     if advice is None:
-        return standing
+        return current_grade
     shown = "" if advice.cause.id == REFUSED else advice.scenario.name
-    return replace(standing, next=advice.cause, scenario=shown)
+    return replace(current_grade, next=advice.cause, scenario=shown)
 
 
 def _can_diagnose(scenario: Scenario, checks: Sequence[Check]) -> bool:
@@ -455,7 +461,7 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     if len(run.log.lines) <= MAX_EXPLAINED:
         lost = list(explain_section(Section.of(lost), run.log, run).checks)
     causes = []
-    for defect in what_to_mend(lost):
+    for defect in list_defects_to_fix(lost):
         cause = defect.cause
         if cause.tick is None:
             cause = replace(cause, tick=lost[0].tick)
@@ -489,15 +495,15 @@ def _review(code: NodeCode | None) -> "Review | None":
     return getattr(code, "review", None)
 
 
-def _warnings(review: "Review", standing: Standing) -> list[Cause]:
+def _warnings(review: "Review", current_grade: Standing) -> list[Cause]:
     """Return the first few compiler warnings in `review` that may explain the lost points.
 
     For a defect in the key-value store, warnings about the membership code (MP1Node) are omitted.
     """
-    cause = standing.next
+    cause = current_grade.next
     is_in_mp1 = cause and _MP1_FILE_PREFIX in (cause.place or cause.shows_at)
     suspects = list(review.suspects)
-    if standing.scenario in STORE_TESTS and not is_in_mp1:
+    if current_grade.scenario in STORE_TESTS and not is_in_mp1:
         suspects = [warning for warning in suspects if _MP1_FILE_PREFIX not in warning.file]
     return [
         defects.WARNED.cause(warning.text, place=f"{warning.file}:{warning.line}")
@@ -506,8 +512,8 @@ def _warnings(review: "Review", standing: Standing) -> list[Cause]:
 
 
 def _build_cause(defect: defects.Defect, error: "Diagnostic") -> Cause:
-    place = f"{error.file}:{error.line}" if error.line else ""
-    return defect.cause(error.text, place=place, kind="build")
+    location = f"{error.file}:{error.line}" if error.line else ""
+    return defect.cause(error.text, place=location, kind="build")
 
 
 def cause_of_error(error: NodeFailed | InvariantViolated, *, is_cpp: bool) -> Cause:
@@ -516,8 +522,13 @@ def cause_of_error(error: NodeFailed | InvariantViolated, *, is_cpp: bool) -> Ca
         return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
     if error.limit:
         return cause_of_stop(error, is_cpp=is_cpp)
-    place = f"{error.file}:{error.line}" if error.line else ""
+    location = f"{error.file}:{error.line}" if error.line else ""
     detector = CALL_TIMER if error.is_endless else ""
     return defects.CRASHES.cause(
-        error.text, place=place, tick=error.tick, peer=error.peer, kind="crash", detector=detector
+        error.text,
+        place=location,
+        tick=error.tick,
+        peer=error.peer,
+        kind="crash",
+        detector=detector,
     )

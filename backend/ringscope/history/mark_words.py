@@ -20,7 +20,7 @@ MarkKind = Literal[
 ]  # fmt: skip
 
 #: The lane and the sentence template of each kind of mark. A placeholder is a field of the mark,
-#: `words` (the run's `PeerWords`), or `told` (a ready-made text from a fault, event or verdict).
+#: `words` (the run's `PeerWords`), or `phrase` (a ready-made text from a fault, event or verdict).
 SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
     "crashed": ("failure", "Peer {peer} crashes."),
     "restarted": ("peer", "Peer {peer} {words.returns_without_disk}."),
@@ -39,32 +39,32 @@ SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
         "detection",
         "All live members have removed peer {peer} from their lists, although it is alive.",
     ),
-    "fault-began": ("network", "From now on, {told}."),
-    "fault-ended": ("network", "{told}"),
+    "fault-began": ("network", "From now on, {phrase}."),
+    "fault-ended": ("network", "{phrase}"),
     "started": ("operation", "A client asks peer {peer} to {detail} key {key}."),
-    "failure": ("unserved", "The {detail} of key {key} through peer {peer} {told}."),
-    "timeout": ("unserved", "The {detail} of key {key} through peer {peer} {told}."),
-    "lost": ("unserved", "The {detail} of key {key} through peer {peer} {told}."),
-    "rejected": ("peer", "Rejected: {detail}. {told}"),
-    "exception": ("error", "{told}"),
+    "failure": ("unserved", "The {detail} of key {key} through peer {peer} {phrase}."),
+    "timeout": ("unserved", "The {detail} of key {key} through peer {peer} {phrase}."),
+    "lost": ("unserved", "The {detail} of key {key} through peer {peer} {phrase}."),
+    "rejected": ("peer", "Rejected: {detail}. {phrase}"),
+    "exception": ("error", "{phrase}"),
     "role": ("role", "Peer {peer} becomes {detail}."),
-    "said": ("said", "{told}"),
+    "said": ("said", "{phrase}"),
     "said-no-more": (
         "said",
         "The peers have reported {count:,} sentences. Later sentences are not shown.",
     ),
-    "outside": ("network", "{told}"),
-    "never-struck": ("network", "{told}"),
-    "wait": ("peer", "{told}"),
-    "violated": ("property", "{name} is violated. {told}"),
+    "outside": ("network", "{phrase}"),
+    "never-struck": ("network", "{phrase}"),
+    "wait": ("peer", "{phrase}"),
+    "violated": ("property", "{name} is violated. {phrase}"),
 }  # fmt: skip
 
 #: The templates that are used instead for the operations of a workload.
 OF_REQUESTS: Mapping[MarkKind, str] = {
     "started": "A client sends “{request}” to peer {peer}.",
-    "failure": "The request “{request}” through peer {peer} {told}.",
-    "timeout": "The request “{request}” through peer {peer} {told}.",
-    "lost": "The request “{request}” through peer {peer} {told}.",
+    "failure": "The request “{request}” through peer {peer} {phrase}.",
+    "timeout": "The request “{request}” through peer {peer} {phrase}.",
+    "lost": "The request “{request}” through peer {peer} {phrase}.",
 }
 
 #: The templates that are used instead if one mark represents many peers or operations.

@@ -128,7 +128,7 @@ def new_mark(
     kind: MarkKind,
     peer: int | None = None,
     *,
-    told: str = "",
+    phrase: str = "",
     request: str = "",
     words: PeerWords = STORE_CAPABILITIES.words,
     **fields: Any,
@@ -136,7 +136,7 @@ def new_mark(
     """Create a mark for the dashboard's timeline, using the standard sentence for its `kind`.
 
     Args:
-        told: Text to insert into the sentence, such as the message of an exception.
+        phrase: Text to insert into the sentence, such as the message of an exception.
         request: The client's request, such as `write x 3`, if the user defined the operations.
         words: The wording for what peers do, such as joining. It depends on the peers' code.
         **fields: Further fields of `Mark`, which may also appear in the sentence.
@@ -147,7 +147,9 @@ def new_mark(
     elif request:
         sentence = mark_words.OF_REQUESTS[kind]
     name = fields.get("detail", "").capitalize()
-    text = sentence.format(peer=peer, told=told, request=request, name=name, words=words, **fields)
+    text = sentence.format(
+        peer=peer, phrase=phrase, request=request, name=name, words=words, **fields
+    )
     return Mark(tick, lane, peer, text, kind=kind, **fields)
 
 
@@ -250,7 +252,7 @@ class MarkBuilder:
             brief = event.brief
         self.marks.append(
             new_mark(
-                event.tick, "exception", event.peer, told=event.text, detail=event.handler,
+                event.tick, "exception", event.peer, phrase=event.text, detail=event.handler,
                 brief=brief, file=event.file, line=event.line,
             )
         )  # fmt: skip
@@ -330,8 +332,10 @@ class MarkBuilder:
 
     def _fault(self, tick: int, kind: MarkKind, fault: LastingFault, words: str) -> None:
         peer = getattr(fault, "peer", None)
-        told = fault.format_sentence(words)
-        mark = new_mark(tick, kind, peer, told=told, detail=fault.verb(), why=f"incident={tick}")
+        phrase = fault.format_sentence(words)
+        mark = new_mark(
+            tick, kind, peer, phrase=phrase, detail=fault.verb(), why=f"incident={tick}"
+        )
         self.marks.append(replace(mark, lane="peer") if fault.on == "peers" else mark)
 
     # --- operations ------------------------------------------------------------------------------
@@ -348,7 +352,7 @@ class MarkBuilder:
 
     def _action_rejected(self, event: ActionRejected) -> None:
         line = str(event.action)
-        self.marks.append(new_mark(event.tick, "rejected", told=event.reason, detail=line))
+        self.marks.append(new_mark(event.tick, "rejected", phrase=event.reason, detail=line))
 
     def _tick_ended(self, event: TickEnded) -> None:
         for (detail, kind), events in self._operations.items():
@@ -364,7 +368,7 @@ class MarkBuilder:
 
     def _operation_mark(self, kind: MarkKind, event: OperationStarted | OperationEnded) -> Mark:
         return new_mark(
-            event.tick, kind, event.coordinator, told=self._words.outcomes.get(kind, ""),
+            event.tick, kind, event.coordinator, phrase=self._words.outcomes.get(kind, ""),
             request=self._requests.get(event.transaction, ""), detail=event.kind, key=event.key,
             transaction=event.transaction,
         )  # fmt: skip

@@ -74,7 +74,7 @@ class TracedMessage(msgspec.Struct, gc=False):
         return self.fate in (LOST, CUT)
 
     @property
-    def fate_text(self) -> str:
+    def outcome_text(self) -> str:
         """The reason why the message did not arrive in time, such as "lost" or "held back".
 
         It is only meaningful for a message that did not arrive in time.

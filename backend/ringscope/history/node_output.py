@@ -41,14 +41,14 @@ class OutputTracker:
         self._marks = marks
         self._sentences = 0
         # The peers that said each sentence in the current tick.
-        self._said: dict[str, dict[int, None]] = defaultdict(dict)
+        self._peers_by_sentence: dict[str, dict[int, None]] = defaultdict(dict)
         self.handlers = dict.fromkeys((NodeSaid, NodePrinted, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
         """Record the text that a user's node passes to `print` or `Node.say`."""
         match event:
             case NodeSaid() if self._sentences <= MAX_SENTENCES:
-                self._said[event.text][event.peer] = None
+                self._peers_by_sentence[event.text][event.peer] = None
             case NodePrinted() if len(self.lines) < MAX_LINES:
                 text = blank_unprintable(event.text[: MAX_WIDTH + 1].expandtabs(4))
                 text = text if len(text) <= MAX_WIDTH else text[: MAX_WIDTH - 1] + "…"
@@ -57,17 +57,17 @@ class OutputTracker:
                 note = f"The peers have printed {MAX_LINES:,} lines. Later lines are not shown."
                 self.lines.append(PrintedLine(event.tick, None, note))
             case TickEnded():
-                for sentence, peers in self._said.items():
+                for sentence, peers in self._peers_by_sentence.items():
                     self._mark(event.tick, list(peers), sentence)
-                self._said.clear()
+                self._peers_by_sentence.clear()
 
     def _mark(self, tick: int, peers: Sequence[int], sentence: str) -> None:
         if self._sentences < MAX_SENTENCES:
             peer = peers[0] if len(peers) == 1 else None
-            told = quote(peers, sentence)
-            said = blank_unprintable(sentence)
+            quoted = quote(peers, sentence)
+            printable = blank_unprintable(sentence)
             self._marks.append(
-                new_mark(tick, "said", peer, told=told, detail=said, count=len(peers))
+                new_mark(tick, "said", peer, phrase=quoted, detail=printable, count=len(peers))
             )
         elif self._sentences == MAX_SENTENCES:
             self._marks.append(new_mark(tick, "said-no-more", count=MAX_SENTENCES))

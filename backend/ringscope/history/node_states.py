@@ -64,13 +64,13 @@ class NodeStateTracker:
     Attributes:
         errors: The nodes' exceptions, by (tick, peer).
         violations: The violations of invariants.
-        said: The events from calls of `Node.say`.
+        narrations: The events from calls of `Node.say`.
     """
 
     def __init__(self) -> None:
         self.errors: dict[tuple[int, int], NodeFailed] = {}
         self.violations: list[InvariantViolated] = []
-        self.said: list[NodeSaid] = []
+        self.narrations: list[NodeSaid] = []
         self._values: dict[str, dict[int, list[_Value]]] = defaultdict(lambda: defaultdict(list))
         self._starts: dict[int, list[int]] = defaultdict(list)
 
@@ -84,7 +84,7 @@ class NodeStateTracker:
         elif isinstance(event, PeerStarted):
             self._starts[event.peer].append(event.tick + 1)
         elif isinstance(event, NodeSaid):
-            self.said.append(event)
+            self.narrations.append(event)
         elif isinstance(event, NodeFailed):
             self.errors[event.tick, event.peer] = event
         elif isinstance(event, InvariantViolated):
@@ -98,7 +98,7 @@ class NodeStateTracker:
         own progress with `Node.say`, only typical names such as `role` or `phase` are accepted.
         """
         values = self._list_changing_values()
-        if self.said:  # The node's own sentences describe everything except its role.
+        if self.narrations:  # The node's own sentences describe everything except its role.
             values = {name: values[name] for name in ROLE_ATTRIBUTES if name in values}
         few = [name for name, seen in values.items() if 1 < len(seen) <= _MAX_STATE_VALUES]
         words = [name for name in few if any(isinstance(value, str) for value in values[name])]

@@ -84,7 +84,7 @@ class Wait(NamedTuple):
         return f"{text}, because {peer_set(self.wiped)} came back without {disks}."
 
     @property
-    def cures(self) -> tuple[Cure, ...]:
+    def suggested_fixes(self) -> tuple[Cure, ...]:
         """The suggested ways to end this wait, starting with the one that loses no data.
 
         The tuple is empty if the wait ends by itself.

@@ -37,7 +37,7 @@ def as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
     The timeline also contains the actions of the course's built-in tests.
     """
     recorder = _ActionRecorder(scenario)
-    RunInputs.of(scenario, seed).play([recorder])
+    RunInputs.of(scenario, seed).run([recorder])
     return recorder.actions
 
 
@@ -116,7 +116,7 @@ def _faults_for_hits(event: MessagesSent, cluster: Cluster, fault: MessageFault)
             if hit.fault != fault:
                 continue
             lost, late, twice = single_message_faults(event.tick, *message, ordinal, hit.ticks)
-            if hit.effect.fate:
+            if hit.effect.outcome:
                 singles.append(lost)
             elif hit.effect.copies:
                 singles.append(twice)
@@ -128,7 +128,7 @@ def _faults_for_hits(event: MessagesSent, cluster: Cluster, fault: MessageFault)
 def as_cuts(fault: NetworkFault, scenario: Scenario, seed: int) -> list[Action]:
     """Return a `CUT` fault for each tick and sender that lost store messages during `fault`."""
     recorder = _LossRecorder()
-    RunInputs.of(scenario, seed).play([recorder], trace=True)
+    RunInputs.of(scenario, seed).run([recorder], trace=True)
     end = scenario.ticks if fault.end_tick is None else fault.end_tick
     return [
         Cut(tick, LinkSet((source,), tuple(sorted(targets))), tick + 1)
@@ -145,15 +145,17 @@ class _LossRecorder:
 
     def on_event(self, event: AnyEvent) -> None:
         if isinstance(event, MessagesSent) and event.layer == "store":
-            for source, target, fate in zip(event.sources, event.targets, event.fates, strict=True):
-                if fate in (LOST, CUT):
+            for source, target, outcome in zip(
+                event.sources, event.targets, event.fates, strict=True
+            ):
+                if outcome in (LOST, CUT):
                     self.targets.setdefault((event.tick, source), set()).add(target)
 
 
 def list_crash_ticks(fault: StepCrash, scenario: Scenario, seed: int) -> list[int]:
     """Return the ticks in which `fault` crashed its peer in the middle of a handler."""
     incidents = IncidentTracker()
-    RunInputs.of(scenario, seed).play([incidents])
+    RunInputs.of(scenario, seed).run([incidents])
     return [
         incident.began for incident in incidents.all if incident.within and incident.action == fault
     ]

@@ -55,8 +55,10 @@ class Examination:
         self._job = job
         self._violated = violated
         self._executor = executor
-        judge = _judge_of(job)
-        self._smallest = ShrinkState(violated.scenario, violated.seed, violated.broken, judge)
+        find_violation = _violation_finder_of(job)
+        self._smallest = ShrinkState(
+            violated.scenario, violated.seed, violated.broken, find_violation
+        )
 
     @property
     def cut_short(self) -> Callable[[], Finding]:
@@ -101,7 +103,7 @@ class Examination:
         return _unexplained(shrunk, f"{CUT_SHORT} The reason: {error}")
 
 
-def _judge_of(job: SearchJob) -> FindViolation:
+def _violation_finder_of(job: SearchJob) -> FindViolation:
     return partial(find_violation, promise=job.promise, is_lean=True)
 
 
@@ -119,20 +121,20 @@ def _unexplained(run: Violated, caveat: str) -> Finding:
 
 def _shrink_step(job: SearchJob, state: ShrinkState) -> ShrinkState:
     # On a timeout we keep the partial result. A later task then raises `OutOfTimeError`.
-    with job.playing(), suppress(OutOfTimeError):
+    with job.extra_runs(), suppress(OutOfTimeError):
         state.take_step()
     return state
 
 
 def _without_faults(job: SearchJob, state: ShrinkState) -> ShrinkState | None:
-    with suppress(OutOfTimeError), job.playing(grace=0):
-        return without_faults(state, _judge_of(job))
+    with suppress(OutOfTimeError), job.extra_runs(grace=0):
+        return without_faults(state, _violation_finder_of(job))
     return None
 
 
 def _cut_short(job: SearchJob, violated: Violated, state: ShrinkState) -> Finding:
     """Stop simplifying the failing run `violated`, and report its smallest form so far."""
-    with job.playing(grace=inf), suppress(ScenarioError):
+    with job.extra_runs(grace=inf), suppress(ScenarioError):
         state = state.cut_short()
     return _unexplained(_shrunk(violated, state), CUT_SHORT)
 
@@ -146,7 +148,7 @@ def _finish(job: SearchJob, violated: Violated, state: ShrinkState) -> Finding:
     plan = job.plan
     if not isinstance(plan, RandomSchedules):
         plan = RandomSchedules(getattr(plan, "scenario", scenario))
-    with job.playing():
+    with job.extra_runs():
         needs = profile_of(scenario).needs(seed, broken)
         needs = tried_needs(needs, shrunk, plan, job.promise, job.deadline)
         return make_finding(scenario, seed, broken, number, faults, needs)
@@ -161,7 +163,7 @@ def _check_repeats(
         how: Words for the error message that describe the repetition, such as "again".
         instead: The run to report in the error. The default is `run`.
     """
-    with job.playing():
+    with job.extra_runs():
         again = find_violation(run.scenario, run.seed, job.promise)
     if again == run.broken:
         return

@@ -42,7 +42,7 @@ class SearchJob(NamedTuple):
     deadline: float = inf
 
     @contextmanager
-    def playing(self, grace: float = GRACE_SECONDS) -> Iterator[None]:
+    def extra_runs(self, grace: float = GRACE_SECONDS) -> Iterator[None]:
         """Set up the time limit and the user's context for the extra runs that analyse a bug.
 
         These runs may continue for `grace` seconds after the deadline of the search.

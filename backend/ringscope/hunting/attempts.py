@@ -8,13 +8,13 @@ from ringscope.actions.action import Action
 from ringscope.history.properties.evidence import Requests
 from ringscope.hunting.checks import RunCheck
 from ringscope.hunting.coverage import CoverageWatcher, Reached
-from ringscope.hunting.guarantees import first_violation, play_unwatched
+from ringscope.hunting.guarantees import first_violation, run_unwatched
 from ringscope.hunting.node_schedules import SWARM
 from ringscope.hunting.schedules import RandomSchedules, Schedule, SchedulePlan
 from ringscope.hunting.swarm import Swarm
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.play import EventDispatcher, play
+from ringscope.simulation.play import EventDispatcher, run_with_observers
 from ringscope.time_limit import until
 from ringscope.tolerance.violation import Violation
 
@@ -44,7 +44,7 @@ def find_violation(
     scenario: Scenario,
     seed: int,
     promise: Collection[str],
-    drive: Callable[[Cluster, EventDispatcher], object] = play_unwatched,
+    drive: Callable[[Cluster, EventDispatcher], object] = run_unwatched,
     reached: Reached | None = None,
     is_lean: bool = False,
 ) -> Violation | None:
@@ -54,7 +54,7 @@ def find_violation(
     same scenario. That comparison is skipped if `promise` is not empty.
 
     Args:
-        promise: The names of properties that must hold even under faults that normally excuse them.
+        promise: The names of properties that must hold even under faults that normally exempt them.
         drive: Advances the cluster to the end of the run.
         reached: If given, collects statistics on what the run has checked.
         is_lean: Whether to allow a faster simulation of the network. The caller must then confirm
@@ -126,14 +126,14 @@ def attempt(
             return drawn, None
         return drawn, Violated(number, drawn.faults, violation, drawn.scenario, drawn.seed)
     checks: list[RunCheck] = []
-    violation = _play_swarm(drawn, number, promise, reached, checks)
+    violation = _run_swarm(drawn, number, promise, reached, checks)
     if violation:
         with until(inf):  # Ignore the time limit, so that the violation is not lost.
             violation = _confirm(plan, drawn, number, promise, violation)
     _count_checks(drawn.scenario, checks, violation, reached, drawn.actions)
     if not violation:
         return drawn, None
-    return drawn, Violated(number, SWARM, violation, drawn.played, seed=number)
+    return drawn, Violated(number, SWARM, violation, drawn.as_scenario, seed=number)
 
 
 def _confirm(
@@ -146,19 +146,19 @@ def _confirm(
     """
     # The rerun takes precedence. If it passes, we report `seen`, and the finding is later marked as
     # not repeatable.
-    violation = first_violation(swarm.played, number, promise)
+    violation = first_violation(swarm.as_scenario, number, promise)
     # The exception is a false alarm caused by replayed messages. They postpone the deadline for
     # liveness, but the properties see them only in the rerun.
     if not violation and swarm.replayed and seen.property in _TIMING_DEPENDENT:
         again = cast(Swarm, _draw(plan, number))
-        if _play_swarm(again, number, promise, Reached(), []) == seen:
+        if _run_swarm(again, number, promise, Reached(), []) == seen:
             return None
-    if _correct_store_also_fails(swarm.played, number, promise):
+    if _correct_store_also_fails(swarm.as_scenario, number, promise):
         return None
     return violation or seen
 
 
-def _play_swarm(
+def _run_swarm(
     swarm: Swarm, number: int, promise: Collection[str], reached: Reached, checks: list[RunCheck]
 ) -> Violation | None:
     arguments = swarm.scenario, number, promise, _driver(swarm, number, reached), *reached.callbacks
@@ -171,9 +171,9 @@ def _driver(
     def drive(cluster: Cluster, observers: EventDispatcher) -> None:
         watcher = CoverageWatcher(cluster, reached)
         if isinstance(drawn, Swarm):
-            drawn.play(cluster, observers, watcher)
+            drawn.run(cluster, observers, watcher)
         else:
-            play(cluster, observers)
+            run_with_observers(cluster, observers)
         watcher.report(number)
 
     return drive

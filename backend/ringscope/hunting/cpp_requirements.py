@@ -41,8 +41,8 @@ _ALLOWED = (
 )
 
 
-def judge_finding(
-    scenario: Scenario, seed: int, name: str, tick: int, excuse: str = ""
+def assess_finding(
+    scenario: Scenario, seed: int, name: str, tick: int, exemption: str = ""
 ) -> Iterator[str]:
     """Yield sentences that say whether a violation breaks a requirement of the assignment.
 
@@ -50,7 +50,7 @@ def judge_finding(
 
     Args:
         name: The property that was violated at `tick`.
-        excuse: A sentence that says why the student is not to blame, if that is already known.
+        exemption: A sentence that says why the student is not to blame, if that is already known.
     """
     calls, limits = _replay(scenario, seed, tick)
     faults = [action for action in scenario.timeline if isinstance(action, Fault)]
@@ -61,7 +61,7 @@ def judge_finding(
     if untested:
         yield from _describe_untested(untested)
     elif name != "consistency":
-        yield excuse or f"{_BROKEN}: {_DEMANDS[name]}."
+        yield exemption or f"{_BROKEN}: {_DEMANDS[name]}."
         if name in ("replicas", "completeness", "agreement"):
             yield (
                 "If your code only needs more time, run the search on a scenario with a larger "
@@ -69,9 +69,9 @@ def judge_finding(
             )
     elif _is_mixed_up(scenario, calls):
         demand = "a read has to return a value that belongs to the requested key"
-        yield excuse or f"{_BROKEN}: {demand}."
+        yield exemption or f"{_BROKEN}: {demand}."
     else:
-        yield _judge_wrong_answer(scenario, faults, limits)
+        yield _assess_wrong_answer(scenario, faults, limits)
 
 
 def _replay(scenario: Scenario, seed: int, tick: int) -> tuple[Sequence[HandlerCall], CourseLimits]:
@@ -95,7 +95,7 @@ def _describe_untested(faults: Sequence[Fault]) -> Iterator[str]:
         )
 
 
-def _judge_wrong_answer(scenario: Scenario, faults: Sequence[Fault], limits: CourseLimits) -> str:
+def _assess_wrong_answer(scenario: Scenario, faults: Sequence[Fault], limits: CourseLimits) -> str:
     """Return sentences on whether the assignment's design permits a wrong answer in this run."""
     if any(isinstance(fault, _LOSSES) for fault in faults):
         return _ALLOWED.format("there is no way to recognise a replica that has missed a message")

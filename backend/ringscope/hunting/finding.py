@@ -15,7 +15,7 @@ from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.run_id import run_id
 from ringscope.tolerance.blame import ALWAYS_COUNTED
 from ringscope.tolerance.violation import Violation
-from ringscope.why.remarks import Remarks
+from ringscope.why.remarks import ViolationNotes
 
 #: The width at which the comments at the top of a finding are wrapped.
 _WIDTH = 98
@@ -85,11 +85,11 @@ def make_finding(
     advice += describe_needs(scenario, needs)
     violated = f"{broken.property.capitalize()} is violated at tick {broken.tick}."
     verdict = broken.text if broken.property in ALWAYS_COUNTED else f"{violated} {broken.text}"
-    excuse = ""
+    exemption = ""
     if broken.excuse:
         name = broken.property.capitalize()
-        excuse = f"{name} does not apply under these faults. {broken.excuse}"
-    notes = Remarks() if caveat else profile.explain(seed, broken)
+        exemption = f"{name} does not apply under these faults. {broken.excuse}"
+    notes = ViolationNotes() if caveat else profile.explain(seed, broken)
     lines = scenario.text.splitlines()
     settings = "".join(f"{line}\n" for line in lines if not line.startswith("AT "))
     timeline = "".join(f"{line}\n" for line in lines if line.startswith("AT "))
@@ -101,8 +101,10 @@ def make_finding(
         return f"{head}{settings}\n{timeline}"
 
     replay = scenario.capabilities.words.replay
-    conf = with_head(verdict, excuse, *notes.steps, *notes.judged, *advice, replay)
-    summary = with_head(*dict.fromkeys([notes.headline, verdict]), excuse, *notes.judged, *advice)
+    conf = with_head(verdict, exemption, *notes.steps, *notes.assessment, *advice, replay)
+    summary = with_head(
+        *dict.fromkeys([notes.headline, verdict]), exemption, *notes.assessment, *advice
+    )
     keys = {action.key for action in scenario.timeline if isinstance(action, ClientOperation)}
     key = keys.pop() if len(keys) == 1 else ""
     actions = list(map(str, scenario.timeline))

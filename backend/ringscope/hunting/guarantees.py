@@ -22,7 +22,7 @@ from ringscope.hunting.checks import NEED_ACTIVITY, TOO_HARD, RunCheck
 from ringscope.hunting.profiles import profile_of
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.play import EventDispatcher, deferred_gc, play
+from ringscope.simulation.play import EventDispatcher, deferred_gc, run_with_observers
 from ringscope.tolerance.blame import ALWAYS_COUNTED, find_late_lists, sort_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import (
@@ -61,19 +61,19 @@ def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
     return names
 
 
-def play_unwatched(cluster: Cluster, observers: EventDispatcher) -> None:
+def run_unwatched(cluster: Cluster, observers: EventDispatcher) -> None:
     """Run `cluster` to the end, skipping the work that is only needed for display."""
     cluster.hosting.is_watched = False
-    play(cluster, observers)
+    run_with_observers(cluster, observers)
 
 
 def first_violation(
     scenario: Scenario,
     seed: int,
     chosen: Collection[str] = (),
-    drive: Callable[[Cluster, EventDispatcher], object] = play_unwatched,
-    on_unjudged: Callable[[], object] | None = None,
-    on_excused: Callable[[Sequence[Violation]], object] | None = None,
+    drive: Callable[[Cluster, EventDispatcher], object] = run_unwatched,
+    on_too_hard: Callable[[], object] | None = None,
+    on_exempt: Callable[[Sequence[Violation]], object] | None = None,
     on_unchecked: Callable[[Sequence[str]], object] | None = None,
     is_lean: bool = False,
     on_checked: Callable[[Iterable[RunCheck]], object] | None = None,
@@ -87,8 +87,8 @@ def first_violation(
     Args:
         chosen: The properties whose violations count even if they are exempt.
         drive: Advances the cluster to the end of the run.
-        on_unjudged: Called if the history was too complex for the consistency checker.
-        on_excused: Called with the violations if there are some and all are exempt.
+        on_too_hard: Called if the history was too complex for the consistency checker.
+        on_exempt: Called with the violations if there are some and all are exempt.
         on_unchecked: Called with names of properties that are known to have had nothing to check.
         is_lean: Whether to allow a faster network. Confirm any violation in a normal run then.
         on_checked: Called with a `RunCheck` for each property.
@@ -97,28 +97,28 @@ def first_violation(
         events = _record(Cluster(scenario, seed=seed, trace=False, is_lean=is_lean), drive)
         monitor = monitor_events(scenario, events)
     verdicts = summarize_properties(monitor.changes)
-    if on_unjudged and any(verdict.kind == "too-hard" for verdict in verdicts):
-        on_unjudged()
+    if on_too_hard and any(verdict.kind == "too-hard" for verdict in verdicts):
+        on_too_hard()
     if on_unchecked:
         on_unchecked(_unchecked_names(scenario, verdicts))
     run = Evidence(scenario, events)
     profile = profile_of(scenario)
-    counted, excused = sort_violations(run, verdicts, profile.excuses, chosen)
+    counted, exempt = sort_violations(run, verdicts, profile.exemptions, chosen)
     if profile.reports_late_lists:
-        late = find_late_lists(run, monitor.changes, profile.excuses)
+        late = find_late_lists(run, monitor.changes, profile.exemptions)
         if late:
             counted.insert(0, late)
-    if on_excused and excused and not counted:
-        on_excused(excused)
+    if on_exempt and exempt and not counted:
+        on_exempt(exempt)
     if on_checked:
-        on_checked(_checks_of(run, verdicts, monitor, counted, excused, chosen))
+        on_checked(_checks_of(run, verdicts, monitor, counted, exempt, chosen))
     return min(counted, key=lambda violation: violation.tick, default=None)
 
 
 def _unchecked_names(scenario: Scenario, verdicts: Sequence[PropertySummary]) -> list[str]:
     """Return the names of the properties that are known to have had nothing to check."""
     # An unwatched run does not show whether variables change, so its nodes may only seem idle.
-    unknown = {*ALWAYS_COUNTED, faults.NAME} - set(scenario.capabilities.flawed_claims)
+    unknown = {*ALWAYS_COUNTED, faults.NAME} - set(scenario.capabilities.flawed_conditions)
     return [
         verdict.name for verdict in verdicts if verdict.is_unchecked and verdict.name not in unknown
     ]
@@ -129,7 +129,7 @@ def _checks_of(
     verdicts: Sequence[PropertySummary],
     monitor: PropertyMonitor,
     violations: Sequence[Violation],
-    excused: Sequence[Violation],
+    exempt: Sequence[Violation],
     chosen: Collection[str],
 ) -> Iterator[RunCheck]:
     """Yield a `RunCheck` for each property, which says whether the run has really tested it.
@@ -137,14 +137,14 @@ def _checks_of(
     `chosen` names the properties that must hold even under extreme faults.
     """
     scenario = run.scenario
-    lost_at = run.excess_loss if LOST_STATE in profile_of(scenario).excuses else None
+    lost_at = run.excess_loss if LOST_STATE in profile_of(scenario).exemptions else None
     results = _RunResults(
         violated={violation.property for violation in violations},
         outside=next((verdict for verdict in verdicts if verdict.name == assumptions.NAME), None),
-        exemptions={violation.property: violation.excuse_name for violation in reversed(excused)},
+        exemptions={violation.property: violation.excuse_name for violation in reversed(exempt)},
         lost_at=lost_at,
         chosen=chosen,
-        flawed_claims=scenario.capabilities.flawed_claims,
+        flawed_conditions=scenario.capabilities.flawed_conditions,
         changes=monitor.changes,
         due_records=monitor.due_records(),
         seems_idle=monitor.seems_idle,
@@ -163,7 +163,7 @@ class _RunResults(NamedTuple):
         exemptions: For each property with an exempt violation, the name of the first exemption.
         lost_at: The tick at which too many peers had lost their state, or None.
         chosen: The names of the properties that must hold even under extreme faults.
-        flawed_claims: The names of the properties that a mistake in the node's code disables.
+        flawed_conditions: The names of the properties that a mistake in the node's code disables.
     """
 
     violated: Collection[str]
@@ -171,7 +171,7 @@ class _RunResults(NamedTuple):
     exemptions: Mapping[str, str]
     lost_at: int | None
     chosen: Collection[str]
-    flawed_claims: Collection[str]
+    flawed_conditions: Collection[str]
     changes: Sequence[PropertyChange]
     due_records: Mapping[str, DueRecord]
     seems_idle: bool
@@ -181,7 +181,7 @@ class _RunResults(NamedTuple):
         name = verdict.name
         due = self.due_records.get(name)
         # An unwatched run does not show whether variables change, so its nodes may only seem idle.
-        may_seem_idle = name in NEED_ACTIVITY and name not in self.flawed_claims
+        may_seem_idle = name in NEED_ACTIVITY and name not in self.flawed_conditions
         had_nothing_to_check = verdict.is_unchecked and not may_seem_idle
         is_open = verdict.standing == "open" and not verdict.is_unchecked
 
@@ -237,7 +237,7 @@ class _RunResults(NamedTuple):
 
 def shows_activity(scenario: Scenario, seed: int) -> bool:
     """Run `scenario` with all variables watched, and return whether the peers do anything."""
-    events = _record(Cluster(scenario, seed=seed, trace=False), play)
+    events = _record(Cluster(scenario, seed=seed, trace=False), run_with_observers)
     return any(map(ActivityWatcher(scenario).shows_activity, events))
 
 

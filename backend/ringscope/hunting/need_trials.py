@@ -53,7 +53,7 @@ class _TrialResult(NamedTuple):
     is_refuted: bool
 
 
-def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | None:
+def without_faults(state: ShrinkState, find_violation: FindViolation) -> ShrinkState | None:
     """Look for a seed with which the violation in `state` occurs without any faults.
 
     Returns a new state to shrink, or None. This is tried only for peers with random timeouts. An
@@ -61,7 +61,7 @@ def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | No
     longer, so the trial runs are twice as long.
 
     Args:
-        judge: Runs a scenario with a seed, and returns its violation or None.
+        find_violation: Runs a scenario with a seed, and returns its violation or None.
     """
     client_actions = [action for action in state.actions if not isinstance(action, Fault)]
     has_faults = len(client_actions) < len(state.actions)
@@ -72,9 +72,9 @@ def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | No
         fault_free = state.scenario.with_(ticks=ticks, timeline=client_actions)
         seed_count = min(FAULTLESS_SEEDS, FAULTLESS_TICKS // ticks)
         for seed in range(1, seed_count + 1):
-            violation = judge(fault_free, seed)
+            violation = find_violation(fault_free, seed)
             if violation and _is_same_kind(violation, state.broken):
-                return ShrinkState(fault_free, seed, violation, judge)
+                return ShrinkState(fault_free, seed, violation, find_violation)
     return None
 
 

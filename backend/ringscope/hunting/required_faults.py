@@ -51,7 +51,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     happened = BreachTracker(perfect, size)
     breached = BreachTracker(declared, size)
     order = _ReorderDetector()
-    RunInputs.of(scenario, seed).play([happened, breached, order], trace=True)
+    RunInputs.of(scenario, seed).run([happened, breached, order], trace=True)
     faults = [action for action in scenario.timeline if isinstance(action, Fault)]
     names = set(happened.breaches)
     if order.is_changed or any(effect_of(fault).overtaken for fault in faults):

@@ -228,10 +228,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         drawn = self.draw(number)
         if isinstance(drawn, Schedule):
             return drawn
-        drawn.play(
+        drawn.run(
             Cluster(drawn.scenario, seed=number, trace=False, is_lean=True), EventDispatcher(())
         )
-        return Schedule(drawn.played, number, SWARM)
+        return Schedule(drawn.as_scenario, number, SWARM)
 
     def draw(self, number: int) -> Schedule | Swarm:
         """Return the test scenario with this `number`, possibly with its faults still undecided.

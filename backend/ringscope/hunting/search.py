@@ -48,7 +48,7 @@ from ringscope.hunting.swarm import Swarm
 from ringscope.parallel.map import map_parallel
 from ringscope.phrasing import pluralize, pre_html
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
-from ringscope.simulation.determinism import check_played, find_nondeterminism, needs_recheck
+from ringscope.simulation.determinism import check_after_run, find_nondeterminism, needs_recheck
 from ringscope.simulation.play import deferred_gc
 from ringscope.time_limit import OutOfTimeError, now, until
 
@@ -331,7 +331,7 @@ class _Search:
                 "schedule"
             )
         if not progress.broken:
-            profile.check_judged()
+            profile.require_checkable()
 
     def _record_coverage(self, batch: _Batch) -> None:
         """Count the schedules of `batch`, and add what they exercised to the coverage.
@@ -462,9 +462,9 @@ def _run_batch(job: SearchJob, numbers: range) -> _Batch:
                     drawn, violated = attempt(plan, number, job.promise, reached, instead)
                 if needs_recheck(drawn.scenario):
                     if isinstance(drawn, Swarm):
-                        check_played(drawn.played, number)
+                        check_after_run(drawn.as_scenario, number)
                     else:
-                        check_played(drawn.scenario, drawn.seed)
+                        check_after_run(drawn.scenario, drawn.seed)
             except ScenarioError as error:
                 batch.error = error
                 break
@@ -485,7 +485,7 @@ def _try_sizes(job: SearchJob, reached: Reached) -> Schedule | None:
 
 def _has_activity(job: SearchJob, numbers: range) -> bool:
     """Repeat the schedules in which the peers seemed idle, until one shows that they are not."""
-    with suppress(OutOfTimeError), job.playing():
+    with suppress(OutOfTimeError), job.extra_runs():
         for number in numbers:
             schedule = job.plan.schedule(number)
             if shows_activity(schedule.scenario, schedule.seed):

@@ -77,7 +77,7 @@ class _Runner:
     variants.
     """
 
-    judge: FindViolation
+    violation_finder: FindViolation
     runs: int = 0
     results: dict[tuple[str, int], Violation | None] = field(default_factory=dict)
 
@@ -85,7 +85,7 @@ class _Runner:
         variant = (scenario.text, seed)
         if variant not in self.results:
             self.runs += 1
-            self.results[variant] = self.judge(scenario, seed)
+            self.results[variant] = self.violation_finder(scenario, seed)
         return self.results[variant]
 
 
@@ -101,12 +101,12 @@ class ShrinkState:
     """
 
     def __init__(
-        self, scenario: Scenario, seed: int, broken: Violation, judge: FindViolation
+        self, scenario: Scenario, seed: int, broken: Violation, find_violation: FindViolation
     ) -> None:
         self.scenario = scenario
         self.seed = seed
         self.broken = broken
-        self._runner = _Runner(judge)
+        self._runner = _Runner(find_violation)
         stages = _list_stages(scenario)
         self.steps = stages[0]
         self._later_stages = stages[1:]
@@ -136,7 +136,7 @@ class ShrinkState:
         state = copy(self)  # Another thread may still be taking a step.
         state.steps = []
         # The copy gets its own budget and cache, so that it cannot affect further shrinking.
-        state._runner = _Runner(self._runner.judge, self.runs)
+        state._runner = _Runner(self._runner.violation_finder, self.runs)
         state.try_change()
         return state
 

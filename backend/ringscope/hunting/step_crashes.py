@@ -93,16 +93,17 @@ class RandomCrashPoint:
         """Stop crashing peers, by removing all `CrashPoint` callbacks from the cluster."""
         self._cluster.active_faults.crash_points.clear()
 
-    def _aim(self, told: Sequence[int]) -> None:
+    def _aim(self, recipients: Sequence[int]) -> None:
         """Choose at random how many more sends, and of which kind, happen before the next crash.
 
-        `told` are the peers that got a message from the last crashed peer. They often crash next.
+        `recipients` are the peers that got a message from the last crashed peer. They often crash
+        next.
         """
         dice = self._dice
         size = self._cluster.size
-        if told and (self._is_chain or dice.chance(40)):
+        if recipients and (self._is_chain or dice.chance(40)):
             self._kind = None
-            self._victims = told
+            self._victims = recipients
             most = dice.choose((1, 1, size))
         else:
             self._kind = dice.choose(self._kinds)
@@ -161,10 +162,11 @@ class RandomCrashPoint:
         return FailAfterSending(now, kind, peer, to, sent.of(kind, to))
 
 
-def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> Scenario:
+def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, fault_free_from: int) -> Scenario:
     """Return `scenario` with random crashes in the middle of peers' turns, and later restarts.
 
-    The scenario is run with `seed` to choose the crashes, which all happen before tick `calm`.
+    The scenario is run with `seed` to choose the crashes, which all happen before tick
+    `fault_free_from`.
     """
     cluster = Cluster(scenario, seed=seed, trace=False, is_lean=True)
     confinement = Confinement(scenario, dice.randbelow)
@@ -181,7 +183,7 @@ def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> S
     crash_point = RandomCrashPoint(cluster, dice, profile_of(scenario).message_kinds(), admit)
     crash_point.begin()
     while not cluster.finished:
-        if cluster.tick == calm:
+        if cluster.tick == fault_free_from:
             crash_point.end()
         for restart in restarts.pop(cluster.tick, ()):
             if confinement.admit(restart):

@@ -164,9 +164,9 @@ class _Trial:
         if isolated:
             links = LinkSet((isolated,), None, both=True, others="targets")
             bare = bare.with_actions([Cut(0, links, None)])
-        self.goes_well = first_violation(bare, 1, (), self._play) is None
+        self.goes_well = first_violation(bare, 1, (), self._simulate) is None
 
-    def _play(self, cluster: Cluster, observers: EventDispatcher) -> None:
+    def _simulate(self, cluster: Cluster, observers: EventDispatcher) -> None:
         watcher = CoverageWatcher(cluster, self._reached)
         timeout = self._scenario.operation_timeout
         dice = Dice(RandomStream(1, "trial").randbelow)

@@ -39,7 +39,7 @@ from ringscope.hunting.tactics import draw_loss_tactic, draw_tactic
 from ringscope.hunting.values import Dice, RandBelow, settle_tick
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.play import EventDispatcher, play
+from ringscope.simulation.play import EventDispatcher, run_with_observers
 
 #: The final writes, one through each peer, are made only if at most this many peers are running.
 _LAST_WRITERS = 7
@@ -180,7 +180,7 @@ class Swarm:
         return min(self._peers, _LAST_WRITERS) * (self._original.operation_timeout + 2)
 
     @property
-    def played(self) -> Scenario:
+    def as_scenario(self) -> Scenario:
         """An ordinary scenario that reproduces the run, with all the injected actions."""
         return self.scenario.with_actions([*self.actions, *self.replayed])
 
@@ -192,7 +192,7 @@ class Swarm:
         """
         return list(self._replays.faults()) if self._replays else []
 
-    def play(
+    def run(
         self, cluster: Cluster, observers: EventDispatcher, watcher: CoverageWatcher | None = None
     ) -> None:
         """Run `cluster` to the end, injecting faults and client operations along the way.
@@ -203,7 +203,7 @@ class Swarm:
         dice = self._dice
         faults_end = self._faults_end
         tactic = self._tactic
-        play(cluster, observers, self._first)
+        run_with_observers(cluster, observers, self._first)
         confinement = Confinement(
             self.scenario,
             dice.randbelow,
@@ -245,7 +245,7 @@ class Swarm:
         if crash_point:
             crash_point.end()
         nemesis.withdraw(self._lost)
-        self._play_ending(cluster, observers, clients)
+        self._run_ending(cluster, observers, clients)
 
     def _lasting_faults_by_tick(self, confinement: Confinement) -> dict[int, list[Action]]:
         faults: Iterable[Action] = self._lasting
@@ -257,14 +257,14 @@ class Swarm:
             by_tick[fault.tick].append(fault)
         return by_tick
 
-    def _play_ending(self, cluster: Cluster, observers: EventDispatcher, clients: Clients) -> None:
+    def _run_ending(self, cluster: Cluster, observers: EventDispatcher, clients: Clients) -> None:
         """Let the peers recover from the faults, and then send the final operations."""
         if self._recovery:
-            play(cluster, observers, self._faults_end + self._recovery)
+            run_with_observers(cluster, observers, self._faults_end + self._recovery)
             _probe(cluster, observers, clients, clients.probes())
         else:
             pause = self._rest + 1 + self._dice.randbelow(self._dice.ending // 2)
-            play(cluster, observers, self._faults_end + pause)
+            run_with_observers(cluster, observers, self._faults_end + pause)
         if cluster.finished:
             return
         faults = [action for action in self.actions if isinstance(action, Fault)]
@@ -273,9 +273,9 @@ class Swarm:
         )
         clients.close(is_due=cluster.tick >= last_fault_tick + recovery_ticks(self.scenario))
         if self._writes_at_end:
-            play(cluster, observers, self._writes_from)
+            run_with_observers(cluster, observers, self._writes_from)
             _probe(cluster, observers, clients, clients.last_writes(_LAST_WRITERS))
-        play(cluster, observers)
+        run_with_observers(cluster, observers)
 
     def _message_faults(self) -> Iterator[Action]:
         """Yield background faults that delay, drop or duplicate certain kinds of messages."""

@@ -120,13 +120,13 @@ class _Archive(NamedTuple):
 
 
 class ArchiveMember(NamedTuple):
-    """A file or folder in an archive. `place` is its index in the archive's directory.
+    """A file or folder in an archive. `member_index` is its index in the archive's directory.
 
     `is_broken_link` marks a link whose target is not in the archive. It cannot be opened.
     """
 
     archive: _Archive
-    place: int
+    member_index: int
     path: str
     size: int
     is_folder: bool
@@ -142,7 +142,9 @@ class ArchiveMember(NamedTuple):
         problem = f"{self.path or 'it'} cannot be unpacked"
         with _report_damage_as(problem):
             opened = _as_zip(self.archive)
-            return BufferedReader(_MemberStream(opened.open(opened.filelist[self.place]), problem))
+            return BufferedReader(
+                _MemberStream(opened.open(opened.filelist[self.member_index]), problem)
+            )
 
 
 def is_archive(file: UserFile, name: str) -> bool:
@@ -210,9 +212,11 @@ def _is_link(entry: zipfile.ZipInfo) -> bool:
 def _follow_links(
     members: list[ArchiveMember], entries: list[zipfile.ZipInfo], allowance: Allowance
 ) -> Iterator[ArchiveMember]:
-    targets = {member.path: member for member in members if not _is_link(entries[member.place])}
+    targets = {
+        member.path: member for member in members if not _is_link(entries[member.member_index])
+    }
     for member in members:
-        if member.is_folder or not _is_link(entries[member.place]):
+        if member.is_folder or not _is_link(entries[member.member_index]):
             yield member
             continue
         with member.open() as stream:

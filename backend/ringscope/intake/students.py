@@ -233,7 +233,7 @@ def _find_first_uploads(entries: Mapping[str, Entry]) -> dict[str, str]:
         elif earlier >= starts[-1]:
             # The files of one attempt are uploaded together, so the largest gap lies between two.
             between = range(earlier + 1, index + 1)
-            starts.append(max(between, key=lambda place: serials[place] - serials[place - 1]))
+            starts.append(max(between, key=lambda index: serials[index] - serials[index - 1]))
         if _SOLUTION_NAME.search(upload.name):
             last_use[upload.name] = index
     firsts = (starts[bisect_right(starts, index) - 1] for index in range(len(paths)))

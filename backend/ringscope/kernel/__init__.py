@@ -126,10 +126,10 @@ class Kernel:
             if try_compile(self, arguments):
                 return cast("Callable[..., Any]", self.jitted)
         elif extension.installed() is not None and find_spec("numba") is not None:
-            from ringscope.kernel._notices import say_once
+            from ringscope.kernel._notices import print_once
 
             # The extension is outdated, which `uncompiled_notice` does not know in advance.
-            say_once(UNCOMPILED_NOTICE)
+            print_once(UNCOMPILED_NOTICE)
         return self.py_func
 
     @cached_property

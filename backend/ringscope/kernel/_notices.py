@@ -6,7 +6,7 @@ from contextlib import suppress
 from ringscope.kernel.digest import hashed
 from ringscope.system.files import cache_folders, is_writable
 
-_said: set[str] = set()
+_printed: set[str] = set()
 
 
 def write(text: str) -> None:
@@ -16,16 +16,16 @@ def write(text: str) -> None:
         sys.stderr.flush()
 
 
-def say_once(message: str, error: Exception | None = None) -> None:
+def print_once(message: str, error: Exception | None = None) -> None:
     """Print `message` with its cause `error`, unless this process has already printed it."""
-    if message not in _said:
-        _said.add(message)
+    if message not in _printed:
+        _printed.add(message)
         cause = f" ({describe_error(error)})" if error else ""
         write(f"{message}{cause}\n")
 
 
-def say_once_per_installation(message: str, error: Exception) -> None:
-    """Like `say_once`, but leave a file in the cache, so that no other process repeats it."""
+def print_once_per_installation(message: str, error: Exception) -> None:
+    """Like `print_once`, but leave a file in the cache, so that no other process repeats it."""
     for folder in filter(is_writable, cache_folders()):
         try:
             folder.mkdir(parents=True, exist_ok=True)
@@ -35,7 +35,7 @@ def say_once_per_installation(message: str, error: Exception) -> None:
         except OSError:
             continue
         break
-    say_once(message, error)
+    print_once(message, error)
 
 
 def describe_error(error: Exception) -> str:

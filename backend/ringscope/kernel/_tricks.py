@@ -21,7 +21,7 @@ from typing import Any
 import numba
 import numpy as np
 
-from ringscope.kernel._notices import say_once_per_installation
+from ringscope.kernel._notices import print_once_per_installation
 
 Function = Callable[..., Any]
 
@@ -203,7 +203,7 @@ def watch_compiler(on_function: Callable[[str], object]) -> AbstractContextManag
 
 
 def _report_loss(consequence: str, error: Exception) -> None:
-    say_once_per_installation(
+    print_once_per_installation(
         f"numba {numba.__version__} has changed in a way that Ringscope does not know, so "
         f"{consequence}. The results are the same.",
         error,

@@ -50,7 +50,7 @@ def try_compile(kernel: Any, arguments: Iterable[object] | str) -> bool:
         with progress.shown(kernel.digest.kernels):
             kernel.jitted.compile(types)
     except Exception as error:  # We cannot know how a later numba will fail.
-        _notices.say_once(
+        _notices.print_once(
             f"numba {numba.__version__} cannot compile a part of the simulation, so that part runs "
             "as plain Python. The results are the same, but runs with many peers can take hundreds "
             "of times as long.",

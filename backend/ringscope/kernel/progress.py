@@ -27,7 +27,7 @@ class _Progress:
         number = self._total - len(self._waiting)
         for listener in listeners:
             listener(number, self._total)
-        _notices.say_once(
+        _notices.print_once(
             "Compiling the simulation, for the first run only. This may take a minute."
         )
         if sys.stderr is not None and sys.stderr.isatty():

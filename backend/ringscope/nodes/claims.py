@@ -1,8 +1,9 @@
-"""Find the invariants and liveness conditions of a node class. Both are called *claims* here.
+"""Find the invariants and liveness conditions of a node class. Both are *conditions* here.
 
-A claim is a static method that takes all running nodes. The prefix of its name selects the property
-that checks it, "invariant" or "eventually". If a function is almost a claim, for example because
-its name is misspelt, this module suggests a fix, so that it is not silently ignored.
+A condition is a static method that takes all running nodes. The prefix of its name selects the
+property that checks it, "invariant" or "eventually". If a function is almost a condition, for
+example because its name is misspelt, this module suggests a fix, so that it is not silently
+ignored.
 """
 
 import re
@@ -26,12 +27,12 @@ LivenessForm: TypeAlias = Literal["eventually", "eventually_always", "always_eve
 
 #: The return values which mean that an invariant holds.
 _PASSING_RESULTS = (True, None)
-#: Words that other tools use for claims. A static method of `nodes` with such a word in its name is
-#: probably meant to be a claim.
+#: Words that other tools use for conditions. A static method of `nodes` with such a word in its
+#: name is probably meant to be a condition.
 _SYNONYMS = {"invariant": {"inv", "always", "safety", "safe"}, "eventually": {"liveness"}}
 
 
-class Claim(NamedTuple):
+class NodeCondition(NamedTuple):
     """An invariant or liveness condition.
 
     `function` takes the running nodes and returns whether the condition holds. `text` is its
@@ -69,7 +70,7 @@ def _extra_parameters(function: Callable[..., object]) -> tuple[str, ...]:
     return tuple(name for name in needed if name in ("paused", "crashed"))
 
 
-class Claims(NamedTuple):
+class NodeConditions(NamedTuple):
     """The invariants and liveness conditions of a node class.
 
     Attributes:
@@ -79,26 +80,26 @@ class Claims(NamedTuple):
         helpers: Functions that are named like conditions, but skipped because the node calls them.
     """
 
-    invariants: list[Claim]
-    eventualities: list[Claim]
+    invariants: list[NodeCondition]
+    eventualities: list[NodeCondition]
     flawed: dict[str, str]
     forms: list[LivenessForm]
     helpers: list[str]
 
 
-def claims_of(
+def conditions_of(
     cls: type[Node],
     members: Mapping[str, Any],
     mentions: Mentions,
     module_globals: Mapping[str, Any],
     source: ClassSource,
-) -> Claims:
+) -> NodeConditions:
     """Collect the invariants and liveness conditions of a node class, and advice on faulty ones.
 
     `members` has the attributes and methods of the class. `module_globals` is searched for
     conditions that were defined outside the class by mistake.
     """
-    collector = _ClaimCollector(cls, mentions, source)
+    collector = _ConditionCollector(cls, mentions, source)
     for name, member in members.items():
         collector.examine_member(name, member)
     for name, value in module_globals.items():
@@ -106,18 +107,18 @@ def claims_of(
     return collector.result()
 
 
-class _ClaimCollector:
-    """Sorts the members of a node class into claims, faulty claims and everything else.
+class _ConditionCollector:
+    """Sorts the members of a node class into conditions, faulty conditions and everything else.
 
     A `kind` is "invariant" or "eventually". A *helper* is a member whose name the node's own code
-    uses, so it may only look like a claim.
+    uses, so it may only look like a condition.
     """
 
     def __init__(self, cls: type[Node], mentions: Mentions, source: ClassSource) -> None:
         self._cls = cls
         self._mentions = mentions
         self._source = source
-        self._claims: dict[str, list[Claim]] = {"invariant": [], "eventually": []}
+        self._conditions: dict[str, list[NodeCondition]] = {"invariant": [], "eventually": []}
         self._advice: dict[str, list[str]] = defaultdict(list)  # By kind.
         self._forms: list[LivenessForm] = []
         self._helpers: list[str] = []
@@ -133,22 +134,22 @@ class _ClaimCollector:
             self._advice[kind].append(f"{name} is not checked; {_signature_advice(kind)}")
 
     def examine_global(self, name: str, value: Any) -> None:
-        """Give advice if `value` is a claim outside the class. Call this after the members."""
+        """Give advice if `value` is a condition outside the class. Call this after the members."""
         kind = _kind_by_prefix(name)
-        if not kind or self._claims[kind] or self._mentions.has_name(name):
+        if not kind or self._conditions[kind] or self._mentions.has_name(name):
             return
         if isfunction(value) and value.__module__ == self._cls.__module__:
             fix = f"move it into the class {self._cls.__name__}, and mark it with @staticmethod"
             self._advice[kind].append(f"{name} is not checked; {fix}")
 
-    def result(self) -> Claims:
+    def result(self) -> NodeConditions:
         flawed = {
             kind: f"The function {'. The function '.join(texts)}."
             for kind, texts in self._advice.items()
         }
-        return Claims(
-            self._claims["invariant"],
-            self._claims["eventually"],
+        return NodeConditions(
+            self._conditions["invariant"],
+            self._conditions["eventually"],
             flawed,
             self._forms,
             self._helpers,
@@ -167,16 +168,16 @@ class _ClaimCollector:
             if can_be_false and not is_helper:
                 self._advice[kind].append(f"{name} is not checked; {fix}")
         elif kind == "invariant" or not is_helper or _first_parameter(function) == "nodes":
-            self._add_claim(kind, name, function, can_be_false=can_be_false)
+            self._add_condition(kind, name, function, can_be_false=can_be_false)
 
-    def _add_claim(self, kind: str, name: str, function: Any, *, can_be_false: bool) -> None:
-        claim = _claim(self._cls, name)
+    def _add_condition(self, kind: str, name: str, function: Any, *, can_be_false: bool) -> None:
+        condition = _condition(self._cls, name)
         flaw = self._source.describe_always_true(function)
-        if kind == "eventually" and claim.only_asserts and not can_be_false:
+        if kind == "eventually" and condition.only_asserts and not can_be_false:
             flaw = flaw or "returns nothing; return whether the condition holds"
             self._advice[kind].append(f"{name} {flaw}")
             return
-        self._claims[kind].append(claim)
+        self._conditions[kind].append(condition)
         if kind == "eventually":
             self._forms.append(_liveness_form(name))
         passing_results = _PASSING_RESULTS if kind == "invariant" else (True,)
@@ -260,7 +261,7 @@ def _suggest_fix(kind: str, name: str, member: object, function: Any) -> str:
     if _first_parameter(function) == "self" and not _is_static(member):
         return form
     try:
-        signature(function).bind([], **Claim("", function).extras((), ()))
+        signature(function).bind([], **NodeCondition("", function).extras((), ()))
     except TypeError:
         return form
     return "" if is_named else f"its name has to begin with {kind}"
@@ -295,9 +296,9 @@ def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Reco
     return Recovery(tolerates, ticks)
 
 
-def _claim(cls: type[Node], name: str) -> Claim:
+def _condition(cls: type[Node], name: str) -> NodeCondition:
     function = getattr(cls, name)
-    return Claim(" ".join((getdoc(function) or name).split()), function)
+    return NodeCondition(" ".join((getdoc(function) or name).split()), function)
 
 
 @lru_cache(maxsize=64)  # This is called after every tick.

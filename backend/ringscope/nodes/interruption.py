@@ -29,16 +29,17 @@ class Cut(NamedTuple):
     """The send at which a crash interrupts a handler.
 
     Attributes:
-        place: The "file:line" of the send.
+        location: The "file:line" of the send.
         kind: The kind of the message, or "" for a reply to a client.
-        told: The peers that the handler has sent this kind of message to, including earlier sends.
-        untold: The targets that this send did not reach.
+        recipients: The peers that the handler has sent this kind of message to, including earlier
+            sends.
+        missed_recipients: The targets that this send did not reach.
     """
 
-    place: str
+    location: str
     kind: str
-    told: Sequence[int]
-    untold: Sequence[int]
+    recipients: Sequence[int]
+    missed_recipients: Sequence[int]
 
 
 class CrashedRunner:
@@ -53,8 +54,8 @@ class CrashedRunner:
         self._cut = cut
         self._runner = node._runner
         # The first kind of message that the crash prevented, and the peers that missed it.
-        self._unsent = cut.kind if cut.untold else ""
-        self._untold = set(cut.untold)
+        self._unsent = cut.kind if cut.missed_recipients else ""
+        self._missed_recipients = set(cut.missed_recipients)
         self._stdout = sys.stdout
         sys.stdout = None
         node._runner = self
@@ -68,12 +69,18 @@ class CrashedRunner:
         if self._stdout is not None:
             sys.stdout = self._stdout
         cut = self._cut
-        untold = self._untold
+        missed_recipients = self._missed_recipients
         if self._unsent == cut.kind:
-            untold = untold - set(cut.told)
-        unsent = self._unsent if untold else ""
+            missed_recipients = missed_recipients - set(cut.recipients)
+        unsent = self._unsent if missed_recipients else ""
         return Interruption(
-            handler, cut.place, cut.kind, cut.told, unsent, sorted(untold), self._unwritten()
+            handler,
+            cut.location,
+            cut.kind,
+            cut.recipients,
+            unsent,
+            sorted(missed_recipients),
+            self._unwritten(),
         )
 
     def _unwritten(self) -> list[str]:
@@ -97,7 +104,7 @@ class CrashedRunner:
         if targets and not self._unsent:
             self._unsent = name
         if name == self._unsent:
-            self._untold.update(int(peer) for peer in targets)
+            self._missed_recipients.update(int(peer) for peer in targets)
 
     def replicas(self, key: str) -> Any:
         """Return the replicas of `key`, as the real runner does."""

@@ -181,14 +181,14 @@ class _Outbox:
         message that the node is handling, if any.
         """
         allowance = self._host.allowance
-        if allowance and len(self.envelopes) > allowance.room:
+        if allowance and len(self.envelopes) > allowance.remaining:
             handled_kind = ""
             if handled:
                 _, _, message = handled
                 handled_kind = f'"{message.kind}"'
-            places = self._host.code.callers(sys._getframe())
+            callers = self._host.code.callers(sys._getframe())
             call = now, id(handled)
-            excess = ExcessOutput(self._peer, f'"{kind}"', places, call, handled_kind)
+            excess = ExcessOutput(self._peer, f'"{kind}"', callers, call, handled_kind)
             allowance.deeds += [excess] * count
             if allowance.is_spent:
                 self._charge(now, allowance)
@@ -213,7 +213,7 @@ class _Outbox:
 
     def _charge(self, now: int, allowance: Allowance) -> None:
         """Count the messages against the allowance. If it is spent, drop them and stop the run."""
-        allowance.room -= len(self.envelopes)
+        allowance.remaining -= len(self.envelopes)
         if allowance.is_spent:
             failures = self._host.failures
             failures.stop = failures.stop or allowance.failure(now, self._host.code)
@@ -406,7 +406,7 @@ class NodeRunner:
         if allowance := host.allowance:
             if host.failures.stop:
                 return NEVER
-            self._outbox.capacity = min(allowance.room, MAX_MESSAGES)
+            self._outbox.capacity = min(allowance.remaining, MAX_MESSAGES)
         try:
             # Call the handlers.
             if ring is not self._ring or not self.is_running:
@@ -634,12 +634,16 @@ class NodeRunner:
         if reached is None:
             return
         envelopes[start:] = [(sender, to, message) for sender, to, message in last if to in reached]
-        told = sorted({to for _, to, message in envelopes[first_sent:] if message.kind == kind})
-        untold = [to for to in targets if to not in reached]
+        recipients = sorted(
+            {to for _, to, message in envelopes[first_sent:] if message.kind == kind}
+        )
+        missed_recipients = [to for to in targets if to not in reached]
         callers = self._code.callers(sys._getframe())
-        place = f"{callers[0].file}:{callers[0].line}" if callers else self._code.name
+        location = f"{callers[0].file}:{callers[0].line}" if callers else self._code.name
         self._report_store()
-        self._latest.crashed = CrashedRunner(self.node, Cut(place, kind, told, untold))
+        self._latest.crashed = CrashedRunner(
+            self.node, Cut(location, kind, recipients, missed_recipients)
+        )
 
     # --- for the node -------------------------------------------------------------------------
 

@@ -22,10 +22,11 @@ _MAX_REPR_ELEMENTS = 16
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 
 
-def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str:
+def describe(value: object, depth: int = _DEPTH, max_length: int = sys.maxsize) -> str:
     """Return text like `repr(value)`, but with sorted sets and without memory addresses.
 
-    `room` is the number of characters that the caller needs. Elements beyond that may be omitted.
+    `max_length` is the number of characters that the caller needs. Elements beyond that may be
+    omitted.
     """
     if value is None or isinstance(value, _SCALARS):
         return repr(value)
@@ -33,21 +34,23 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
         return "…"
     if _is_like_repr(value):
         return repr(value)
-    inner = partial(describe, depth=depth - 1, room=room)
+    inner = partial(describe, depth=depth - 1, max_length=max_length)
     if isinstance(value, dict):
-        return "{" + _joined((f"{inner(k)}: {inner(v)}" for k, v in value.items()), room) + "}"
+        return (
+            "{" + _joined((f"{inner(k)}: {inner(v)}" for k, v in value.items()), max_length) + "}"
+        )
     if isinstance(value, set | frozenset):  # Sorting needs the full text of each element.
         is_flat = set(map(type, value)).issubset(_SCALARS)
         parts = map(repr if is_flat else partial(describe, depth=depth - 1), value)
-        return "{" + _joined(sorted(sorted(parts), key=len), room) + "}"
+        return "{" + _joined(sorted(sorted(parts), key=len), max_length) + "}"
     if isinstance(value, list | tuple | deque):
-        elements = _joined(map(inner, value), room)
+        elements = _joined(map(inner, value), max_length)
         return f"({elements})" if isinstance(value, tuple) else f"[{elements}]"
     if isinstance(value, Enum):
         return value.name
     if hasattr(value, "__dict__") and not callable(value):
         fields = (f"{name}={inner(field)}" for name, field in vars(value).items())
-        return f"{type(value).__name__}({_joined(fields, room)})"
+        return f"{type(value).__name__}({_joined(fields, max_length)})"
     return without_addresses(repr(value))
 
 
@@ -71,14 +74,14 @@ def is_plain_container(value: object) -> bool:
     return isinstance(value, list | dict | set)
 
 
-def _joined(parts: Iterable[str], room: int) -> str:
-    """Join `parts` with commas, and stop as soon as the text is longer than `room`."""
+def _joined(parts: Iterable[str], max_length: int) -> str:
+    """Join `parts` with commas, and stop as soon as the text is longer than `max_length`."""
     taken = []
     length = -len(", ")
     for part in parts:
         taken.append(part)
         length += len(", ") + len(part)
-        if length > room:
+        if length > max_length:
             break
     return ", ".join(taken)
 
@@ -100,7 +103,7 @@ def shorten(text: str) -> str:
 
 def short_text(value: object) -> str:
     """Return `shorten(as_text(value))`, without converting all of a long container."""
-    return shorten(value if type(value) is str else describe(value, room=SHOWN_CHARACTERS))
+    return shorten(value if type(value) is str else describe(value, max_length=SHOWN_CHARACTERS))
 
 
 class SetText:

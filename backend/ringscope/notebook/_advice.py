@@ -9,7 +9,13 @@ from ringscope.course._subject import is_changed_test
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.official import course_test
 from ringscope.course.run_verdict import counts_properties
-from ringscope.grader import Confirmation, Standing, is_for_the_course, standing_in, standing_of
+from ringscope.grader import (
+    Confirmation,
+    Standing,
+    current_grade_in,
+    current_grade_of,
+    is_for_the_course,
+)
 from ringscope.scenario import ScenarioError
 from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import COURSE_SCENARIOS
@@ -28,12 +34,12 @@ def advise(losing: Sequence[RunInputs]) -> list[str]:
     lines = []
     for runs in runs_by_code.values():
         try:
-            standing = _find_standing(runs)
+            current_grade = _find_current_grade(runs)
         except ScenarioError:
             continue  # A run that cannot be repeated has only its points.
-        if standing.next and len(runs_by_code) > 1:
-            lines.append(f"For {standing.source}:")
-        lines += (line.strip() for line in standing.advice())
+        if current_grade.next and len(runs_by_code) > 1:
+            lines.append(f"For {current_grade.source}:")
+        lines += (line.strip() for line in current_grade.advice())
     return lines
 
 
@@ -42,7 +48,7 @@ def _is_plain_test(run: RunInputs) -> bool:
     return run.scenario.name in COURSE_SCENARIOS and not is_changed
 
 
-def _find_standing(runs: Sequence[RunInputs]) -> Standing:
+def _find_current_grade(runs: Sequence[RunInputs]) -> Standing:
     plain = [run for run in runs if _is_plain_test(run)]
     if not plain:
         # An added action or a changed setting can cost correct code its points. So, like the
@@ -50,12 +56,12 @@ def _find_standing(runs: Sequence[RunInputs]) -> Standing:
         scenario = runs[0].scenario
         assert scenario.code is not None
         membership = None if scenario.membership == "NODE" else scenario.membership
-        return standing_of(scenario.code, membership)
+        return current_grade_of(scenario.code, membership)
     seed = plain[0].seed
     tests = {course_test(run.scenario): run.scenario for run in plain if run.seed == seed}
     scenarios = list(tests.values())
     with redirect_stdout(None):  # The code has already printed its lines once.
-        standing = standing_in(scenarios, grade_seed(scenarios, seed))
+        current_grade = current_grade_in(scenarios, grade_seed(scenarios, seed))
     if needs_confirmation(scenarios[0]):
-        return replace(standing, confirmation=Confirmation("pending"))
-    return standing
+        return replace(current_grade, confirmation=Confirmation("pending"))
+    return current_grade

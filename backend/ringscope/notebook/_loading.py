@@ -66,8 +66,8 @@ def _parse_name(source: _Source, values: Mapping[str, object]) -> tuple[RunName,
     named = ConfText("scenario", str(source)) if is_text else source
     name = RunName.parse(named, name_values.pop("node", None), **name_values)
     for file in name.files:
-        if file.remark:
-            logging.getLogger("ringscope.intake").warning("%s", file.remark)
+        if file.note:
+            logging.getLogger("ringscope.intake").warning("%s", file.note)
     return name, settings
 
 

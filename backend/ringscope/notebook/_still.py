@@ -37,8 +37,8 @@ def draw_still(
     damage = find_damage(history, snapshot.tick, tolerance)
     answer = _summarize_answer(verdict, tolerance)
     harm = [f"{clause}." for clause in damage.describe()]
-    place = f'This is the run "{name}" {when}.'
-    summary = answer._replace(paragraphs=[*answer.paragraphs, *harm, place])
+    caption = f'This is the run "{name}" {when}.'
+    summary = answer._replace(paragraphs=[*answer.paragraphs, *harm, caption])
     picture = ring(snapshot, f"{name} {when}", damage=damage)
     return {"text/plain": summary.as_text(), "text/html": summary.as_html() + picture._repr_html_()}
 

@@ -313,7 +313,7 @@ def _summarize_problems(snapshot: Snapshot, damage: Damage) -> str:
 def _lost(snapshot: Snapshot, angles: Sequence[float]) -> Iterator[str]:
     messages = snapshot.messages
     pairs = zip(messages.sources, messages.targets, messages.fates, strict=True)
-    for source, target in sorted({(a, b) for a, b, fate in pairs if fate in (LOST, CUT)}):
+    for source, target in sorted({(a, b) for a, b, outcome in pairs if outcome in (LOST, CUT)}):
         (x1, y1), (x2, y2) = (_at(angles[peer - 1], PEERS) for peer in (source, target))
         yield (
             f'<path d="M{x1} {y1}L{x2} {y2}" stroke="{RED}" stroke-opacity="0.5" '

@@ -18,7 +18,7 @@ import msgspec
 from ringscope.course._result_text import WORDS
 from ringscope.course.official import grade_run
 from ringscope.course.report import Check
-from ringscope.course.run_verdict import RunJudge, RunVerdict
+from ringscope.course.run_verdict import RunChecker, RunVerdict
 from ringscope.events import (
     FOR_OBSERVERS,
     AnyEvent,
@@ -59,7 +59,7 @@ from ringscope.runs.engine import RunEngine, is_graded_live
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.scenario import check_is_scenario
 from ringscope.simulation.checkpoints import state_hash
-from ringscope.simulation.determinism import check_determinism, check_played
+from ringscope.simulation.determinism import check_after_run, check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import Rerun
@@ -183,11 +183,11 @@ def _list_gaps(open_properties: Sequence[PropertySummary]) -> list[str]:
     return clauses
 
 
-class _Played(NamedTuple):
+class _RunResults(NamedTuple):
     """The results that a `Run` keeps after its `RunEngine` has finished."""
 
     history: History
-    judge: RunJudge
+    checker: RunChecker
     attributes: list[tuple[object, ...]]
 
 
@@ -278,7 +278,7 @@ class Run:
 
         Its `marks` are the notable events, each with a sentence that describes it.
         """
-        return self._played.history
+        return self._results.history
 
     # Tab completion does not see the type of a `cached_property`, so no public member is one.
     @property
@@ -292,14 +292,14 @@ class Run:
     @cached_property
     def _verdict(self) -> RunVerdict:
         with briefly(KeyboardInterrupt), deferred_gc():
-            return self._played.judge.verdict(summarize_properties(self.history.properties))
+            return self._results.checker.verdict(summarize_properties(self.history.properties))
 
     @cached_property
     def _inputs(self) -> RunInputs:
         return RunInputs.of(self.scenario)
 
     @cached_property
-    def _played(self) -> _Played:
+    def _results(self) -> _RunResults:
         from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
 
         changes = _AttributeChanges()
@@ -307,22 +307,22 @@ class Run:
         engine = RunEngine(self._inputs, self.scenario.name, also=[changes])
         with briefly(KeyboardInterrupt), deferred_gc():
             engine.finish()
-        check_played(self.scenario, self.scenario.seed)
+        check_after_run(self.scenario, self.scenario.seed)
         warn_of_uninitialised_memory(self.scenario)
-        return _Played(engine.history(), engine.judge, changes.rows)
+        return _RunResults(engine.history(), engine.checker, changes.rows)
 
     @property
-    def _is_played(self) -> bool:
-        """Whether the run has already been simulated, so that `_played` is available at no cost.
+    def _has_results(self) -> bool:
+        """Whether the run has already been simulated, so that `_results` is available at no cost.
 
         If it has not, a caller that needs only one table should compute that directly, which is
         faster.
         """
-        return "_played" in vars(self)
+        return "_results" in vars(self)
 
     def _history_until(self, ticks: int) -> History:
         """Return a history of at least the first `ticks` ticks, without simulating later ones."""
-        if self._is_played:
+        if self._has_results:
             return self.history
         engine = RunEngine(self._inputs, self.scenario.name)
         with closing(engine.cluster), deferred_gc():
@@ -367,11 +367,11 @@ class Run:
 
         The columns are `tick`, `peer`, `attribute` and `value`. A list or dict shows only its size.
         """
-        if self._is_played:
-            rows = self._played.attributes
+        if self._has_results:
+            rows = self._results.attributes
         else:
             changes = _AttributeChanges()
-            self._inputs.play([changes])
+            self._inputs.run([changes])
             rows = changes.rows
         return table(("tick", "peer", "attribute", "value"), rows)
 
@@ -437,8 +437,8 @@ class Run:
         if checks:
             with suppress(ScenarioError):  # A run that cannot be repeated has only its points.
                 verdict = self.verdict
-                judge = self._played.judge
-                mp1, mp2 = judge.points(judge.results())
+                checker = self._results.checker
+                mp1, mp2 = checker.points(checker.results())
                 checks = [*mp1.checks, *mp2.checks]
         summary = summarize_grade(self.scenario, checks, verdict)
         has_passed = all(check.passed or not check.applies for check in checks)
@@ -454,11 +454,11 @@ class Run:
     def _checks(self) -> list[Check]:
         from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
 
-        if self._is_played and is_graded_live(self.scenario):
-            log = self._played.judge.log
+        if self._has_results and is_graded_live(self.scenario):
+            log = self._results.checker.log
         else:
             log = DebugLog(store=self.scenario.crud_test is not None)
-            self._inputs.play([log])
+            self._inputs.run([log])
             warn_of_uninitialised_memory(self.scenario)
         return [
             check for section in grade_run(self.scenario, log.lines) for check in section.checks
@@ -591,7 +591,7 @@ class Run:
     def _compared(self, until: int) -> ComparedRun:
         points = {("", check.id): (check.points, check.max) for check in self._checks()}
         measured = [measure(self.scenario) for measure in COMPARED]
-        self._inputs.play(measured, until)
+        self._inputs.run(measured, until)
         numbers = {name: value for tracker in measured for name, value in tracker.result().items()}
         return ComparedRun(self.id, self.scenario.timeline, self.history, points, numbers)
 

@@ -29,12 +29,12 @@ def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
     """
     if explanation.tick is None:
         return ""
-    moment = _play(inputs, explanation.tick + 1, explanation.transaction)
+    moment = _run_until(inputs, explanation.tick + 1, explanation.transaction)
     operation = moment.operations.get(explanation.transaction)
     figures = [_figure("What happened", moment, explanation.key, operation)]
     if conf := conf_without(inputs, explanation.without):
         scenario = parse_scenario(conf, inputs.name, rules=inputs.scenario.rules)
-        other = _play(RunInputs.of(scenario), moment.snapshot.tick)
+        other = _run_until(RunInputs.of(scenario), moment.snapshot.tick)
         # Match the operation by start and request, because removing another operation changes its
         # number.
         twins = (
@@ -47,7 +47,7 @@ def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
     return f"<div>{''.join(figures)}</div>"
 
 
-def _play(inputs: RunInputs, ticks: int, transaction: int = 0) -> _Moment:
+def _run_until(inputs: RunInputs, ticks: int, transaction: int = 0) -> _Moment:
     """Run `ticks` ticks, and return the snapshot and the operations at that point.
 
     If operation number `transaction` is still pending then, the run continues until it ends.

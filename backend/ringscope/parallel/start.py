@@ -20,10 +20,10 @@ def python_command(module: str, *arguments: str) -> list[str]:
     after `sys.path.append`. The command includes `-P`, so that a `random.py` in the working folder
     cannot shadow the standard library.
     """
-    return [sys.executable, "-P", str(_CHILD_SCRIPT), *_package_folders(), "-m", module, *arguments]
+    return [sys.executable, "-P", str(_CHILD_SCRIPT), *package_folders(), "-m", module, *arguments]
 
 
-def _package_folders() -> list[str]:
+def package_folders() -> list[str]:
     """Return the folders of `sys.path` that hold Ringscope or installed packages, in its order.
 
     Other folders, such as that of a script or a node, may have modules with any name. So may the

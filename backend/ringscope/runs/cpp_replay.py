@@ -138,14 +138,14 @@ class Recording:
         for call in self._calls:
             if call.handled and call.handled[2] is content:
                 if line := self._line_after_taking(call.name):
-                    return Stop(call.tick, call.peer, line, call.place)
+                    return Stop(call.tick, call.peer, line, call.receive_index)
                 return Stop(call.tick, call.peer, _method(call.name))
         sender = self._calls[0]
         frames = self._host.code.lines.of(content.stack)
         if not frames:
             return Stop(sender.tick, sender.peer, _method(sender.name), None)
         where = f"{basename(frames[0].file)}:{frames[0].line}"
-        return Stop(sender.tick, sender.peer, where, sender.place)
+        return Stop(sender.tick, sender.peer, where, sender.receive_index)
 
     def _line_after_taking(self, function: str) -> str:
         sources = self._host.code.sources

@@ -21,7 +21,7 @@ from ringscope.course.official import (
 )
 from ringscope.course.report import Section
 from ringscope.course.rubric import OfficialResult
-from ringscope.course.run_verdict import RunJudge, RunVerdict, find_cpp_stop
+from ringscope.course.run_verdict import RunChecker, RunVerdict, find_cpp_stop
 from ringscope.course.stopped_run import with_undecided_losses
 from ringscope.events import AnyEvent, NodeFailed
 from ringscope.exports.debug_log import DebugLog
@@ -32,7 +32,12 @@ from ringscope.history.properties.key_histories import KEYS_LISTED, KeyHistories
 from ringscope.history.run_history import History, HistoryBuilder
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
+from ringscope.simulation.play import (
+    EventDispatcher,
+    EventObserver,
+    deferred_gc,
+    run_with_observers,
+)
 from ringscope.tolerance.report import ToleranceReport
 
 _log = logging.getLogger(__name__)
@@ -80,7 +85,7 @@ class RunEngine:
         also: Additional observers of the run's events.
 
     Attributes:
-        judge: Collects the data for the run's verdict.
+        checker: Collects the data for the run's verdict.
         checks: Adds times and changed premises to the course's checks.
         log: The run's dbg.log. It omits joins and removals unless `is_graded_live` is true.
         node_failure: The first exception of a user's node so far, or None.
@@ -97,9 +102,9 @@ class RunEngine:
         added = list_added_faults(scenario, is_course_test=course_test(scenario) is not None)
         self.history_builder = HistoryBuilder(scenario.placement, added_faults=added)
         self._keys = KeyHistoryBuilder(inputs.scenario)
-        self.judge = RunJudge(inputs, is_live=True)
-        self.judge.follow(self.history_builder.property_changes)
-        self.log = self.judge.log
+        self.checker = RunChecker(inputs, is_live=True)
+        self.checker.follow(self.history_builder.property_changes)
+        self.log = self.checker.log
         is_small = is_graded_live(inputs.scenario)
         self._is_graded_last = not is_small and inputs.scenario.single_failure is not None
         self._last_results: list[OfficialResult] = []
@@ -108,10 +113,10 @@ class RunEngine:
         # A similar cache, by the number of property changes.
         self._properties: dict[int, tuple[list[PropertySummary], tuple[str, ...]]] = {}
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
-        observers += self.judge.observers
+        observers += self.checker.observers
         self.node_failure: NodeFailed | None = None
-        assert self.judge._checks is not None
-        self.checks = self.judge._checks
+        assert self.checker._checks is not None
+        self.checks = self.checker._checks
         self.handlers = dict.fromkeys((NodeFailed,), self.on_event)
         self._observers = EventDispatcher([*observers, self])
 
@@ -147,7 +152,7 @@ class RunEngine:
 
     def finish(self) -> None:
         """Compute all remaining ticks. Unlike `advance`, this does not catch exceptions."""
-        play(self.cluster, self._observers)
+        run_with_observers(self.cluster, self._observers)
 
     @property
     def ticks_since_mark(self) -> int:
@@ -179,13 +184,13 @@ class RunEngine:
         `note`.
         """
         properties, _ = self._properties_at(tick)
-        judge = self.judge
-        tolerance = judge.tolerance(properties, tick) if judge.has_added_fault(tick) else None
+        checker = self.checker
+        tolerance = checker.tolerance(properties, tick) if checker.has_added_fault(tick) else None
         verdict = None
         if tick >= self.cluster.ticks:
-            at_end = tolerance or judge.tolerance(properties, tick)
-            points = judge.points(self._results_after(tick))
-            verdict = RunVerdict.of(self._inputs, points, properties, judge.errors, at_end)
+            at_end = tolerance or checker.tolerance(properties, tick)
+            points = checker.points(self._results_after(tick))
+            verdict = RunVerdict.of(self._inputs, points, properties, checker.errors, at_end)
         grade = self._grade_checks(tick, injected)
         return replace(grade, final=verdict is not None, verdict=verdict, tolerance=tolerance)
 
@@ -197,7 +202,7 @@ class RunEngine:
         _, lacking = self._properties_at(tick)
         changes = self.history_builder.property_changes
         mp1, mp2 = self.checks.annotate((mp1, mp2), results, changes, tick)
-        stop = find_cpp_stop(self._inputs, self.judge.errors)
+        stop = find_cpp_stop(self._inputs, self.checker.errors)
         if stop and stop.tick < tick:
             mp1 = with_undecided_losses(mp1)
             mp2 = with_undecided_losses(mp2)
@@ -236,11 +241,11 @@ class RunEngine:
         if not has_ended:
             return [result._replace(decided_at=None) for result in evaluate_rules(scenario, [])]
         if scenario.peers > MAX_MEMBERSHIP_PEERS:
-            return self.judge.results()
+            return self.checker.results()
         if not self._last_results:
             log = DebugLog(store=scenario.crud_test is not None)
             with deferred_gc():
-                self._inputs.play([log])
+                self._inputs.run([log])
                 self._last_results = evaluate_rules(scenario, log.lines)
         return self._last_results
 

@@ -54,7 +54,7 @@ def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:
     observers = [measure(run.scenario) for measure in measures]
     errors = NodeErrors()
     with deferred_gc():
-        run.play([*observers, errors], trace=any(observer.needs_messages for observer in observers))
+        run.run([*observers, errors], trace=any(observer.needs_messages for observer in observers))
     for name, value in _class_state(measures).items():
         if before.get(name) != value:
             _warn_of_sharing(name)

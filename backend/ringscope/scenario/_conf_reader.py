@@ -40,7 +40,7 @@ def find_unreadable_text(text: str) -> str | None:
     return None
 
 
-class PlacedAction(msgspec.Struct):
+class NumberedAction(msgspec.Struct):
     """An action and the number of its `AT` line, counted from 1."""
 
     action: Action
@@ -151,7 +151,7 @@ class ConfReader:
 
     def read_timeline(
         self, cluster: TimelineValidator, ticks: int, workload: "DeclaredWorkload | None"
-    ) -> list[PlacedAction]:
+    ) -> list[NumberedAction]:
         """Return the valid actions with their lines, and report those that contradict others.
 
         The `AT` lines are read in order of tick, because a JOIN adds a peer for the lines after it.
@@ -167,17 +167,17 @@ class ConfReader:
             with self._complaints.at_line(line):
                 action = parse_tokens(words, tick, cluster.peers, ticks, workload)
                 validate(cluster, action, line)
-                timeline.append(PlacedAction(action, line))
+                timeline.append(NumberedAction(action, line))
         self._note_similar_keys(timeline)
         return timeline
 
-    def _note_similar_keys(self, timeline: Sequence[PlacedAction]) -> None:
+    def _note_similar_keys(self, timeline: Sequence[NumberedAction]) -> None:
         """Add a note for each key that is never created and is probably a mistake.
 
         The key may differ from a created key only in case or punctuation, or be the first word of a
         key that needs quotes.
         """
-        actions = [placed.action for placed in timeline]
+        actions = [numbered.action for numbered in timeline]
         created = [
             action.key
             for action in actions
@@ -185,8 +185,8 @@ class ConfReader:
         ]
         exact = set(created)
         similar = {_letters_of(key): key for key in in_slices(created)}
-        for placed in in_slices(timeline):
-            action = placed.action
+        for numbered in in_slices(timeline):
+            action = numbered.action
             key = vars(action).get("key")
             if key in exact:
                 continue
@@ -194,13 +194,13 @@ class ConfReader:
                 self._complaints.note(
                     f"the key {shown(key)} is never created, but the similar key {shown(other)} is "
                     "created",
-                    placed.line,
+                    numbered.line,
                 )
             elif isinstance(action, Read | Delete) and _may_be_key(action.value):
                 self._complaints.note(
                     f"only {shown(action.key)} is read as the key; put a key that contains spaces "
                     'in quotes, as in "my key"',
-                    placed.line,
+                    numbered.line,
                 )
 
 

@@ -38,7 +38,7 @@ _AMBIGUOUS = {
     "QUORUM": ("READ_QUORUM", "WRITE_QUORUM"),
     "TIMEOUT": ("OPERATION_TIMEOUT", "T_FAIL"),
 }
-#: Settings whose names may occur in the remarks of files that were written before they existed.
+#: Settings whose names may occur in the free text of files that were written before they existed.
 LATER_KEYS = {"RULES", "NODE", *(SETTINGS.keys() - RESERVED_SETTINGS.keys())}
 #: Parsing stops after this many errors in one file.
 MAX_ERRORS = 100
@@ -72,10 +72,10 @@ class ErrorCollector:
 
     def add(self, complaint: ScenarioError, line: int | None = None) -> None:
         """Add the file name and `line` to an error, and then store or raise it."""
-        placed = complaint.with_location(self._source, line)
+        located = complaint.with_location(self._source, line)
         if not self._keep or len(self.errors) == MAX_ERRORS:
-            raise placed from None
-        self.errors.append(placed)
+            raise located from None
+        self.errors.append(located)
 
     def note(self, assumption: str, line: int = 0) -> None:
         """Record `assumption`, a note on how `line` was interpreted. Line 0 means the whole file.
@@ -175,9 +175,9 @@ def parse_entries(
             first_lines.setdefault(name, line)
             line += text.count("\n", position, end)
             position = end
-        elif course_style and "CRUD_TEST" in first_lines and _is_remark(text, position):
-            remark = text[position : position + 41].partition("\n")[0]
-            complaints.note(f"{shown(remark)} is treated as a comment", line)
+        elif course_style and "CRUD_TEST" in first_lines and _is_free_text(text, position):
+            free_text = text[position : position + 41].partition("\n")[0]
+            complaints.note(f"{shown(free_text)} is treated as a comment", line)
             position = _end_of_word(text, position)
         else:
             complaints.add(_stray_text_error(text, position, known), line)
@@ -241,8 +241,8 @@ def _comes_next(name: str, seen: dict[str, int]) -> bool:
     return all(COURSE_KEYS.index(name) > COURSE_KEYS.index(key) for key in seen)
 
 
-def _is_remark(text: str, position: int) -> bool:
-    """Return whether the text at `position` is clearly a remark, and not a mistyped setting."""
+def _is_free_text(text: str, position: int) -> bool:
+    """Return whether the text at `position` is clearly free text, and not a mistyped setting."""
     keylike = _KEYLIKE.match(text, position)
     # We avoid `suggest_key`, because improving its hints must never invalidate a stored text.
     if keylike:

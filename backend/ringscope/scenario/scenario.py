@@ -29,7 +29,7 @@ from ringscope.nodes.assumptions import Assumptions
 from ringscope.nodes.constants import ConstantValue
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.protocol.ring import OWN_POSITIONS, ForeignPlacement, Placement
-from ringscope.scenario._conf_reader import ConfReader, PlacedAction, find_unreadable_text
+from ringscope.scenario._conf_reader import ConfReader, NumberedAction, find_unreadable_text
 from ringscope.scenario.capabilities import (
     STORE_CAPABILITIES,
     Capabilities,
@@ -172,34 +172,34 @@ class Scenario(ScenarioSettings):
         """
         text = with_final_newline(normalize_text(self.text))
         first_new_line = text.count("\n") + 1
-        candidates = list(map(PlacedAction, self.timeline, self.lines, strict=False))
-        candidates += map(PlacedAction, actions, count(first_new_line))
+        candidates = list(map(NumberedAction, self.timeline, self.lines, strict=False))
+        candidates += map(NumberedAction, actions, count(first_new_line))
         candidates.sort(key=attrgetter("action.tick"))
 
         validator = self.validator()
         validator.leaves_at_once = not (_while_leaving or disturbs_leaving_peer(self.timeline))
         kept = []
-        for placed in candidates:
+        for numbered in candidates:
             try:
-                validate(validator, placed.action, placed.line)
+                validate(validator, numbered.action, numbered.line)
             except ScenarioError:
                 continue
-            kept.append(placed)
+            kept.append(numbered)
 
         # The new lines keep the order of `actions`, and move up where an action was left out.
-        added = [placed for placed in kept if placed.line >= first_new_line]
+        added = [numbered for numbered in kept if numbered.line >= first_new_line]
         added.sort(key=attrgetter("line"))
-        for line, placed in enumerate(added, first_new_line):
-            placed.line = line
-        text += "".join([f"{placed.action}\n" for placed in added])
+        for line, numbered in enumerate(added, first_new_line):
+            numbered.line = line
+        text += "".join([f"{numbered.action}\n" for numbered in added])
         return self._with_timeline(kept, text)
 
-    def _with_timeline(self, timeline: Sequence[PlacedAction], text: str) -> Scenario:
+    def _with_timeline(self, timeline: Sequence[NumberedAction], text: str) -> Scenario:
         """Return a copy with `timeline`, and with the `text` that its line numbers refer to."""
         return self._with_attributes(
             text=text,
-            timeline=tuple([placed.action for placed in timeline]),
-            lines=tuple([placed.line for placed in timeline]),
+            timeline=tuple([numbered.action for numbered in timeline]),
+            lines=tuple([numbered.line for numbered in timeline]),
         )
 
     def _with_attributes(self, **attributes: object) -> Scenario:

@@ -220,7 +220,7 @@ for _field in fields(ScenarioSettings):
     _name = _field.metadata["name"] or _field.name.upper()
     SETTINGS[_name] = Setting(**{**_field.metadata, "name": _name, "field": _field.name})
 #: The settings that existed when a scenario could first set a node's constants. Never extend this
-#: table: users may already have any other name as a constant, or in a remark of a `.conf`.
+#: table: users may already have any other name as a constant, or in the free text of a `.conf`.
 RESERVED_SETTINGS = {
     name: SETTINGS[name]
     for name in (

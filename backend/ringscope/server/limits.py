@@ -142,12 +142,12 @@ class ServerLimits:
     log_bytes: int = 16_000_000  # the lines of a larger log are not stored
     log_kept: int = 32_000_000  # compressed size of the stored logs of one upload
     log_gradings: int = 200  # stored uploads except classes; older ones are deleted
-    log_room: int = 500_000_000  # total size of these uploads
+    log_capacity: int = 500_000_000  # total size of these uploads
     log_lines: int = 500  # lines of a log in one response
     replays: int = 12  # replays of logs in memory
     # Stored classes. Once a limit is reached, new classes are refused.
-    class_room: int = 10_000_000_000  # total size of the staff's classes
-    guest_class_room: int = 1_000_000_000  # total size of all guests' classes
+    class_capacity: int = 10_000_000_000  # total size of the staff's classes
+    guest_class_capacity: int = 1_000_000_000  # total size of all guests' classes
     guest_classes: int = 2_000  # their number, because corrections may enlarge each of them
     # Stored runs of guests, with their actions. Beyond these limits, old idle runs are deleted.
     guest_run_bytes: int = 10_000_000  # total size of one guest's runs

@@ -13,7 +13,7 @@ from ringscope.server.jobs.hunts import HuntJobs
 from ringscope.server.jobs.log_gradings import LogGradings
 from ringscope.server.jobs.node_checks import NodeChecks
 from ringscope.server.jobs.program_gradings import ProgramGradingJobs
-from ringscope.server.jobs.standings import Standings
+from ringscope.server.jobs.standings import CurrentGrades
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.lectures import Lectures
 from ringscope.server.limits import ServerLimits
@@ -64,7 +64,7 @@ class Services:
     sender: ClientSender
     files: ServedFiles
     checks: NodeChecks
-    standings: Standings
+    current_grades: CurrentGrades
     lessons: CustomLessons
     lectures: Lectures
     caller: Caller = INTERNAL_CALLER
@@ -92,17 +92,17 @@ class Services:
         """Reload the served files whenever they are saved, until the server stops."""
         self._repeat(_WATCH_SECONDS, self.files.refresh)
 
-    def tell_standings(self, say: Callable[[str], object]) -> None:
+    def report_current_grades(self, output: Callable[[str], object]) -> None:
         """Grade the user's code each time that its file is saved, until the server stops.
 
-        `say` is called with a text that contains the points and the next thing to fix.
+        `output` is called with a text that contains the points and the next thing to fix.
         """
 
-        def tell() -> None:
-            self.standings.tell(say)
+        def report_grades() -> None:
+            self.current_grades.report(output)
 
         self.runtime.sleep(_GRADING_DELAY_SECONDS)
-        self._repeat(_WATCH_SECONDS, tell)
+        self._repeat(_WATCH_SECONDS, report_grades)
 
     def _repeat(self, seconds: float, *functions: Callable[[], object]) -> None:
         while not self.storage.closed:
@@ -171,7 +171,7 @@ def create_services(
         sender,
         files,
         checks,
-        Standings(checks, Confirmations(workers, runtime, files), files),
+        CurrentGrades(checks, Confirmations(workers, runtime, files), files),
         CustomLessons(workers, files, limits),
         Lectures(storage.lectures, limits, runtime),
     )

@@ -5,7 +5,7 @@ read `inputs`, whose `RunInputs` defines a run and is the usual way to execute i
 reaches the peers' code only through a `Host` (see `hosts`). `rerun` recomputes past ticks, and
 `snapshot` describes one tick for the dashboard.
 
-`RunInputs.play` passes a run's events to observers once, and `RunInputs.rerun` looks at past ticks
+`RunInputs.run` passes a run's events to observers once, and `RunInputs.rerun` looks at past ticks
 or repeats the run without one of its faults. To advance a run step by step, with its history and
-grade, use `runs.engine.RunEngine`. `course.run_verdict.RunJudge` gives the verdict on a run.
+grade, use `runs.engine.RunEngine`. `course.run_verdict.RunChecker` gives the verdict on a run.
 """

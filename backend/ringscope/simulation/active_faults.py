@@ -21,14 +21,14 @@ from ringscope.faults.peers import Skew
 from ringscope.faults.steps import Countdown, StepCrash
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.randomness import stream_key
-from ringscope.simulation.strikes import Strikes
+from ringscope.simulation.strikes import FirstEffects
 
 if TYPE_CHECKING:
     from ringscope.nodes.interruption import CrashPoint
 
 #: The links of a fault are not listed if it divides the peers into more locations than this, as it
 #: can on the ring of a large cluster.
-PLACES_SHOWN = 100
+POSITIONS_SHOWN = 100
 
 
 class LinkGroup(msgspec.Struct, frozen=True, gc=False):
@@ -105,7 +105,7 @@ class ActiveFaults:
         self._faults: list[_ActiveFault] = []
         self._restarts: list[tuple[int, int]] = []  # The scheduled restarts, as (tick, peer).
         self._begun: dict[str, int] = {}
-        self.strikes = Strikes(network, emit)
+        self.first_effects = FirstEffects(network, emit)
         self.crash_points: dict[int, CrashPoint] = {}
         self._next_end = NEVER  # The earliest tick in which an active fault ends.
         self._acts_each_tick = False  # Whether a fault does more than affect messages.
@@ -128,7 +128,7 @@ class ActiveFaults:
             self._acts_each_tick
             or (rules and rules.may_delay)
             or self._network.kind_effects.by_kind
-            or self.strikes.awaited
+            or self.first_effects.awaited
         ):
             return now + 1
         return min([self._next_end, *(tick for tick, _ in self._restarts)])
@@ -188,7 +188,7 @@ class ActiveFaults:
         self._emit(FaultBegan(self._cluster.tick, fault, live))
         fault.on_tick(self._cluster, key)
         if isinstance(fault, StepCrash):
-            self.crash_points[fault.sender] = Countdown(fault, self._report_strike)
+            self.crash_points[fault.sender] = Countdown(fault, self._report_first_effect)
         # Thousands of faults may each be waiting for one kind of message, so we avoid `_changed`,
         # which visits all faults.
         if effect and effect.kind:
@@ -197,7 +197,7 @@ class ActiveFaults:
             self._acts_each_tick |= _acts_each_tick(fault)
         else:
             self._changed([begun])
-            self._expect_strike(begun)
+            self._expect_first_effect(begun)
 
     def end(self, which: Callable[[LastingFault], bool]) -> bool:
         """End every active fault for which `which` is true. Return whether any ended."""
@@ -210,7 +210,7 @@ class ActiveFaults:
         if of_kinds:
             self._network.kind_effects.remove(of_kinds)
         for begun in ended:
-            self.strikes.awaited.pop(begun.fault, None)
+            self.first_effects.awaited.pop(begun.fault, None)
             if isinstance(begun.fault, StepCrash):
                 self.crash_points.pop(begun.fault.sender, None)
             self._emit(FaultEnded(self._cluster.tick, begun.fault))
@@ -223,8 +223,8 @@ class ActiveFaults:
             lambda fault: isinstance(fault, SpeedFault | StepCrash) and vars(fault)["peer"] == peer
         )
 
-    def _report_strike(self, fault: StepCrash) -> None:
-        self.strikes.report(self._cluster.tick, fault)
+    def _report_first_effect(self, fault: StepCrash) -> None:
+        self.first_effects.report(self._cluster.tick, fault)
 
     def heal(self) -> None:
         """End all faults and cancel scheduled restarts. Crashed peers stay down."""
@@ -243,11 +243,11 @@ class ActiveFaults:
         ]
         self._changed(self._faults)
         for begun in self._faults:
-            self._expect_strike(begun)
+            self._expect_first_effect(begun)
 
-    def _expect_strike(self, begun: _ActiveFault) -> None:
+    def _expect_first_effect(self, begun: _ActiveFault) -> None:
         if begun.effect:
-            self.strikes.expect(begun.fault, begun.key, begun.effect, self._peers())
+            self.first_effects.expect(begun.fault, begun.key, begun.effect, self._peers())
 
     def _changed(self, changed: Sequence[_ActiveFault]) -> None:
         """Update cached values and the network after the given faults began, ended or changed."""
@@ -264,25 +264,25 @@ class ActiveFaults:
 
     # --- turns ----------------------------------------------------------------------------------
 
-    def resting(self, now: int) -> Mask | None:
+    def paused_or_slowed(self, now: int) -> Mask | None:
         """Return a mask of the peers that skip tick `now` because they are paused or slowed.
 
         Peer 1 is at index 0. Returns None if no peer skips the tick.
         """
         if not self._speeds:
             return None
-        resting = self.resting_peers(now)
-        if not resting:
+        paused_or_slowed = self.paused_or_slowed_peers(now)
+        if not paused_or_slowed:
             return None
         mask = np.zeros(self._cluster.size, bool)
-        mask[[peer - 1 for peer in resting]] = True
+        mask[[peer - 1 for peer in paused_or_slowed]] = True
         return mask
 
-    def resting_peers(self, now: int) -> list[int]:
+    def paused_or_slowed_peers(self, now: int) -> list[int]:
         """Return the peers that skip tick `now` because they are paused or slowed."""
         if not self._speeds:
             return []
-        return [fault.peer for fault in self._speeds if fault.is_resting(now)]
+        return [fault.peer for fault in self._speeds if fault.skips_turn(now)]
 
     def pace(self, peer: int) -> int:
         """Return the number of ticks between two turns of `peer`: normally 1, and 0 if paused."""
@@ -302,7 +302,7 @@ class ActiveFaults:
             if fault.peer == peer:
                 time += fault.by
                 if self.reads_clock:
-                    self.strikes.report(self._cluster.tick, fault)
+                    self.first_effects.report(self._cluster.tick, fault)
         return time if time > 0 else 0
 
     # --- views ----------------------------------------------------------------------------------
@@ -347,8 +347,8 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
     Some effects depend on the distance between the peers' positions. With too many different
     positions to draw, the result is empty.
     """
-    places = effect.places
-    if places is None:
+    positions = effect.positions
+    if positions is None:
         here, there = link_masks(effect.links, peers)
         if not here.any() or not there.any():
             return []
@@ -358,15 +358,15 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
         if effect.links is not None and effect.links.both:
             groups.append(LinkGroup(second, first))
         return groups
-    locations = np.unique(places)
-    if len(locations) > PLACES_SHOWN:
+    locations = np.unique(positions)
+    if len(locations) > POSITIONS_SHOWN:
         return []
     groups = []
     for location in locations:
-        apart = abs(places.astype(int) - int(location))
+        apart = abs(positions.astype(int) - int(location))
         beyond = np.minimum(apart, effect.circle - apart) > effect.reach
         if beyond.any():
-            groups.append(LinkGroup(peers[places == location].tolist(), peers[beyond].tolist()))
+            groups.append(LinkGroup(peers[positions == location].tolist(), peers[beyond].tolist()))
     return groups
 
 

@@ -138,7 +138,7 @@ class Cluster:
             post=self.network.post,
             emit=self.events.append,
             clock=self.active_faults.clock,
-            resting=self.active_faults.resting_peers,
+            paused_or_slowed=self.active_faults.paused_or_slowed_peers,
             crash_points=self.active_faults.crash_points,
         )
         host: Host[Any] = new_host(scenario, self.seed, ports)
@@ -202,29 +202,29 @@ class Cluster:
         if self.tick < self.scenario.peers:
             self._start_peers(self.tick)
         self._apply_actions(self.tick)
-        resting = self.active_faults.resting(self.tick)
-        batch = self._membership_turns(resting, until)
-        self._finish_ticks(batch, resting)
+        paused_or_slowed = self.active_faults.paused_or_slowed(self.tick)
+        batch = self._membership_turns(paused_or_slowed, until)
+        self._finish_ticks(batch, paused_or_slowed)
         events = self.events.copy()
         self.events.clear()
         return events
 
-    def _membership_turns(self, resting: PeerMask | None, until: int) -> TickResults:
+    def _membership_turns(self, paused_or_slowed: PeerMask | None, until: int) -> TickResults:
         """Run the membership protocol for this tick, and maybe for later ticks before `until`.
 
-        Later ticks are included while nothing else can affect the member lists. `resting` marks the
-        peers that skip their turn because they are paused or slowed.
+        Later ticks are included while nothing else can affect the member lists. `paused_or_slowed`
+        marks the peers that skip their turn because they are paused or slowed.
         """
         network = self.network
         group = self.group
         now = self.tick
-        if own_turns := self._host.own_membership_turns(now, network, resting, self.trace):
+        if own_turns := self._host.own_membership_turns(now, network, paused_or_slowed, self.trace):
             return own_turns
         if not group.has_protocol:
             return _NO_TURNS
-        group.set_resting(resting)
-        if network.membership.needs_delivery(resting):
-            arrival = network.deliver_membership(now, resting)
+        group.set_paused_or_slowed(paused_or_slowed)
+        if network.membership.needs_delivery(paused_or_slowed):
+            arrival = network.deliver_membership(now, paused_or_slowed)
             if self.trace:
                 self.events += hold_events(now, "membership", arrival)
             turns = group.turn_with_arrivals(now, arrival.delivered, network.membership.held)
@@ -273,7 +273,7 @@ class Cluster:
                         return tick
         return until
 
-    def _finish_ticks(self, batch: TickResults, resting: PeerMask | None) -> None:
+    def _finish_ticks(self, batch: TickResults, paused_or_slowed: PeerMask | None) -> None:
         """Compute the rest of each tick whose membership turns are in `batch`.
 
         Meanwhile, `self.tick` is the tick that is being finished, because the peers' clocks and new
@@ -284,7 +284,7 @@ class Cluster:
         first = self.tick
         host = self._host
         network = self.network
-        strikes = self.active_faults.strikes
+        first_effects = self.active_faults.first_effects
         replies = self._clients.replies
         is_counted = self.trace or self.counted == "membership"
         first_event = 0  # The index of the first event that `replies` has not seen.
@@ -304,11 +304,11 @@ class Cluster:
 
             # The store turns, and the faults that first affected a message in this tick.
             if self.trace or now in self._wake_ups or network.has_store_traffic:
-                received += self._store_turns(now, resting)
+                received += self._store_turns(now, paused_or_slowed)
                 sent += network.store.sent
                 lost += network.store.lost
-            if network.kind_effects.by_kind or strikes.awaited:
-                strikes.report_messages(now)
+            if network.kind_effects.by_kind or first_effects.awaited:
+                first_effects.report_messages(now)
 
             # The end of the tick.
             failed = host.end_tick(now)
@@ -396,17 +396,17 @@ class Cluster:
         if tick < self.ticks:
             self._wake_ups[tick].add(peer)
 
-    def _store_turns(self, now: int, resting: PeerMask | None) -> int:
+    def _store_turns(self, now: int, paused_or_slowed: PeerMask | None) -> int:
         """Run the store turns of tick `now`, and return the number of messages received."""
         network = self.network
         due: Collection[int] = self._wake_ups.pop(now, ())
-        if resting is not None:  # The turn of a paused or slowed peer is postponed.
-            self._wake_ups[now + 1].update([peer for peer in due if resting[peer - 1]])
-            due = [peer for peer in due if not resting[peer - 1]]
-        arrival, arriving = network.receive_store(now, resting)
+        if paused_or_slowed is not None:  # The turn of a paused or slowed peer is postponed.
+            self._wake_ups[now + 1].update([peer for peer in due if paused_or_slowed[peer - 1]])
+            due = [peer for peer in due if not paused_or_slowed[peer - 1]]
+        arrival, arriving = network.receive_store(now, paused_or_slowed)
         if self.trace and arrival:
             self.events += hold_events(now, "store", arrival)
-        arriving = network.add_same_tick_messages(now, arriving, resting)
+        arriving = network.add_same_tick_messages(now, arriving, paused_or_slowed)
         inboxes, received = self._inboxes(due, arriving) if due or arriving else ({}, 0)
         if inboxes:
             for peer, tick in self._host.turns(now, inboxes):

@@ -22,7 +22,7 @@ from ringscope.events import NodeFailed
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.cache import recall, remember
 from ringscope.nodes.cpp.code import CppCode
-from ringscope.nodes.cpp.lines import Place
+from ringscope.nodes.cpp.lines import CodeLocation
 from ringscope.nodes.cpp.messages import CppMessage, named_parts
 from ringscope.nodes.cpp.process import Launch
 from ringscope.nodes.values import shorten
@@ -90,7 +90,7 @@ class _ValgrindError(NamedTuple):
         does: What the line does wrong, such as "uses a value that was never set".
     """
 
-    place: Place
+    location: CodeLocation
     tick: int
     does: str
 
@@ -287,9 +287,10 @@ def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container
     )
     if not _has_valgrind():
         return f"{unknown}. If you install valgrind, Ringscope may be able to show the line."
-    for place, _, does in _run_valgrind(scenario, _SCRAMBLED, until):
-        if place.function in functions:
-            return f"{place}: {_code(scenario).lines.quote(place)} {does}, according to valgrind."
+    for location, _, does in _run_valgrind(scenario, _SCRAMBLED, until):
+        if location.function in functions:
+            quote = _code(scenario).lines.quote(location)
+            return f"{location}: {quote} {does}, according to valgrind."
     return f"{unknown}."
 
 
@@ -361,7 +362,7 @@ def _read_errors(code: CppCode, reports: Iterable[tuple[int, str]]) -> Iterator[
             yield _ValgrindError(location, tick, error)
 
 
-def _find_own_frame(code: CppCode, frames: Iterable[tuple[str, str, str]]) -> Place | None:
+def _find_own_frame(code: CppCode, frames: Iterable[tuple[str, str, str]]) -> CodeLocation | None:
     """Return the location of the first frame that is in the student's code."""
     for function, file, line in frames:
         if location := code.lines.own(file, int(line)):

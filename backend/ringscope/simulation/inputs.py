@@ -1,6 +1,6 @@
 """`RunInputs`, the immutable value that defines a run.
 
-Runs are deterministic, so everything else can be computed from these inputs. `RunInputs.play`
+Runs are deterministic, so everything else can be computed from these inputs. `RunInputs.run`
 computes a run once and passes its events to observers. `RunInputs.rerun` returns an object that can
 recompute it many times, to inspect a past tick or to leave out an action.
 """
@@ -25,7 +25,7 @@ from ringscope.scenario.course_driver import course_timeline
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.run_id import run_id, run_to_conf
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.play import EventDispatcher, EventObserver, play
+from ringscope.simulation.play import EventDispatcher, EventObserver, run_with_observers
 
 if TYPE_CHECKING:
     from ringscope.simulation.rerun import Rerun
@@ -151,7 +151,7 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
             self.scenario, seed=self.seed, actions=self.actions, trace=trace, counted=counted
         )
 
-    def play(
+    def run(
         self,
         observers: Iterable[EventObserver] = (),
         until: int | None = None,
@@ -176,7 +176,7 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         if without:
             cluster.cancel_actions(without)
         with closing(cluster):
-            play(cluster, EventDispatcher(observers), until, yield_now)
+            run_with_observers(cluster, EventDispatcher(observers), until, yield_now)
         return cluster
 
     def rerun(

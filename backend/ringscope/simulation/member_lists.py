@@ -75,7 +75,7 @@ REPORT = 2
 #: The columns of `PeerTable` that follow those of `LocalView.own`: the number of messages that the
 #: peer received in the last tick, and whether it skips its turn.
 RECEIVED = 4
-RESTS = 5
+SKIPS_TURN = 5
 #: Rows are padded to a multiple of this many cells, so that vectorised loops have no remainder.
 LANES = 64
 
@@ -160,7 +160,7 @@ def run_ticks(
             status[RECEIVED] = 0
             if status[STATE] == DOWN:
                 continue
-            if status[RESTS]:
+            if status[SKIPS_TURN]:
                 copy_into(report, before)  # Keep its last report, to compare with the next.
                 continue
             inbox = borrowed(messages)[starts[number] : starts[number + 1]]
@@ -191,8 +191,8 @@ def run_ticks(
         arriving = sent
         carried = reports_now
         if len(effects):
-            fates = np.empty(len(sent), np.int8)
-            arriving = drop_messages(sent, now, MEMBERSHIP, effects, ends, fates)
+            outcomes = np.empty(len(sent), np.int8)
+            arriving = drop_messages(sent, now, MEMBERSHIP, effects, ends, outcomes)
             count[0] = len(arriving)
             count[2] = len(sent) - len(arriving)
         now = now + 1
@@ -378,12 +378,12 @@ class MemberLists:
         self._smallest_group = min(scenario.peers, 2)
         self.size = 0
         self._rows: Layers = np.zeros((4, 0, 0), _heartbeat_type(ticks))
-        self._peers: PeerTable = np.zeros((0, RESTS + 1), np.int64)
+        self._peers: PeerTable = np.zeros((0, SKIPS_TURN + 1), np.int64)
         self._rings: list[Ring | None] = []
         self._stale_rings: dict[int, None] = {}  # The peers whose rings must be recomputed.
         self._members: list[int] | None = None  # None if it must be recomputed.
         self._late = DelayedReports()
-        self._resting = False
+        self._has_paused_or_slowed = False
         self.grow(size)
 
     def grow(self, size: int) -> None:
@@ -393,7 +393,7 @@ class MemberLists:
         rows[LAST_SEEN] = ABSENT
         rows[:, :old, :old] = self._rows[:, :old, :old]
         self._rows = rows
-        peers = np.zeros((size, RESTS + 1), np.int64)
+        peers = np.zeros((size, SKIPS_TURN + 1), np.int64)
         peers[:old] = self._peers
         self._peers = peers
         self.size = size
@@ -488,13 +488,13 @@ class MemberLists:
         """Make `peer` announce in its next turn that it is leaving."""
         self.state[peer] = LEAVING
 
-    def set_resting(self, resting: NDArray[np.bool_] | None) -> None:
+    def set_paused_or_slowed(self, paused_or_slowed: NDArray[np.bool_] | None) -> None:
         """Set the mask of the peers that skip their turns from now on. None means no peers."""
-        if resting is not None:
-            self._peers[:, RESTS] = resting
-        elif self._resting:
-            self._peers[:, RESTS] = 0
-        self._resting = resting is not None
+        if paused_or_slowed is not None:
+            self._peers[:, SKIPS_TURN] = paused_or_slowed
+        elif self._has_paused_or_slowed:
+            self._peers[:, SKIPS_TURN] = 0
+        self._has_paused_or_slowed = paused_or_slowed is not None
 
     def turns(
         self,

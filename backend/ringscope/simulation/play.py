@@ -1,4 +1,4 @@
-"""Run a cluster and pass its events to observers. Most code uses this through `RunInputs.play`."""
+"""Run a cluster and pass its events to observers. Most code uses this through `RunInputs.run`."""
 
 import gc
 from collections.abc import Callable, Iterable, Iterator
@@ -46,7 +46,7 @@ def _handler(observer: Any, kind: type) -> Callable[[Any], object] | None:
     return handler
 
 
-def play(
+def run_with_observers(
     cluster: Cluster,
     observers: EventDispatcher,
     until: int | None = None,

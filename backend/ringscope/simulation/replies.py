@@ -114,12 +114,12 @@ class _FollowedInStore(_Followed):
     def __init__(self, started: OperationStarted, pending: PendingOperation) -> None:
         super().__init__(started)
         self._pending = pending
-        self._proposal = pending.goal
+        self._proposal = pending.proposal
         self._version = pending.request.version
-        self.is_write = pending.goal is not None
+        self.is_write = pending.proposal is not None
 
     def take_replies(self, now: int, inboxes: _Inboxes) -> None:
-        proposal = self._pending.goal
+        proposal = self._pending.proposal
         request = self._pending.request
         current = proposal, request.version, request.replicas
         if current != (self._proposal, self._version, self.replicas):

@@ -1,4 +1,4 @@
-"""The public function `run`, which runs a scenario. Internal code uses `RunInputs.play`."""
+"""The public function `run`, which runs a scenario. Internal code uses `RunInputs.run`."""
 
 from collections.abc import Iterable
 
@@ -28,6 +28,4 @@ def run(
         counted: A network layer whose messages are counted even without `trace`.
         until: The tick to stop before, or None to compute the whole run.
     """
-    return RunInputs.of(scenario, seed, actions).play(
-        observers, until, trace=trace, counted=counted
-    )
+    return RunInputs.of(scenario, seed, actions).run(observers, until, trace=trace, counted=counted)

@@ -29,7 +29,7 @@ Unknown = Literal["messages", "ages", "positions", "keys"]
 NOT_LISTED = 255
 
 #: `Snapshot.places` is omitted if the ring has more positions than this.
-PLACES_SHOWN = 1000
+POSITIONS_SHOWN = 1000
 #: The maximum number of keys in a snapshot.
 KEYS_SHOWN = 500
 #: The maximum number of membership messages in a snapshot. If there are more, they are sampled.
@@ -201,19 +201,19 @@ def take_snapshot(
         len(cache.newest),
         -(-group.size // block),
         faults=faults.views(max(now, 0)),
-        places=_places(group),
+        places=_positions(group),
         attributes=host.attributes(),
         looks=host.looks(now),
         repairs=_repairs(keys, traffic),
     )
 
 
-def _places(group: MemberLists) -> Sequence[Sequence[float]] | None:
+def _positions(group: MemberLists) -> Sequence[Sequence[float]] | None:
     of_peer = group.placement.positions.of_peer
     count = len(of_peer(1, group.placement.virtual_nodes))
     if count == 1:
         return ()
-    if count * group.size > PLACES_SHOWN:
+    if count * group.size > POSITIONS_SHOWN:
         return None
     peers = range(1, group.size + 1)
     return [
@@ -338,7 +338,7 @@ def _messages(gossip: MessageColumns, store: MessageColumns) -> MessageView:
         gossip.kinds[::every] + store.kinds,
         gossip.sources[::every] + store.sources,
         gossip.targets[::every] + store.targets,
-        gossip.fates[::every] + store.fates,
+        gossip.outcomes[::every] + store.outcomes,
         every,
         len(gossip.kinds[::every]),
     )

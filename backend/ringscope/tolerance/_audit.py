@@ -39,7 +39,7 @@ class Audit(NamedTuple):
 
     Attributes:
         damaged: The state of each key that is neither intact nor unchecked.
-        damage: Whether that damage is a bug. The finding's text has only a remark.
+        damage: Whether that damage is a bug. The finding's text has only a note.
         wrong_answers: The wrong answers that the run's own clients got, with their exemptions.
         error: The first error of the user's code in the copy, if any.
         doubt: Why the audit proves too little although it found no damage, or None.
@@ -199,8 +199,8 @@ def _check_keys(
 def _with_unexamined_damage(audit: Audit) -> Audit:
     if not audit.damaged:
         return audit
-    remark = "The run is too large to find out whether the faults explain this."
-    return audit._replace(damage=Finding(DAMAGED_KEYS, "unchecked", remark, key=min(audit.damaged)))
+    note = "The run is too large to find out whether the faults explain this."
+    return audit._replace(damage=Finding(DAMAGED_KEYS, "unchecked", note, key=min(audit.damaged)))
 
 
 def _list_wrong_answers(

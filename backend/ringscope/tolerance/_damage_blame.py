@@ -15,10 +15,10 @@ from ringscope.tolerance._experiments import Steps
 from ringscope.tolerance._finding import DAMAGED_KEYS, Finding, limit_of
 from ringscope.tolerance._key_states import CheckedKey
 from ringscope.tolerance.excuses.evidence import Evidence
-from ringscope.tolerance.excuses.table import with_excuse
+from ringscope.tolerance.excuses.table import with_exemption
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.report import rank_of
-from ringscope.tolerance.run_blame import RunBlame, list_excuses
+from ringscope.tolerance.run_blame import RunBlame, list_exemptions
 from ringscope.tolerance.unanswered import Limit
 from ringscope.tolerance.violation import Violation
 
@@ -36,7 +36,7 @@ class DamageBlame:
     """
 
     def __init__(self, real: RunRecord, tick: int, scenario: Scenario) -> None:
-        self._excuses = list_excuses(real, tick)
+        self._exemptions = list_exemptions(real, tick)
         self._scenario = scenario
         self._record = RunRecord(scenario, is_course_test=real.is_course_test)
         self._blame = RunBlame(self._record)
@@ -64,7 +64,7 @@ class DamageBlame:
                 self._indexes[key].append(index)
 
     def find_worst(self, damaged: Sequence[CheckedKey]) -> Steps[Finding]:
-        """Return the finding for the worst of the `damaged` keys. Its text has only a remark."""
+        """Return the finding for the worst of the `damaged` keys. Its text has only a note."""
         findings = []
         ordered = sorted(damaged, key=lambda key: (not key.is_invented, key.state == "unanswered"))
         for checked in ordered[: self._most_keys]:
@@ -103,21 +103,19 @@ class DamageBlame:
         if checked.state == "lost" and "durability" in self._promised:
             guarantee = "durability"
         if checked.is_invented:
-            remark = f"A read returns '{read.value}', which no client wrote to this key."
-            return Finding(DAMAGED_KEYS, "broken", remark, guarantee=guarantee, is_invented=True)
+            note = f"A read returns '{read.value}', which no client wrote to this key."
+            return Finding(DAMAGED_KEYS, "broken", note, guarantee=guarantee, is_invented=True)
         if exemption := self._examine_answer(read).excuse_name:
             return _exempt(limit_of(exemption))._replace(guarantee=guarantee)
         if guarantee not in self._promised:
-            remark = (
-                "The faults do not explain this, but consistency is not a property of the node."
-            )
-            return Finding(DAMAGED_KEYS, "unchecked", remark)
+            note = "The faults do not explain this, but consistency is not a property of the node."
+            return Finding(DAMAGED_KEYS, "unchecked", note)
         return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
 
     def _examine_answer(self, answer: OperationEnded) -> Violation:
         run = self._evidence(answer.key)
         violation = run.invented_reads.get(answer.transaction) or _violation_by(answer)
-        violation = with_excuse(violation, run, self._excuses)
+        violation = with_exemption(violation, run, self._exemptions)
         return self._blame.with_allowances(violation, run)
 
     def _examine_silence(self, read: OperationEnded) -> Finding:
@@ -129,7 +127,7 @@ class DamageBlame:
             return _exempt(limit_of(exemption))
         # A store on the ring could reach a quorum, or else the timeout would have had a limit.
         is_on_ring = self._scenario.code is not None and self._scenario.capabilities.uses_ring
-        if is_on_ring or self._monitor.standing("progress") == "violated":
+        if is_on_ring or self._monitor.status("progress") == "violated":
             return Finding(DAMAGED_KEYS, "broken", "", guarantee="progress")
         return Finding(DAMAGED_KEYS, "unchecked", "The reason is not known. This may be a bug.")
 
@@ -141,8 +139,8 @@ class DamageBlame:
 def _with_key(finding: Finding, checked: CheckedKey) -> Finding:
     read = checked.read
     if checked.state == "wrong" and read and read.outcome == "failure":
-        remark = f"Peer {read.coordinator} does not find this key, although other peers do."
-        finding = finding._replace(text=f"{remark} {finding.text}".rstrip())
+        note = f"Peer {read.coordinator} does not find this key, although other peers do."
+        finding = finding._replace(text=f"{note} {finding.text}".rstrip())
     return finding._replace(key=checked.key)
 
 

@@ -19,7 +19,7 @@ from ringscope.tolerance._attribution import Harm, attribute
 from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._episodes import Episode, list_incidents
 from ringscope.tolerance._harm import Period
-from ringscope.tolerance._judged_run import JudgedRun
+from ringscope.tolerance._judged_run import CheckedRun
 from ringscope.tolerance._survival import Survival
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.recovery import Doubt
@@ -45,7 +45,7 @@ class EpisodeAnswer:
         doubt: Why an episode without harm has too little evidence, or None.
     """
 
-    def __init__(self, run: JudgedRun, episode: Episode, tick: int) -> None:
+    def __init__(self, run: CheckedRun, episode: Episode, tick: int) -> None:
         self.episode = episode
         if episode.is_closed:
             tick = episode.tick
@@ -81,7 +81,7 @@ class EpisodeAnswer:
             name=name_faults(self.incidents) if self.incidents else "",
         )
 
-    def _find_audit(self, run: JudgedRun, tick: int) -> Audit | None:
+    def _find_audit(self, run: CheckedRun, tick: int) -> Audit | None:
         if not self.incidents:
             return None
         if self._is_cut_short:
@@ -99,11 +99,11 @@ class EpisodeAnswer:
             report = report_harm(self.period, relevant[0], self.incidents, is_added=True)
             added = [harm for harm in relevant if harm.blame == "added"]
             if added and added[0] is not relevant[0]:
-                return _with_remark(report, "Your fault has added harm", added[0])
+                return _with_note(report, "Your fault has added harm", added[0])
             return report
         report = self._report_survival()
         if self.harms:
-            return _with_remark(report, "As without your fault", self.harms[0])
+            return _with_note(report, "As without your fault", self.harms[0])
         return report
 
     def _report_survival(self) -> ToleranceReport:
@@ -121,8 +121,8 @@ class EpisodeAnswer:
         if self.restoration is None:
             return report
         report = replace(report, restored=len(self.restoration.keys))
-        is_only_cure = report.result == "beyond_limits" and report.blame == "other"
-        if report.result == "survived" or is_only_cure:
+        is_only_fix = report.result == "beyond_limits" and report.blame == "other"
+        if report.result == "survived" or is_only_fix:
             return replace(report, headline=self.restoration.headline)
         return replace(report, evidence=f"{report.evidence} {self.restoration.headline}.")
 
@@ -134,7 +134,7 @@ def _is_unrelated(harm: Harm) -> bool:
     return is_over and harm.blame == "other" and finding.result != "broken"
 
 
-def _with_remark(report: ToleranceReport, label: str, harm: Harm) -> ToleranceReport:
+def _with_note(report: ToleranceReport, label: str, harm: Harm) -> ToleranceReport:
     return replace(report, evidence=f"{report.evidence} {label}: {as_clause(harm.finding.text)}")
 
 

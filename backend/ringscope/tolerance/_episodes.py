@@ -13,9 +13,9 @@ from ringscope.faults.fault import Fault
 from ringscope.faults.peers import Crash
 from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary
-from ringscope.history.properties.calm import find_calm_start, recovery_ticks
+from ringscope.history.properties.calm import find_fault_free_start, recovery_ticks
 from ringscope.history.properties.property import Disturbances, recovery_limits
-from ringscope.tolerance._judged_run import JudgedRun
+from ringscope.tolerance._judged_run import CheckedRun
 from ringscope.tolerance.assignment import follows_assignment
 from ringscope.tolerance.record import count_before, track_fault
 
@@ -82,7 +82,7 @@ def _in_tick(records: Sequence[T], tick: int) -> Sequence[T]:
 class EpisodeTracker:
     """Follows the episodes of a run. It looks at each tick once, when it is first needed."""
 
-    def __init__(self, run: JudgedRun) -> None:
+    def __init__(self, run: CheckedRun) -> None:
         self._run = run
         self._record = run.record
         self._versions: list[list[Episode]] = []  # For each episode, its states in order of time.
@@ -176,7 +176,9 @@ class EpisodeTracker:
         if not self._has_recovered(properties, tick):
             self._stable_ticks = 0
             is_hindered = any(obstacle.cleared > tick for obstacle in faults.obstacles)
-            return not is_hindered and tick > find_calm_start(faults) + 2 * recovery_ticks(scenario)
+            return not is_hindered and tick > find_fault_free_start(faults) + 2 * recovery_ticks(
+                scenario
+            )
         self._stable_ticks += 1
         if tick - 1 in self._record.busy_ticks:  # The faults may still cost a client its answer.
             return self._stable_ticks > _STABLE_TICKS + scenario.operation_timeout

@@ -17,7 +17,7 @@ from ringscope.actions.action import Action
 from ringscope.actions.operations import Read
 from ringscope.events import AnyEvent, OperationEnded, OperationStarted
 from ringscope.faults.network import Heal
-from ringscope.history.properties.calm import find_calm_start, recovery_ticks
+from ringscope.history.properties.calm import find_fault_free_start, recovery_ticks
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
@@ -104,7 +104,11 @@ class FinalReads:
 
     def _recovered_at(self) -> int:
         last_answer = self._last_request + self._scenario.operation_timeout
-        return max(find_calm_start(self._faults), last_answer) + recovery_ticks(self._scenario) + 1
+        return (
+            max(find_fault_free_start(self._faults), last_answer)
+            + recovery_ticks(self._scenario)
+            + 1
+        )
 
     def _look_at_copies(self) -> None:
         for peer in self._faults.presence.up:

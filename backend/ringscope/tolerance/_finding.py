@@ -35,7 +35,7 @@ class Finding(NamedTuple):
         text: The harm, in one or more sentences.
         cases: How many keys or operations are harmed. It is 1 if they are not counted.
         timeouts: For missing answers, all these operations. The example comes first.
-        is_invented: Whether a key has a value that nobody wrote, which nothing can excuse.
+        is_invented: Whether a key has a value that nobody wrote, for which there is no exemption.
         is_unreadable: Whether the only damage is that keys get no answer.
         is_bug_in_control: Whether a limit covers the harm, but a run with fewer faults has shown
             that it is a bug.

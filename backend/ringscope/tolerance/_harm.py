@@ -19,7 +19,7 @@ from ringscope.tolerance._finding import (
     Finding,
     limit_of,
 )
-from ringscope.tolerance._judged_run import JudgedRun
+from ringscope.tolerance._judged_run import CheckedRun
 from ringscope.tolerance.assignment import (
     INTRODUCER,
     find_required_replicas,
@@ -51,7 +51,7 @@ class Period:
 
     def __init__(
         self,
-        run: JudgedRun,
+        run: CheckedRun,
         since: int | None,
         tick: int,
         audit: Audit | None,

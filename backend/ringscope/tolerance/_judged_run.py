@@ -1,6 +1,6 @@
 """A recorded run that can be examined at any past tick, audited, and repeated without some faults.
 
-The repetition without the user's faults is called the *control*. It is a `JudgedRun`, too, so the
+The repetition without the user's faults is called the *control*. It is a `CheckedRun`, too, so the
 same code finds the harm in both runs.
 """
 
@@ -34,7 +34,7 @@ _MAX_KEPT_CONTROLS = 12
 _MIN_CONTROL_TICKS = 64
 
 
-class JudgedRun:
+class CheckedRun:
     """The record of a run, with its properties, its audits and its controls.
 
     Args:
@@ -51,7 +51,7 @@ class JudgedRun:
         record: RunRecord,
         experiments: Experiments,
         without: frozenset[Action] = frozenset(),
-        original: "JudgedRun | None" = None,
+        original: "CheckedRun | None" = None,
     ) -> None:
         self.record = record
         self.scenario = record.scenario
@@ -134,7 +134,7 @@ class JudgedRun:
         faults = (line for line in self.scenario.timeline if isinstance(line, Fault))
         return [fault for fault in faults if fault.tick < tick and fault not in self._without]
 
-    def control(self, faults: Collection[Action], tick: int) -> "JudgedRun":
+    def control(self, faults: Collection[Action], tick: int) -> "CheckedRun":
         """Return this run without `faults`, computed for at least `tick` ticks."""
         if self._original:
             return self._original.control(self._without.union(faults), tick)
@@ -151,9 +151,9 @@ class JudgedRun:
             self._experiments.forget(oldest)
         return self._experiments.get(name, partial(self._run_control, without, until))
 
-    def _run_control(self, without: frozenset[Action], until: int) -> "Steps[JudgedRun]":
+    def _run_control(self, without: frozenset[Action], until: int) -> "Steps[CheckedRun]":
         record = RunRecord(self.scenario, is_course_test=self.record.is_course_test)
-        control = JudgedRun(record, self._experiments, without, self)
+        control = CheckedRun(record, self._experiments, without, self)
         monitor, observers = new_monitor(self.scenario)
         control.changes = monitor.changes
         dispatcher = EventDispatcher([*observers, *record.observers])

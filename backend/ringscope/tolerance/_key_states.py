@@ -101,7 +101,7 @@ def _find_wrong_answers(
         for event in merge(faults, history, key=attrgetter("tick")):
             tracker.on_event(event)
         [found] = tracker.objects.values()
-        return found.mistakes, found.unchecked is None and not scenario.workload.judge_cure
+        return found.mistakes, found.unchecked is None and not scenario.workload.judge_fix
     calls: dict[int, Call] = {}
     for event in history:
         if isinstance(event, OperationStarted):

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary, assumptions
-from ringscope.history.properties.calm import find_calm_start
+from ringscope.history.properties.calm import find_fault_free_start
 from ringscope.phrasing import pluralize, verb
 from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._episodes import STATE_PROPERTIES
@@ -114,7 +114,7 @@ class Survival:
         has_equal_values = audit.computes_values and not (audit.damaged or audit.differing)
         if not (audit.is_clean or has_equal_values):
             return False
-        is_recent = tick < find_calm_start(faults) + record.scenario.operation_timeout
+        is_recent = tick < find_fault_free_start(faults) + record.scenario.operation_timeout
         is_repairing = record.has_wrong_ring(tick) or self._copies.incomplete > 0
         return not (is_recent or is_repairing or faults.faults_in_force(tick, tick))
 

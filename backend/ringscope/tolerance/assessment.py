@@ -20,7 +20,12 @@ from ringscope.history.properties import PropertySummary, new_monitor, summarize
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
+from ringscope.simulation.play import (
+    EventDispatcher,
+    EventObserver,
+    deferred_gc,
+    run_with_observers,
+)
 from ringscope.tolerance._answers import (
     has_active_fault,
     report_harm,
@@ -36,7 +41,7 @@ from ringscope.tolerance._experiments import Experiments
 from ringscope.tolerance._final_reads import lengthen
 from ringscope.tolerance._finding import DAMAGED_KEYS, UNHELD_KEYS, Finding
 from ringscope.tolerance._harm import Period
-from ringscope.tolerance._judged_run import JudgedRun
+from ringscope.tolerance._judged_run import CheckedRun
 from ringscope.tolerance._survival import Survival
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.report import ToleranceReport, rank_of
@@ -44,14 +49,14 @@ from ringscope.tolerance.wording import describe_damage, name_faults
 from ringscope.yielding import yield_hook
 
 
-class ToleranceJudge:
+class ToleranceChecker:
     """Decides whether the peers of a run have survived. Pass `observers` to the run."""
 
     def __init__(self, scenario: Scenario, *, is_course_test: bool) -> None:
         self._record = RunRecord(scenario, is_course_test=is_course_test)
         self.observers = self._record.observers
         self._experiments = Experiments(scenario)
-        self._run = JudgedRun(self._record, self._experiments)
+        self._run = CheckedRun(self._record, self._experiments)
         self._episodes = EpisodeTracker(self._run)
         self._closed: dict[int, EpisodeAnswer] = {}  # by the first tick of the episode
 
@@ -90,7 +95,9 @@ class ToleranceJudge:
         has_faults = bool(list_incidents(self._record.faults_before(tick)))
         return has_faults or self._run.scenario.code is not None
 
-    def _play(self, run: RunInputs, observers: Sequence[EventObserver]) -> list[PropertySummary]:
+    def _simulate(
+        self, run: RunInputs, observers: Sequence[EventObserver]
+    ) -> list[PropertySummary]:
         """Compute `run` for `observers`, which include ours, and return its properties.
 
         Nobody needs the cluster afterwards, so the last audit continues it in place of a copy.
@@ -102,7 +109,7 @@ class ToleranceJudge:
         with deferred_gc(), closing(cluster):
             started, *others = cluster.step()
             dispatcher.dispatch([replace(started, ticks=run.ticks), *others])
-            play(cluster, dispatcher, run.ticks, yield_hook.get(None))
+            run_with_observers(cluster, dispatcher, run.ticks, yield_hook.get(None))
             if self._may_hide_damage(run.ticks):
                 self._run.audit(run.ticks, cluster)
         monitor.record_counts()

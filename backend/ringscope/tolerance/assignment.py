@@ -11,12 +11,12 @@ from msgspec.structs import replace
 
 from ringscope.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.history.properties import PropertySummary
-from ringscope.history.properties.calm import find_calm_start, recovery_ticks
+from ringscope.history.properties.calm import find_fault_free_start, recovery_ticks
 from ringscope.phrasing import peer_set, pluralize
 from ringscope.tolerance.copies import CopiesState
 from ringscope.tolerance.excuses.course import CourseLimits
 from ringscope.tolerance.excuses.evidence import Evidence
-from ringscope.tolerance.excuses.table import CPP_EXCUSES, excuses_of, with_excuse
+from ringscope.tolerance.excuses.table import CPP_EXEMPTIONS, exemptions_of, with_exemption
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.violation import Violation
 
@@ -31,7 +31,7 @@ def follows_assignment(record: RunRecord) -> bool:
     A Python store that lists its own properties is held to those instead.
     """
     scenario = record.scenario
-    if excuses_of(scenario) == CPP_EXCUSES:
+    if exemptions_of(scenario) == CPP_EXEMPTIONS:
         return True
     is_tested_store = record.is_course_test and scenario.capabilities.uses_ring
     return bool(is_tested_store and scenario.code and scenario.code.cls.properties is None)
@@ -70,7 +70,7 @@ def find_required_replicas(record: RunRecord, tick: int) -> PropertySummary | No
         return None
     if not copies.incomplete:
         return PropertySummary("replicas", "holds", "", None, kept=True)
-    since = max(copies.tick, find_calm_start(record.faults_before(tick)))
+    since = max(copies.tick, find_fault_free_start(record.faults_before(tick)))
     due = since + recovery_ticks(scenario)
     if tick <= due:
         return PropertySummary("replicas", "open", "", None, kept=True, kind="misplaced")
@@ -89,7 +89,7 @@ def examine_missing_copies(
             f"The copies of {pluralize(copies.incomplete, 'key')} were not restored in time. "
             f"The newest value of {key} is missing on {peer_set(peers)}."
         )
-        yield with_excuse(replace(violation, key=key, text=text), run, CPP_EXCUSES)
+        yield with_exemption(replace(violation, key=key, text=text), run, CPP_EXEMPTIONS)
 
 
 def exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:
@@ -103,7 +103,10 @@ def exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:
     limits = run.show(CourseLimits(run.scenario), violation.tick)
     if limits.disturbed_operation(violation.transaction) is not None:
         names.append("replicas-disagree")
-    if any(life.origin != "first" for life in run.disturbances.presence.lives.values()):
+    if any(
+        incarnation.origin != "first"
+        for incarnation in run.disturbances.presence.incarnations.values()
+    ):
         names.append("left-or-returned")
-    exempt = with_excuse(replace(violation, property="progress"), run, names)
+    exempt = with_exemption(replace(violation, property="progress"), run, names)
     return replace(exempt, property=violation.property)

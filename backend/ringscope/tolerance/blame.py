@@ -33,10 +33,10 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.play import EventDispatcher
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import (
-    EXCUSES,
+    EXEMPTIONS,
     OUTSIDE,
-    unexcused_removals,
-    with_excuse,
+    non_exempt_removals,
+    with_exemption,
 )
 from ringscope.tolerance.violation import Violation
 
@@ -45,7 +45,7 @@ ALWAYS_COUNTED = tuple(prop.name for prop in NODE_PROPERTIES)
 #: The properties whose verdict is about one key.
 _PER_KEY_PROPERTIES = ("consistency", "durability", "replicas")
 #: The maximum number of exempted keys that are skipped in search of a violation that counts.
-_MAX_EXCUSED_KEYS = 10
+_MAX_EXEMPT_KEYS = 10
 #: The properties that member lists must meet by a deadline.
 LIST_PROPERTIES = Completeness.name, Agreement.name
 
@@ -53,36 +53,36 @@ LIST_PROPERTIES = Completeness.name, Agreement.name
 def sort_violations(
     run: Evidence,
     verdicts: Sequence[PropertySummary],
-    excuses: Collection[str],
+    exemptions: Collection[str],
     chosen: Collection[str] = (),
 ) -> tuple[list[Violation], list[Violation]]:
     """Return the violations in `run` that count as bugs, and those that are exempt.
 
     Args:
-        excuses: The names of the exemptions that apply to the peers.
+        exemptions: The names of the exemptions that apply to the peers.
         chosen: The properties whose violations count even if they are exempt.
     """
     never_exempt = {*chosen, *ALWAYS_COUNTED}
     counted: list[Violation] = []
-    excused: list[Violation] = []
+    exempt: list[Violation] = []
     for first in _violations(verdicts):
         if first.property in never_exempt:
-            counted.append(with_excuse(first, run, excuses))
+            counted.append(with_exemption(first, run, exemptions))
         else:
-            for violation in with_hidden_violations(first, run, excuses):
+            for violation in with_hidden_violations(first, run, exemptions):
                 if violation.excuse:
-                    excused.append(violation)
+                    exempt.append(violation)
                 else:
                     counted.append(violation)
     if dirty_read := find_dirty_read(run):
         counted.append(dirty_read)
     if any(verdict.kind == "outside" and verdict.name != assumptions.NAME for verdict in verdicts):
-        excused.append(Violation(assumptions.NAME, 0, "", excuse_name=OUTSIDE))
-    return counted, excused
+        exempt.append(Violation(assumptions.NAME, 0, "", excuse_name=OUTSIDE))
+    return counted, exempt
 
 
 def find_late_lists(
-    run: Evidence, changes: Iterable[PropertyChange], excuses: Collection[str]
+    run: Evidence, changes: Iterable[PropertyChange], exemptions: Collection[str]
 ) -> Violation | None:
     """Return the first missed deadline of the member lists that was not exempt at that time.
 
@@ -97,7 +97,7 @@ def find_late_lists(
         if is_violated and not was_violated[change.name]:
             until_then = [event for event in run.events if event.tick < change.tick]
             [missed] = _violations(summarize_properties([change]))
-            if not with_excuse(missed, Evidence(run.scenario, until_then), excuses).excuse:
+            if not with_exemption(missed, Evidence(run.scenario, until_then), exemptions).excuse:
                 return missed
         was_violated[change.name] = is_violated
     return None
@@ -129,7 +129,7 @@ def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
 
 
 def with_hidden_violations(
-    broken: Violation, run: Evidence, excuses: Collection[str]
+    broken: Violation, run: Evidence, exemptions: Collection[str]
 ) -> Iterator[Violation]:
     """Yield the violation `broken`, and later violations of its property that it may be hiding.
 
@@ -138,19 +138,19 @@ def with_hidden_violations(
     """
     name = broken.property
     if name == Consistency.name and run.invented_reads:
-        first = with_excuse(broken, run, excuses)
+        first = with_exemption(broken, run, exemptions)
         first_invented = next(iter(run.invented_reads.values()))
         yield first_invented if first.excuse else first
         return
     events = run.events
-    for _ in range(_MAX_EXCUSED_KEYS):
-        broken = with_excuse(broken, run, excuses)
+    for _ in range(_MAX_EXEMPT_KEYS):
+        broken = with_exemption(broken, run, exemptions)
         yield broken
         if not broken.excuse:
             return
         hidden = None
         if name == "accuracy":
-            hidden = _find_unexcused_removal(broken.tick, run, excuses)
+            hidden = _find_non_exempt_removal(broken.tick, run, exemptions)
         elif _is_exempt_for_its_key_only(broken):
             events = [event for event in events if getattr(event, "key", None) != broken.key]
             if any(type(event) is OperationStarted for event in events):
@@ -163,15 +163,15 @@ def with_hidden_violations(
 def _is_exempt_for_its_key_only(exempt: Violation) -> bool:
     if exempt.property not in _PER_KEY_PROPERTIES or not exempt.key:
         return False
-    return EXCUSES[exempt.excuse_name].is_of_key
+    return EXEMPTIONS[exempt.excuse_name].is_of_key
 
 
-def _find_unexcused_removal(
-    since: int, run: Evidence, excuses: Collection[str]
+def _find_non_exempt_removal(
+    since: int, run: Evidence, exemptions: Collection[str]
 ) -> Violation | None:
     """Check accuracy without the exempt removals, if any other removal is left from `since` on."""
     shown = [
-        unexcused_removals(event, run, excuses) if type(event) is MembersRemoved else event
+        non_exempt_removals(event, run, exemptions) if type(event) is MembersRemoved else event
         for event in run.events
     ]
     later = (event for event in shown if event.tick >= since)

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from ringscope.faults.peers import Skew
 from ringscope.history.properties import PropertySummary
-from ringscope.history.properties.calm import find_calm_start, recovery_ticks
+from ringscope.history.properties.calm import find_fault_free_start, recovery_ticks
 from ringscope.history.properties.evidence import lacking_evidence
 from ringscope.history.properties.obstacles import Obstacle
 from ringscope.history.properties.property import Disturbances, recovery_limits
@@ -62,7 +62,7 @@ def list_doubts(
     if tick <= due:
         text = f"the effects may take until tick {due} to show."
         yield Doubt(text, is_recovering=True, kind="too-early")
-    is_recent = tick <= find_calm_start(faults) + scenario.operation_timeout
+    is_recent = tick <= find_fault_free_start(faults) + scenario.operation_timeout
     if tick - 1 in record.busy_ticks and (is_recent or tick >= scenario.ticks):
         text = "a client is still waiting for an answer."
         yield Doubt(text, "progress", is_recovering=True, kind="too-early")
@@ -116,7 +116,7 @@ def _last_tick_of_effects(faults: Disturbances, *, has_lists: bool) -> int:
     """Return the tick until which a fault may still do harm that no property shows yet."""
     scenario = faults.scenario
     if not has_lists:
-        return find_calm_start(faults) + recovery_ticks(scenario)
+        return find_fault_free_start(faults) + recovery_ticks(scenario)
     # A crash makes the member lists wrong at once. A lasting fault does so only after a timeout.
     patience = recovery_limits(scenario).members
     ticks = [

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.history.properties import PropertySummary, judge_events
+from ringscope.history.properties import PropertySummary, check_events
 from ringscope.history.properties.property import recovery_limits
 from ringscope.tolerance._invented import list_invented_reads
 from ringscope.tolerance.assignment import (
@@ -28,7 +28,7 @@ from ringscope.tolerance.excuses.table import (
     SPLIT_OF_KEY,
     STATE_OF_KEY,
     WRITE_OF_KEY,
-    excuses_of,
+    exemptions_of,
 )
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.violation import Violation
@@ -42,14 +42,14 @@ class _Examined(NamedTuple):
     violations: list[Violation]
 
 
-def list_excuses(record: RunRecord, tick: int) -> list[str]:
+def list_exemptions(record: RunRecord, tick: int) -> list[str]:
     """Return the exemptions for a single run after `tick` ticks, in the order to try them.
 
     The search keeps its schedules within the crashes that a node tolerates. A user may crash any
     peers, so here the crashes count only if they have hit the harmed key.
     """
     scenario = record.scenario
-    names = excuses_of(scenario)
+    names = exemptions_of(scenario)
     if scenario.code is None:
         return list(names)
     others = [name for name in names if name not in (LOST_STATE, "lost-holders")]
@@ -115,7 +115,7 @@ class RunBlame:
             run = self._evidence(first + 1)
             found = (
                 violation
-                for earlier in judge_events(self._scenario, run.events)
+                for earlier in check_events(self._scenario, run.events)
                 if earlier.name == name and not earlier.kept
                 for violation in self._examine(Violation.of(earlier, first), first + 1)
             )
@@ -175,7 +175,7 @@ class RunBlame:
         if violation.property == "replicas" and copies.has_keys and self._follows_assignment:
             return examine_missing_copies(violation, run, copies)
         found = with_hidden_violations(
-            violation, run, list_excuses(self._record, violation.tick + 1)
+            violation, run, list_exemptions(self._record, violation.tick + 1)
         )
         return (self.with_allowances(entry, run) for entry in found)
 

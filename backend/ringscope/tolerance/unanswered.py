@@ -153,7 +153,7 @@ class _Causes(NamedTuple):
         if started.replicas:
             return None
         if faults.too_many_down() and any(map(self._was_down, faults.presence.down)):
-            most = scenario.capabilities.recovery.may_be_down(len(faults.presence.lives))
+            most = scenario.capabilities.recovery.may_be_down(len(faults.presence.incarnations))
             down = len(faults.presence.down)
             clause = f"{down:,} {verb(down, 'peer was', 'peers were')} down"
             return Limit("too-many-down", f"{clause}, and the node tolerates {most:,}")

@@ -326,8 +326,8 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
     if operation := operation_behind(check, rerun.scenario, run.operations.operations.values()):
         return _operation_chain(run, operation, has_causes)
     if has_causes:
-        judged = judge_run(inputs.scenario, inputs.seed, inputs.actions)
-        holding = {verdict.name for verdict in judged if verdict.standing == "holds"}
+        summaries = judge_run(inputs.scenario, inputs.seed, inputs.actions)
+        holding = {verdict.name for verdict in summaries if verdict.standing == "holds"}
         if holding.issuperset(_LIST_PROPERTIES):
             return _Chain(right=_LIST_PROPERTIES)
     pair = run.pairs.pair_behind(check, rerun.until - 1)
@@ -385,9 +385,9 @@ def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:
     if pair.how == "removed-alive":
         query = WhyDetection("remove", pair.observer, pair.member, pair.tick + 1)
         explanation = query.answer(rerun)
-        judged = next(fact for fact in explanation.facts if isinstance(fact, DetectionJudged))
+        summaries = next(fact for fact in explanation.facts if isinstance(fact, DetectionJudged))
         return _Chain(
-            [replace(judged, stands_alone=True, lines=(), deeds={})],
+            [replace(summaries, stands_alone=True, lines=(), deeds={})],
             without_roots(explanation.steps),
         )
     listing = Listing(rerun, pair.observer, pair.member, pair.tick)

@@ -57,8 +57,10 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
             rerun, scenario, self.verb, self.observer, self.member, self.before, causes
         ).explain()
         question = f"Why did peer {self.observer} {self.verb} peer {self.member}?"
-        luck = doubt_facts(found, steps[-1].tick, pair=(self.observer, self.member))
-        return new_explanation(rerun, question, answer, steps, luck, without=lines_of(found.roots))
+        doubts = doubt_facts(found, steps[-1].tick, pair=(self.observer, self.member))
+        return new_explanation(
+            rerun, question, answer, steps, doubts, without=lines_of(found.roots)
+        )
 
 
 class _HeartbeatDetection(FoundDetection):
@@ -206,16 +208,20 @@ class _HeartbeatDetection(FoundDetection):
         member = self._member
         tick = min(self._last_heartbeat_tick + 1, self._tick)
         about = ((observer,), observer, member)
-        fates = partial(self._incidents.fates, until=self._tick)
+        delivery_outcomes = partial(self._incidents.delivery_outcomes, until=self._tick)
         if missing := self._missing:
             first = max(missing[0].tick, self._last_heartbeat_tick)
-            return new_step(NoHeartbeat(first, *about, "hindered", fates(missing)), part, missing)
+            return new_step(
+                NoHeartbeat(first, *about, "hindered", delivery_outcomes(missing)), part, missing
+            )
         if not self._knows_newer(member):
             return new_step(NoHeartbeat(tick, (member,), observer, member, "stopped"), part)
         if not self._protocol.kind.is_list:
             return new_step(NoHeartbeat(tick, *about, "unlisted"), part)
         if stuck := [message for message in self._newer if not self._knows_newer(message.target)]:
-            return new_step(NoHeartbeat(stuck[0].tick, *about, "far", fates(stuck)), part, stuck)
+            return new_step(
+                NoHeartbeat(stuck[0].tick, *about, "far", delivery_outcomes(stuck)), part, stuck
+            )
         return new_step(self._no_gossip(tick), part)
 
     def _no_gossip(self, first: int) -> NoHeartbeat:

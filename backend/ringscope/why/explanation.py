@@ -74,14 +74,14 @@ class ExplanationStep(msgspec.Struct, frozen=True):
         return isinstance(self.fact, PeersChanged) and self.fact.within is not None
 
     @property
-    def place(self) -> str:
+    def location_suffix(self) -> str:
         """The suspicious code location in parentheses, to append to the text. Empty if none."""
         return f" ({self.suspect})" if self.suspect else ""
 
     @property
     def line(self) -> str:
         """The step as one printed line, with its sign, tick and text."""
-        return f"{self.sign} tick {self.tick:>4}  {self.text}{self.place}"
+        return f"{self.sign} tick {self.tick:>4}  {self.text}{self.location_suffix}"
 
 
 class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):

@@ -177,7 +177,7 @@ class KeyCopies:
             return []
         ticks = range(shown[0].tick, self._last + 1)
         handlers = HandlerTracker(ticks, self.now.lacking)
-        handlers.play(self._rerun, max(message.arrival or 0 for message in shown) + 1)
+        handlers.run(self._rerun, max(message.arrival or 0 for message in shown) + 1)
         ids = {message.id for message in shown}
         calls = handlers.calls(ticks.start, self._last)
         return call_steps(call for call in calls if call.cause and call.cause.traced.id in ids)

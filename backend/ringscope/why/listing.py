@@ -228,7 +228,7 @@ class Listing:
         for change in self._changes[-_MAX_CHANGES:]:
             ticks.update((change.tick, change.tick - 1))
         handlers = HandlerTracker(ticks, [self._observer], with_lines=True)
-        handlers.play(self._rerun, self._last + 1)
+        handlers.run(self._rerun, self._last + 1)
         return handlers
 
     @cached_property
@@ -277,10 +277,10 @@ class Listing:
         call = self._find_call(change)
         if call is None:
             return new_step(fact)
-        from ringscope.why.nodes._story_steps import place_of
+        from ringscope.why.nodes._story_steps import location_of
 
-        place = call.places.get(self._member) or place_of(call, "members")
-        fact = replace(fact, trigger=trigger_of(call).clause, place=place)
+        location = call.locations.get(self._member) or location_of(call, "members")
+        fact = replace(fact, trigger=trigger_of(call).clause, place=location)
         return new_step(fact, "cause", [call.cause.traced] if call.cause else [])
 
     def _find_call(self, change: _ListChange) -> HandlerCall | None:

@@ -124,7 +124,7 @@ class _Delivery:
         message = self._message
         ticks = range(message.tick, (message.arrival or message.tick) + 1)
         handlers = HandlerTracker(ticks, detailed=[message.target])
-        handlers.play(rerun, ticks.stop)
+        handlers.run(rerun, ticks.stop)
         calls = handlers.calls(message.tick, message.tick, with_routine=True)
         return next(sent for call in calls for sent in call.sent if sent.traced.id == message.id)
 
@@ -159,7 +159,7 @@ class _Delivery:
             if not self._has_handlers:
                 coordinator = tick.cluster.store_node(message.target).coordinator
                 pending = coordinator.pending.get(message.transaction)
-                self._was_writing = pending is not None and pending.goal is not None
+                self._was_writing = pending is not None and pending.proposal is not None
         if message is None:
             raise QueryError(f"there is no message {wanted} in the first {rerun.until} ticks")
         return message
@@ -307,23 +307,23 @@ class _Delivery:
         """Return a fact for each change that the message caused, or for why it caused none."""
         message = self._message
         faults = list(map(fault_fact, self._incidents.faults_blocking([message], self._until)))
-        hindered = MessageHindered(*self._end, message.fate_text, faults)
-        fate: list[AnyFact] = [hindered] if faults or message.is_lost else []
+        hindered = MessageHindered(*self._end, message.outcome_text, faults)
+        outcome_facts: list[AnyFact] = [hindered] if faults or message.is_lost else []
         if message.is_lost:
-            return fate
+            return outcome_facts
         if message.arrival is None or not self._at_arrival:
             down = self._incidents.last(message.target, self._until, *ABSENCES)
             if down and message.waits_since is not None and down.began > message.waits_since:
-                return [*fate, TargetDown(*self._end, change_fact(down), was_waiting=True)]
-            return [*fate, self._moved("in-flight")]
+                return [*outcome_facts, TargetDown(*self._end, change_fact(down), was_waiting=True)]
+            return [*outcome_facts, self._moved("in-flight")]
         if down := self._incidents.absence(message.target, message.arrival):
-            return [*fate, TargetDown(*self._end, change_fact(down))]
+            return [*outcome_facts, TargetDown(*self._end, change_fact(down))]
         if self._node_message:
-            return [*fate, self._handling(self._node_message, message.arrival)]
+            return [*outcome_facts, self._handling(self._node_message, message.arrival)]
         changes = self._list_changes() if message.layer == "membership" else self._store_changes()
         if facts := list(changes):
-            return fate + facts
-        return [*fate, TargetReacted(*self._end, "nothing")]
+            return outcome_facts + facts
+        return [*outcome_facts, TargetReacted(*self._end, "nothing")]
 
     def _handling(self, message: SentMessage, arrival: int) -> AnyFact:
         if call := message.receiver:

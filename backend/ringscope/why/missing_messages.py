@@ -23,10 +23,10 @@ class MissingMessages:
         self._causes = causes
         self._until = until
         self.incidents: list[Incident] = []
-        self._by_fate: dict[MessagesMissed, list[TracedMessage]] = defaultdict(list)
+        self._by_outcome: dict[MessagesMissed, list[TracedMessage]] = defaultdict(list)
         for message in sorted(messages, key=lambda message: message.tick):
             if not message.is_copy and message.tick < until:
-                self._by_fate[self._fate(message)].append(message)
+                self._by_outcome[self._delivery_outcome(message)].append(message)
         self.incidents = list(dict.fromkeys(self.incidents))
 
     def steps(self, transaction: int = 0, meanwhile: bool = False) -> Iterator[ExplanationStep]:
@@ -37,9 +37,9 @@ class MissingMessages:
             meanwhile: Word the text for unrelated messages that were sent while the operation being
                 explained was running.
         """
-        for fate, sent in self._by_fate.items():
+        for delivery_outcome, sent in self._by_outcome.items():
             fact = replace(
-                fate,
+                delivery_outcome,
                 tick=sent[0].tick,
                 peers=tuple(sorted({message.target for message in sent})),
                 sources=tuple(sorted({message.source for message in sent})),
@@ -50,20 +50,24 @@ class MissingMessages:
             )
             yield new_step(fact, "missing", sent)
 
-    def _fate(self, message: TracedMessage) -> MessagesMissed:
+    def _delivery_outcome(self, message: TracedMessage) -> MessagesMissed:
         """Return the reason why `message` was not handled, for use as a key to group messages by.
 
         Fields such as the tick and the peers are left blank. The faults, crashes or leaves that
         stopped the message are added to `self.incidents`.
         """
-        fate = MessagesMissed(0, (), (), (), 0, self._until, "down")
+        delivery_outcome = MessagesMissed(0, (), (), (), 0, self._until, "down")
         if message.arrival is None or message.arrival > self._until:
             faults = self._causes.faults_blocking([message], self._until)
             self.incidents += faults
-            return replace(fate, fate=message.fate_text, lines=lines_of(faults))
+            return replace(delivery_outcome, fate=message.outcome_text, lines=lines_of(faults))
         down = self._causes.last(message.target, message.arrival, *ABSENCES)
         if down is not None and down.is_active(message.arrival, message.arrival):
             self.incidents.append(down)
-            return replace(fate, down=(down.kind, down.began))
+            return replace(delivery_outcome, down=(down.kind, down.began))
         has_started = self._causes.last(message.target, message.arrival, *STARTS) is not None
-        return replace(fate, fate="received, but not handled") if has_started else fate
+        return (
+            replace(delivery_outcome, fate="received, but not handled")
+            if has_started
+            else delivery_outcome
+        )

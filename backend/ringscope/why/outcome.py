@@ -171,10 +171,10 @@ class ExplainedOutcome(ABC):
 
     def notes(self) -> list[AnyFact]:
         """Return the explanation's closing notes: caveats, and fixes such as a longer timeout."""
-        luck = doubt_facts(self._found, self._ended.tick, self._ended.transaction)
+        doubts = doubt_facts(self._found, self._ended.tick, self._ended.transaction)
         lasting = list(self._lasting())
         _, disk_notes = self._needed_disks
-        return [*lasting, *luck, *disk_notes, *self.cures()]
+        return [*lasting, *doubts, *disk_notes, *self.suggested_fixes()]
 
     def left_out(self) -> list[AnyFact]:
         """If the client got a wrong result, describe the peers whose data the store overlooked.
@@ -183,7 +183,7 @@ class ExplainedOutcome(ABC):
         """
         return []
 
-    def cures(self) -> list[AnyFact]:
+    def suggested_fixes(self) -> list[AnyFact]:
         """Return suggested fixes for an operation that timed out, such as a longer timeout."""
         is_delayed = self._ended.outcome == "timeout" and _delay_of(self._faults) > 0
         return list(self._with_more_time()) if self._is_fault_free_timeout or is_delayed else []
@@ -214,13 +214,15 @@ class ExplainedOutcome(ABC):
             return Causes([], [])
         active = [incident for incident in every if incident.is_active(first, last)]
         ends = [action for action in self._run.endings if action.tick <= last]
-        return all_causes(happens, near, active, every, partial(self._may_be_luck, near), ends)
+        return all_causes(
+            happens, near, active, every, partial(self._may_be_coincidence, near), ends
+        )
 
     @property
     def _faults(self) -> list[Incident]:
         return self._found.roots
 
-    def _may_be_luck(
+    def _may_be_coincidence(
         self, near: Sequence[Incident], actions: Actions, roots: Sequence[Incident]
     ) -> bool:
         """Return whether leaving out `actions` may improve the outcome only by coincidence.
@@ -348,15 +350,15 @@ class ExplainedOutcome(ABC):
         if is_good or not (restarts and is_by_crash and capabilities.uses_disk):
             return [], []
 
-        def play(subset: Sequence[Incident]) -> CallTracker:
+        def run_with(subset: Sequence[Incident]) -> CallTracker:
             return self._run.alternatives.with_disks(Actions(actions_of(subset)), self._id)
 
         def ends_well(subset: Sequence[Incident]) -> bool:
-            other = play(subset).find(self._id) if subset else None
-            return bool(other and other.answered) and not self._is_as_bad(play(subset))
+            other = run_with(subset).find(self._id) if subset else None
+            return bool(other and other.answered) and not self._is_as_bad(run_with(subset))
 
         needed = fewest(ends_well, restarts[-_MAX_RESTARTS_TRIED:])
-        other = play(needed).find(self._id) if needed else None
+        other = run_with(needed).find(self._id) if needed else None
         if other is None or other.ended is None or other.outcome is None:
             return [], []
         fact = WithDisks(other.ended, (), lines_of(needed), self._ended.transaction, other.outcome)

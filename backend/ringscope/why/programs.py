@@ -58,8 +58,8 @@ def _with_printed_lines(
     backwards: list[ExplanationStep] = []
     for step in reversed(steps):
         is_code = step.part == "cause" and len(step.peers) == 1
-        has_room = sum(isinstance(added.fact, PeerPrinted) for added in backwards) < _STEPS
-        if is_code and has_room:
+        has_capacity = sum(isinstance(added.fact, PeerPrinted) for added in backwards) < _STEPS
+        if is_code and has_capacity:
             lines = printed.pop((step.tick, step.peers[0]), None)
             if lines:
                 fact = PeerPrinted(step.tick, step.peers, lines[:_LINES], len(lines[_LINES:]))

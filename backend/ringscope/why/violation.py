@@ -51,7 +51,7 @@ from ringscope.why.operation import outcome_of
 from ringscope.why.traced_operation import TracedRun
 
 #: The properties that a node's author defines: invariants and liveness conditions.
-CLAIMS = ("invariant", "eventually")
+CONDITION_PROPERTIES = ("invariant", "eventually")
 #: The most crashes and leaves that are shown when no root cause was found.
 _MAX_STOPS = 6
 #: The peer to which all other peers send their join requests.
@@ -129,9 +129,11 @@ class ExplainedViolation:
         if self._verdict.kind not in ("false-claim", "relapse"):
             return None
         assert code is not None
-        claims = code.invariants if is_invariant else code.eventualities
-        claim = next(claim for claim in claims if claim.text == self._verdict.claim)
-        return find_counterexample(self._rerun, claim, self.tick, is_invariant)
+        conditions = code.invariants if is_invariant else code.eventualities
+        condition = next(
+            condition for condition in conditions if condition.text == self._verdict.claim
+        )
+        return find_counterexample(self._rerun, condition, self.tick, is_invariant)
 
     @property
     def causes(self) -> Causes:
@@ -216,10 +218,10 @@ class ExplainedViolation:
         if self._transaction:
             return self._operation()
         if found := self.counterexample:
-            from ringscope.why.nodes.claim_story import claim_steps
+            from ringscope.why.nodes.claim_story import condition_steps
 
             is_stuck = self._name == "eventually" and verdict.kind != "relapse"
-            steps = claim_steps(rerun, found, self.causes.roots, self._incidents, is_stuck)
+            steps = condition_steps(rerun, found, self.causes.roots, self._incidents, is_stuck)
             return _Subject(steps, ends=found.held())
         if verdict.kind == "exception":
             from ringscope.why.nodes.claim_story import error_steps
@@ -255,7 +257,7 @@ class ExplainedViolation:
         steps = without_roots(outcome.between())
         if outcome.wrong:
             return _Subject(steps, [outcome.summary()], [outcome.effect()], outcome.left_out())
-        return _Subject(steps, ends=[outcome.summary()], notes=outcome.cures())
+        return _Subject(steps, ends=[outcome.summary()], notes=outcome.suggested_fixes())
 
     def _pair(self) -> tuple[int, int] | None:
         """Return peers (a, b) such that a's member list wrongly has or lacks b, or else None."""

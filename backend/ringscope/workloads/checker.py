@@ -33,15 +33,15 @@ class Conditions(NamedTuple):
     """The state of faults and peers that a checker needs in order to decide what a read must show.
 
     Attributes:
-        calm_since: The tick since which all messages arrive and no peer starts or stops. None while
-            a fault hinders messages, or more peers are down than the node tolerates.
+        fault_free_since: The tick since which all messages arrive and no peer starts or stops. None
+            while a fault hinders messages, or more peers are down than the node tolerates.
         remembers: `remembers(peer, tick)` returns whether the peer is running and has lost no state
             since that tick.
         patience: The number of fault-free ticks that peers get to catch up.
         running: The peers that are up and not leaving.
     """
 
-    calm_since: int | None
+    fault_free_since: int | None
     remembers: Callable[[int, int], bool]
     patience: int
     running: Collection[int] = ()
@@ -87,7 +87,7 @@ class Checker:
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
-        self.checked = self._judged = 0
+        self.checked = self._checked_by_judge = 0
         self.has_shown_write = self.has_missed_write = False
         self._workload = workload
         self._model = workload.new_model()
@@ -116,10 +116,10 @@ class Checker:
                 )
         if reason:
             return Mistake(reason, others)
-        self._judged += not self._workload.has_idle_judge
+        self._checked_by_judge += not self._workload.has_idle_judge
         # A single id is always unique, so it proves nothing.
-        if self._judged > 1 or not issubclass(self._workload.cls, UniqueIds):
-            self.checked = self._judged
+        if self._checked_by_judge > 1 or not issubclass(self._workload.cls, UniqueIds):
+            self.checked = self._checked_by_judge
             self.has_shown_write = True
         return None
 

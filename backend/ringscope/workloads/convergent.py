@@ -43,10 +43,10 @@ class Converges(Checker):
         #: For each read request with a numeric result, how many of `_writes` add each amount.
         self._amounts: dict[str, Counter[Any]] = {}
         self._effects: dict[tuple[str, str], Any] = {}  # By (write request, read request).
-        self._begin_calm(None)
+        self._begin_fault_free_period(None)
 
-    def _begin_calm(self, since: int | None) -> None:
-        self._calm_since = since
+    def _begin_fault_free_period(self, since: int | None) -> None:
+        self._fault_free_since = since
         self._looked_at = 0
         self._due: list[Operation] = []
         self._due_writes: list[Operation] = []
@@ -67,28 +67,28 @@ class Converges(Checker):
         A wrong read is a mistake. So is a refusal, if the run has been fault-free for
         `conditions.patience` ticks.
         """
-        since = conditions.calm_since
+        since = conditions.fault_free_since
         horizon = operation.started - conditions.patience
-        is_calm = since is not None and since <= horizon
+        is_fault_free = since is not None and since <= horizon
         self._running.pop(operation, None)
         if operation.outcome == "failure":
             self.has_missed_write |= self._is_read(operation) and bool(self._writes)
-            calm = f"No fault has affected this operation since tick {since}."
-            return Mistake(calm) if is_calm else None
+            fault_free_note = f"No fault has affected this operation since tick {since}."
+            return Mistake(fault_free_note) if is_fault_free else None
         if not self._is_read(operation):
             self._add_write(operation)
         elif operation.outcome == "success":
             mistake = self._check_upper_bound(operation) or self._check_duplicates(operation)
-            if is_calm and not mistake:
+            if is_fault_free and not mistake:
                 mistake = self._check_lower_bound(operation, conditions)
             if not mistake:
-                mistake = self._check_sum(operation, is_calm)
+                mistake = self._check_sum(operation, is_fault_free)
             if mistake:
                 return mistake
             first = self._read(self._first, operation)
             self.has_shown_write |= _value(operation) != first
             self.has_missed_write |= _value(operation) == first and bool(self._writes)
-            if is_calm and self._depends_on_other_peer(operation, first, conditions):
+            if is_fault_free and self._depends_on_other_peer(operation, first, conditions):
                 self.checked += 1
         if operation.outcome == "success":
             self._successes.append(operation)
@@ -190,11 +190,12 @@ class Converges(Checker):
                 )
         return None
 
-    def _check_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
+    def _check_sum(self, read: Operation, is_fault_free: bool) -> Mistake | None:
         """Return a mistake if a counter's value is not the sum of any subset of the additions.
 
-        If `is_calm` (no recent fault), the subset must include the additions that every peer should
-        have by now. Nothing is checked if the counter does not simply add, as with a maximum.
+        If `is_fault_free` (no recent fault), the subset must include the additions that every peer
+        should have by now. Nothing is checked if the counter does not simply add, as with a
+        maximum.
         """
         got = _value(read)
         first = self._read(self._first, read)
@@ -204,7 +205,7 @@ class Converges(Checker):
         others.update(self._effect(write, read) for write in self._running)
         if first + _total(others) != self._read(self._with_running(), read):
             return None  # The model is not a sum. It may keep a maximum, for example.
-        due = self._tally(self._due_amounts, self._due_writes, read) if is_calm else Counter()
+        due = self._tally(self._due_amounts, self._due_writes, read) if is_fault_free else Counter()
         least = first + _total(due)
         others = others - due
         has_odd_amount = any(type(amount) is not int or amount < 0 for amount in others)
@@ -249,12 +250,12 @@ class Converges(Checker):
         if self._looked_at:
             last_seen = self._successes[self._looked_at - 1]
             is_overtaken = (last_seen.ended or 0) > horizon
-        if conditions.calm_since != self._calm_since or is_overtaken:
-            self._begin_calm(conditions.calm_since)
+        if conditions.fault_free_since != self._fault_free_since or is_overtaken:
+            self._begin_fault_free_period(conditions.fault_free_since)
         self._collect_due(read, horizon, conditions)
         least = self._read(self._least, read)
         got = _value(read)
-        calm = f"and no fault has interfered since tick {conditions.calm_since}"
+        fault_free_note = f"and no fault has interfered since tick {conditions.fault_free_since}"
         seen = self._seen.get(read.request, least)
         if isinstance(got, set):
             if not (missing := (least | seen) - got):
@@ -263,19 +264,19 @@ class Converges(Checker):
                 if self._shows(other, read) & missing:
                     though = f"though {describe_result(other, self._workload)}"
                     return Mistake(
-                        f"The answer lacks {_names(missing)}, {though}, {calm}.", [other]
+                        f"The answer lacks {_names(missing)}, {though}, {fault_free_note}.", [other]
                     )
             # The model may begin with an element, or need several writes for one.
-            return Mistake(f"The answer lacks {_names(missing)}, {calm}.", [])
+            return Mistake(f"The answer lacks {_names(missing)}, {fault_free_note}.", [])
         if got < least:
             writes = self._due_writes
             others = [write for write in writes if write.peer != read.peer] or writes
             confirmed = f"The operations confirmed by tick {horizon} add up to {least}"
-            return Mistake(f"{confirmed}, {calm}.", others[-_MAX_LISTED:])
+            return Mistake(f"{confirmed}, {fault_free_note}.", others[-_MAX_LISTED:])
         if got < seen:
             other = next(o for o in self._due if o.request == read.request and _value(o) > got)
             return Mistake(
-                f"{capitalize(describe_result(other, self._workload))}, {calm}.",
+                f"{capitalize(describe_result(other, self._workload))}, {fault_free_note}.",
                 [other],
                 is_contrast=True,
             )

@@ -167,7 +167,7 @@ class DeclaredWorkload:
         subject: The name of the single object of a workload without keys, such as "counter".
         rule: A sentence that states what the workload requires, from the class's docstring.
         has_idle_judge: Whether the class's own checking method, `judge`, can never find a mistake.
-        judge_cure: A description of a flaw in that method with a suggested fix, or "".
+        judge_fix: A description of a flaw in that method with a suggested fix, or "".
         operations: The signature of each operation, by kind.
         handled: The kinds of operations that the node has a handler for.
         waiting: The kinds for which a node may make the client wait instead of refusing it.
@@ -191,14 +191,14 @@ class DeclaredWorkload:
         }
         codes = [member.__code__ for member in self.members.values() if isfunction(member)]
         self.has_idle_judge = not can_fail(cls.judge, codes, (None, ""))
-        self.judge_cure = ""
+        self.judge_fix = ""
         self.waiting = frozenset(filter(self._may_wait, self.operations))
         self.handled = tuple(kind for kind in self.operations if kind in handlers)
 
     def check_judge(self, source: ClassSource) -> None:
         """Look for a flaw that keeps the workload's own `judge` method from finding mistakes.
 
-        If there is one, store its description and a suggested fix in `judge_cure`.
+        If there is one, store its description and a suggested fix in `judge_fix`.
         """
         if self.cls.judge is Workload.judge:
             return
@@ -209,7 +209,7 @@ class DeclaredWorkload:
                 "is wrong"
             )
         if flaw:
-            self.judge_cure = f"The function judge() {flaw}."
+            self.judge_fix = f"The function judge() {flaw}."
 
     def _may_wait(self, kind: str) -> bool:
         method = self.members[kind]

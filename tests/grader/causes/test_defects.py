@@ -128,9 +128,9 @@ def test_defect_of_a_whole_log_is_the_only_cause_reported(
 ) -> None:
     test, edit = DEFECTS[words]
     lost = [check.explanation for check in explain(test, edit(perfect[test])).values()]
-    said = [cause for loss in lost if loss and loss.specific for cause in loss.causes]
-    assert said
-    assert [cause for cause in said if words not in cause] == []
+    reported = [cause for loss in lost if loss and loss.specific for cause in loss.causes]
+    assert reported
+    assert [cause for cause in reported if words not in cause] == []
 
 
 def test_wrong_roles_are_not_blamed_for_official_points(

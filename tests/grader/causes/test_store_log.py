@@ -119,8 +119,8 @@ def test_ticks_that_the_grader_sorts_as_text_are_diagnosed(
 def test_debug_output_counted_as_a_create_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
-    remark = " 1.0.0.0:0 [600] DEBUG: Create Success rate 100 percent"
-    checks = explain("create", [*perfect["create"], remark])
+    note = " 1.0.0.0:0 [600] DEBUG: Create Success rate 100 percent"
+    checks = explain("create", [*perfect["create"], note])
     assert list(checks) == ["create.1"]
     text = causes(checks["create.1"])
     assert "1 line contains the words 'create success' but does not report a real record" in text

@@ -8,7 +8,7 @@ import pytest
 from ringscope.course.report import Cause, Check, LostPoints
 from ringscope.grader import GradedLogSet, ToMend, find_log_class, grade_log_set, write_html
 from ringscope.grader.causes import defects, wording
-from ringscope.grader.causes.summary import what_to_mend, with_crash
+from ringscope.grader.causes.summary import list_defects_to_fix, with_crash
 
 from .conftest import Explain, Lines, changed, failed, key_of, member_line, survivors, without
 
@@ -21,7 +21,9 @@ def graded(name: str) -> GradedLogSet:
 
 
 def official(checks: dict[str, Check]) -> list[ToMend]:
-    return what_to_mend(check for check in checks.values() if not check.id.startswith("strict."))
+    return list_defects_to_fix(
+        check for check in checks.values() if not check.id.startswith("strict.")
+    )
 
 
 def lost(name: str, points: int, *found: Cause) -> Check:
@@ -31,7 +33,7 @@ def lost(name: str, points: int, *found: Cause) -> Check:
 
 
 def test_refusals_counted_as_successes_are_not_diagnosed_as_a_missing_value() -> None:
-    [fix] = graded("refusals-counted").to_mend["official"]
+    [fix] = graded("refusals-counted").defects_to_fix["official"]
     assert (fix.cause.title, fix.points, fix.checks) == (
         defects.KEY_MISSING.title,
         10,
@@ -47,7 +49,7 @@ def test_refusals_counted_as_successes_are_not_diagnosed_as_a_missing_value() ->
 def test_logged_stabilisation_copies_are_not_diagnosed_as_an_open_transaction(
     name: str, line: int
 ) -> None:
-    [fix] = graded(name).to_mend["official"]
+    [fix] = graded(name).defects_to_fix["official"]
     assert (fix.cause.title, fix.points) == (defects.COPIES_LOGGED.title, 3)
     assert len(fix.cause.reasons) == 1
     assert "peer 3 had removed the live peer 7" in fix.cause.finding
@@ -78,9 +80,9 @@ def test_key_with_only_two_distinct_replicas_is_diagnosed(
 def test_causes_are_listed_in_the_order_to_fix_them_regardless_of_points() -> None:
     joins, removals = Cause("Joins", ""), Cause("Removals", "")
     checks = [lost("drop.completeness", 15, removals), lost("single.join", 10, joins)]
-    assert [fix.cause for fix in what_to_mend(checks)] == [joins, removals]
+    assert [fix.cause for fix in list_defects_to_fix(checks)] == [joins, removals]
     crash = Cause("Crash", "", kind="crash")
-    assert what_to_mend([*checks, lost("drop.join", 1, crash)])[0].cause == crash
+    assert list_defects_to_fix([*checks, lost("drop.join", 1, crash)])[0].cause == crash
 
 
 def test_a_cause_is_listed_once_with_the_points_of_all_its_checks() -> None:
@@ -88,11 +90,11 @@ def test_a_cause_is_listed_once_with_the_points_of_all_its_checks() -> None:
     again = Cause("Often", "Second.", ["a", "b"])
     passed = Check("read.1", "", 3, 3, True, "")
     checks = [passed, lost("update.4", 6, again, again), lost("read.2", 9, often, rare)]
-    assert what_to_mend(checks) == [
+    assert list_defects_to_fix(checks) == [
         ToMend(Cause("Often", "First.", ("a", "b")), "read", ("read.2", "update.4"), 15, 9),
         ToMend(rare, "read", ("read.2",), 9, 9),
     ]
-    assert [fix.cost for fix in what_to_mend(checks)] == [
+    assert [fix.cost for fix in list_defects_to_fix(checks)] == [
         "15 points in read.2 and update.4; 9 of these points are also lost for another reason",
         "9 points in read.2; all of these points are also lost for another reason",
     ]
@@ -101,13 +103,13 @@ def test_a_cause_is_listed_once_with_the_points_of_all_its_checks() -> None:
 def test_causes_are_merged_by_id_and_not_by_title() -> None:
     original, renamed = Cause("Title", "", id="one"), Cause("New title", "", id="one")
     other = Cause("Title", "", id="other")
-    found = what_to_mend([lost("read.1", 1, original), lost("read.2", 2, renamed, other)])
+    found = list_defects_to_fix([lost("read.1", 1, original), lost("read.2", 2, renamed, other)])
     assert [(each.cause.id, each.points) for each in found] == [("one", 3), ("other", 2)]
 
 
 def test_every_lost_point_is_listed_even_without_a_cause() -> None:
     hidden = Check("hidden.a", "", 0, 5, False, "This test is hidden.")
-    found = what_to_mend([lost("multi.join", 10), hidden])
+    found = list_defects_to_fix([lost("multi.join", 10), hidden])
     assert [(fix.cause.title, fix.scenario, fix.points) for fix in found] == [
         ("The log does not show why points were lost", "multifailure", 10),
         ("Tests whose results Ringscope cannot explain", "", 5),

@@ -44,16 +44,16 @@ def packed(chance, platform):
     files, students, index = {}, {}, "---\n"
     numbers = iter(chance.sample(range(9_000_000, 9_999_999), 200))
     names = chance.sample(NAMES, chance.randint(2, 8))
-    for place, name in enumerate(names):
-        known_as = str(chance.choice([1, 40, 2000, 48_000, 7_000_000]) + place)
+    for position, name in enumerate(names):
+        known_as = str(chance.choice([1, 40, 2000, 48_000, 7_000_000]) + position)
         own, has_program = work_of(chance, platform in ("Moodle", "Gradescope", "folders"))
-        if place == 0:
+        if position == 0:
             own, has_program = PROGRAM, True
         word = "".join(sign for sign in name.lower() if sign.isalnum() or sign == "_")
         late = chance.choice(["", "", "LATE_"])
         if platform in ("Canvas", "anonymous"):
             if platform == "anonymous":
-                known_as = f"anon_{chance.choice(['aB3x', 'Qk7P', '1234'])}{place}"
+                known_as = f"anon_{chance.choice(['aB3x', 'Qk7P', '1234'])}{position}"
             first = f"{word}_" * (platform == "Canvas") + late + known_as
             own = {f"{first}_{next(numbers)}_{file}": text for file, text in own.items()}
             if not has_program and chance.random() < 0.5:
@@ -65,8 +65,8 @@ def packed(chance, platform):
             if chance.random() < 0.3:
                 own[f"{first}_onlinetext{slash}onlinetext.html"] = ""
         elif platform == "Blackboard":
-            known_as = f"{place}{word}"
-            first = f"MP 1_{known_as}_attempt_2025-03-0{place + 1}-10-00-00"
+            known_as = f"{position}{word}"
+            first = f"MP 1_{known_as}_attempt_2025-03-0{position + 1}-10-00-00"
             own = {f"{first}_{file}": text for file, text in own.items()} | {f"{first}.txt": ""}
         elif platform == "Gradescope":
             folder, quoted = f"submission_{next(numbers)}", name.replace("'", "''")
@@ -75,7 +75,7 @@ def packed(chance, platform):
             own["export/submission_metadata.yml"] = index
         else:
             known_as = chance.choice(["{}{}", "{}_20241015_235{}_mp1", "cs_425_1_{}{}"])
-            known_as = known_as.format(word, place)
+            known_as = known_as.format(word, position)
             if chance.random() < 0.3:
                 own = {f"{known_as}.zip": zipped(own)}
             else:

@@ -36,7 +36,7 @@ def official_of(**points):
     return official
 
 
-def standing_of(**fields):
+def current_grade_of(**fields):
     scenarios = [ScenarioPoints("create", 3, 3, ""), ScenarioPoints("read", 4, 10, "")]
     return Standing("mine", 1, scenarios, **fields)
 
@@ -51,7 +51,7 @@ def confirmer_of(review):
         code=SimpleNamespace(reference=SOLUTION, review=review, sources=sources),
         capabilities=SimpleNamespace(name="mine"),
     )
-    return Confirmer(standing_of(), [scenario], [1], explains=False, jobs=1)
+    return Confirmer(current_grade_of(), [scenario], [1], explains=False, jobs=1)
 
 
 def report_of(seed, points, properties=()):
@@ -158,25 +158,30 @@ def test_live_crash_is_overruled_if_all_official_runs_of_that_solution_pass(
     assert (report.mp2.total, [check.id for check in report.properties]) == (total, kept)
 
 
-@pytest.mark.parametrize(("review", "defect", "place"), [
+@pytest.mark.parametrize(("review", "defect", "location"), [
     (Review(errors=[ERROR], hand_in=[SUSPICION]), defects.MAKE_FAILS, "MP2Node.cpp:7"),
     (Review(hand_in=[SUSPICION, ERROR]), defects.WILL_NOT_BUILD, "MP2Node.cpp:7"),
     (Review(hand_in=[SUSPICION]), defects.MAY_NOT_BUILD, ""),
     (Review(changes=[SUSPICION]), defects.CHANGED_FRAMEWORK, ""),
 ])  # fmt: skip
 @pytest.mark.parametrize("earlier", [None, replace(DEFECT, kind="build")])
-def test_obstacle_is_the_advice_if_there_is_no_other_defect(review, defect, place, earlier):
-    standing = with_obstacle(standing_of(next=earlier, scenario="read"), review)
-    cause = standing.next
-    assert (cause.id, cause.place, cause.kind, standing.scenario) == (defect.id, place, "build", "")
+def test_obstacle_is_the_advice_if_there_is_no_other_defect(review, defect, location, earlier):
+    current_grade = with_obstacle(current_grade_of(next=earlier, scenario="read"), review)
+    cause = current_grade.next
+    assert (cause.id, cause.place, cause.kind, current_grade.scenario) == (
+        defect.id,
+        location,
+        "build",
+        "",
+    )
 
 
 def test_obstacle_beside_another_defect_is_a_warning_that_replaces_the_earlier_obstacle():
     warning = Cause("Unused variable", "")
-    live = standing_of(next=DEFECT, warnings=[warning, replace(DEFECT, kind="build")])
-    standing = with_obstacle(live, Review(hand_in=[ERROR]))
-    assert standing.next == DEFECT
-    assert [cause.id for cause in standing.warnings] == [defects.WILL_NOT_BUILD.id, warning.id]
+    live = current_grade_of(next=DEFECT, warnings=[warning, replace(DEFECT, kind="build")])
+    current_grade = with_obstacle(live, Review(hand_in=[ERROR]))
+    assert current_grade.next == DEFECT
+    assert [cause.id for cause in current_grade.warnings] == [defects.WILL_NOT_BUILD.id, warning.id]
     assert with_obstacle(live, Review()) == live
 
 
@@ -190,7 +195,7 @@ def test_obstacle_beside_another_defect_is_a_warning_that_replaces_the_earlier_o
     (defects.CHANGED_FRAMEWORK.cause("", kind="build"), "unconfirmed", "points in Ringscope"),
 ])  # fmt: skip
 def test_heading_says_how_far_the_points_can_be_trusted(cause, state, words):
-    heading = standing_of(next=cause, confirmation=Confirmation(state)).heading
+    heading = current_grade_of(next=cause, confirmation=Confirmation(state)).heading
     assert words in heading
     assert ("provisional" in heading) == ("provisional" in words)
 
@@ -228,6 +233,6 @@ def test_save_during_the_grading_prevents_a_pass_but_a_failure_of_the_machine_do
     confirmer = confirmer_of(review)
     [confirmed] = confirmer.run(None)
     assert confirmed.official is None
-    assert confirmed.standing.confirmation.live_runs_decide == live_runs_decide
+    assert confirmed.current_grade.confirmation.live_runs_decide == live_runs_decide
     report = confirmer.with_obstacle_check(report_of(1, 10))
     assert [check.passed for check in report.properties] == results

@@ -142,4 +142,4 @@ def test_a_crash_in_an_implicit_constructor_is_placed_at_its_caller():
     code = {"Node.h": b"typedef struct Entry {", "Node.cpp": b"\nEntry copy = found->second;"}
     stack = "@Node.h@1@Entry::Entry(Entry const&)\n@Node.cpp@2@Node::reply()\n"
     report = read_crash(f"ERROR: AddressSanitizer: SEGV on unknown address\n{stack}\n", code)
-    assert (report.fatal.place, report.fatal.function) == ("Node.cpp:2", "Node::reply")
+    assert (report.fatal.location, report.fatal.function) == ("Node.cpp:2", "Node::reply")

@@ -21,7 +21,7 @@ from ringscope.grader.programs.machine_failures import find_machine_problem
 from ringscope.grader.programs.sandbox import Sandboxes, new_sandbox
 from ringscope.grader.programs.users import Users
 from ringscope.grader.programs.visible import Visible
-from ringscope.nodes.cpp.machine import KILLED, NO_ROOM
+from ringscope.nodes.cpp.machine import DISK_FULL, KILLED
 from shortcuts import find_submissions
 
 ONCE = OPTIONS._replace(runs=1)
@@ -89,7 +89,7 @@ def test_grade_after_two_machine_failures_is_uncertain_and_not_cached(submission
     assert (ann.doubt, bob.doubt, [*results.iterdir()]) == (KILLED, "", [])
 
 
-def with_room(monkeypatch, blocks):
+def with_capacity(monkeypatch, blocks):
     real = os.statvfs
 
     def statvfs(path):
@@ -105,7 +105,7 @@ def test_a_full_disk_stops_the_grading(submission, tmp_path, monkeypatch):
     (results := tmp_path / "results").mkdir()
     options = ONCE._replace(results=results)
     batch = Batch(find_submissions([submission("ann", "touch dbg.log")], None), options, 2)
-    with_room(monkeypatch, lambda: 0 if [*batch.base.glob("*/*/*/dbg.log")] else 1 << 40)
+    with_capacity(monkeypatch, lambda: 0 if [*batch.base.glob("*/*/*/dbg.log")] else 1 << 40)
     with pytest.raises(GraderError, match="is full"):
         list(batch.grades())
     assert ([*results.iterdir()], batch.base.exists()) == ([], False)
@@ -113,10 +113,10 @@ def test_a_full_disk_stops_the_grading(submission, tmp_path, monkeypatch):
 
 @pytest.mark.slow
 def test_linker_without_disk_space_stops_the_grading(submission, monkeypatch):
-    said = "ld: final link failed: No space left on device"
-    with_room(monkeypatch, lambda: LIMITS.space - 1)
+    message = "ld: final link failed: No space left on device"
+    with_capacity(monkeypatch, lambda: LIMITS.space - 1)
     with pytest.raises(GraderError, match="is full"):
-        grade(submission("ann", makefile=f"all:\n\t@echo '{said}'; false\nclean:\n"))
+        grade(submission("ann", makefile=f"all:\n\t@echo '{message}'; false\nclean:\n"))
 
 
 @pytest.mark.slow
@@ -150,7 +150,7 @@ def test_machine_failures_are_distinguished_from_student_errors_in_the_output(mo
     )
     assert (
         find_machine_problem(1, "fatal error: error writing to /tmp/a.s: Disk quota exceeded")
-        == NO_ROOM
+        == DISK_FULL
     )
     assert find_machine_problem(2, "/bin/sh: 1: g++-9: not found") == "this machine has no g++-9"
     with pytest.raises(GraderError, match=r"no g\+\+"):
@@ -224,9 +224,11 @@ def test_secrets_are_hidden_within_the_folders_that_are_shown(sandboxes, tmp_pat
     shown = written(tmp_path / "system", files)
     secrets = [shown / name for name in ("token", "data", "data/tests", "gone")]
     hiding = Sandboxes(tmp_path / "base", True, secrets)
-    place = hiding.share(shown)
-    said = printed_by(hiding, tmp_path / "base", f"cd {place}; cat token data/runs data/*/a lib")
-    assert ("SECRET" in said, "public" in said) == (False, True)
+    location = hiding.share(shown)
+    message = printed_by(
+        hiding, tmp_path / "base", f"cd {location}; cat token data/runs data/*/a lib"
+    )
+    assert ("SECRET" in message, "public" in message) == (False, True)
 
 
 def test_sandbox_shows_only_tools_from_etc_and_opt(monkeypatch):

@@ -56,7 +56,7 @@ def test_the_standard_headers_are_precompiled_once_for_files_that_begin_with_the
             lent.append((sandbox / "work" / "stdincludes.h.gch").exists())
         return sandboxes.run(command, sandbox, *rest)
 
-    roomy = LIMITS._replace(output=64 * MEGABYTE, space=64 * MEGABYTE)
+    generous = LIMITS._replace(output=64 * MEGABYTE, space=64 * MEGABYTE)
     beginnings = {
         "ann": ("/* mine */\n#ifndef LOG_H\n#define LOG_H\n", "#endif", 1),
         "bob": ("// mine\n", "", 1),
@@ -67,7 +67,7 @@ def test_the_standard_headers_are_precompiled_once_for_files_that_begin_with_the
         own = {"stdincludes.h": HEADER, "Log.h": f'{before}#include "stdincludes.h"\n{after}'}
         for name, text in (FILES | own).items():
             (work / name).write_text(text)
-        assert build(sandbox, run, roomy, objects).built
+        assert build(sandbox, run, generous, objects).built
         assert "g++ -c" not in sandbox.with_suffix(".txt").read_text()
         assert run(["./Application"], sandbox, LIMITS, tmp_path / "printed").code == code
     assert lent == [False, True, True, False]  # the header itself, then the three students

@@ -38,8 +38,8 @@ def run(*points: int, ended: str = "exit code 0", digest: str = "a") -> ProgramR
     checks = [
         Check(f"read.{n}", "", p, 3, p == 3, f"saw {p}") for n, p in enumerate(points, start=1)
     ]
-    said, is_well = ("last words",), ended == "exit code 0"
-    return ProgramRun(ended, False, 0.25, Section.of(checks), digest, said, ended_well=is_well)
+    reported, is_well = ("last words",), ended == "exit code 0"
+    return ProgramRun(ended, False, 0.25, Section.of(checks), digest, reported, ended_well=is_well)
 
 
 def test_check_verdict_over_several_runs_is_pass_fail_or_lucky() -> None:

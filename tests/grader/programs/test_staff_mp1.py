@@ -11,7 +11,7 @@ from click.testing import CliRunner, Result
 from tests.grader.programs.conftest import GOLDEN
 
 from ringscope.cli import main
-from ringscope.grader import IntakeError, read_staff_mp1, what_to_mend
+from ringscope.grader import IntakeError, list_defects_to_fix, read_staff_mp1
 from ringscope.grader.programs.program_grade import ProgramGrade
 
 #: The program has the scenarios that both nodes name, and crashes in the store in any other.
@@ -88,30 +88,30 @@ def test_missing_mp1_is_blamed_instead_of_the_store(mp1):
         Path("mp2/MP1Node.cpp").unlink()
     grade, is_missing = graded(), mp1 != "// its own"
     assert (grade.points, grade.lacks_mp1) == (0, is_missing)
-    assert ([fix.cause.id for fix in what_to_mend(grade.checks)] == ["no-mp1"]) == is_missing
+    assert ([fix.cause.id for fix in list_defects_to_fix(grade.checks)] == ["no-mp1"]) == is_missing
     assert ("MP2Node.cpp:7" in repr(grade)) != is_missing
 
 
 @pytest.mark.slow
 def test_grade_book_marks_use_of_the_staff_mp1_and_regrades_when_the_mp1_changes():
     def book(*options: str) -> list[tuple[str, str | None]]:
-        said.append(invoke("grade-program", "class", "--book", "book", *options).stderr)
+        reported.append(invoke("grade-program", "class", "--book", "book", *options).stderr)
         rows = csv.DictReader(Path("book/grades.csv").read_text().splitlines())
         return [(row["total"], row.get("staff_mp1")) for row in rows]
 
-    said = list[str]()
+    reported = list[str]()
     write("class/ann", MP2Node_cpp=WORKS)
     write("class/bob", MP1Node_cpp=WORKS, MP2Node_cpp=WORKS)
     assert book() == [("0", None), ("90", None)]
-    assert "These submissions have a store (MP2), but no MP1: ann." in said[-1]
+    assert "These submissions have a store (MP2), but no MP1: ann." in reported[-1]
     assert book("--staff-mp1", "staff") == [("90", "yes"), ("90", "")]
-    assert "1 unchanged" in said[-1]
+    assert "1 unchanged" in reported[-1]
     results = json.loads(Path("book/gradescope/ann/results.json").read_text())
     assert results["extra_data"]["staff_mp1"]
     write("staff", MP1Node_cpp=HALF)
     assert book("--staff-mp1", "staff") == [("50", "yes"), ("90", "")]
     assert book() == [("50", "yes"), ("90", "")]
-    assert "2 unchanged" in said[-1]
+    assert "2 unchanged" in reported[-1]
 
 
 def test_staff_mp1_consists_of_the_mp1_node_files_and_their_custom_headers():

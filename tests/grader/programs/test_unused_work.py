@@ -86,15 +86,15 @@ def own_work_of(grade):
 @pytest.mark.parametrize("name", SOLUTION)
 @pytest.mark.parametrize("has_skeleton", [True, False])
 def test_renaming_or_moving_a_source_never_gives_a_lower_certain_grade(grade, name, has_skeleton):
-    places = (
+    locations = (
         f"mp2/{name.replace('.', ' (1).')}", f"mp2/{name}.txt", "mp2/answer", f"mp2/src/{name}",
         f"other/{name}", name,
     )  # fmt: skip
     without = {path: text for path, text in (STARTER | SOLUTION).items() if path != name}
     moved = [
-        under("mp2", rest) | {place: SOLUTION[name]}
+        under("mp2", rest) | {location: SOLUTION[name]}
         for rest in (without, STARTER | without)
-        for place in places
+        for location in locations
     ]
     book = grade(STARTER | SOLUTION, *moved, has_skeleton=has_skeleton)
     assert points_of(book) == [90, *[None] * len(moved)]
@@ -153,14 +153,14 @@ def test_a_node_that_beats_the_students_cpp_counts_only_if_staff_allow_it(grade,
     students = under("mp2", STARTER) | node, node, STARTER | WEAK
     book = grade(*students, has_skeleton=False)
     assert points_of(book) == [None, 90, 3]
-    assert any("Python node: S11" in remark for remark in book.remarks)
+    assert any("Python node: S11" in note for note in book.staff_notes)
     assert points_of(grade(*students, has_skeleton=False, language="any")) == [90, 90, 3]
 
 
-@pytest.mark.parametrize("place", ["ring (1).py", "ring.py.txt", "lib/more/ring.py"])
-def test_a_node_that_misses_a_misplaced_module_is_in_doubt(grade, place):
-    book = grade({"store.py": f"import ring\n{NODE}", place: "SIZE = 512\n"}, has_skeleton=False)
-    assert (points_of(book), own_work_of(book.grades[0])) == ([None], {Path(place).name})
+@pytest.mark.parametrize("location", ["ring (1).py", "ring.py.txt", "lib/more/ring.py"])
+def test_a_node_that_misses_a_misplaced_module_is_in_doubt(grade, location):
+    book = grade({"store.py": f"import ring\n{NODE}", location: "SIZE = 512\n"}, has_skeleton=False)
+    assert (points_of(book), own_work_of(book.grades[0])) == ([None], {Path(location).name})
 
 
 def test_a_leftover_log_beside_misnamed_sources_is_no_grade(grade):
@@ -188,10 +188,10 @@ def test_missing_header_is_a_doubt_if_only_its_capitals_differ(grade, header, po
     broken = SOLUTION | {"Makefile": f"Application:\n\t@echo '{error}' >&2; false\n"}
     book = grade(STARTER | SOLUTION, broken, has_skeleton=False)
     assert points_of(book) == [90, points]
-    assert any(book.rows[1].label in remark for remark in book.remarks) == (points == 0)
+    assert any(book.rows[1].label in note for note in book.staff_notes) == (points == 0)
 
 
 def test_staff_are_told_of_a_solution_that_is_still_starter_code(grade):
     book = grade(WEAK, SOLUTION | {"MP2Node.cpp": STARTER["MP2Node.cpp"]})
     assert [graded.is_starter_code for graded in book.grades] == [False, True]
-    assert [row.label in " ".join(book.remarks) for row in book.rows] == [False, True]
+    assert [row.label in " ".join(book.staff_notes) for row in book.rows] == [False, True]

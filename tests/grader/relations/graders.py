@@ -22,10 +22,10 @@ class Graded:
     """The result of grading a course. A subclass provides `report` and `is_incomplete`.
 
     Attributes:
-        said: What staff are told beside the reports.
+        output: What staff are told beside the reports.
     """
 
-    said = ""
+    output = ""
 
     @cached_property
     def cells(self):
@@ -65,7 +65,7 @@ class InShell(Graded):
         if course.corrections:
             self._command += ["--corrections", str(folder / "corrections.csv")]
         self._canvas = self._invoke("--format=canvas")
-        self.said = self._canvas.stderr
+        self.output = self._canvas.stderr
         self.exit_code = self._canvas.exit_code
         self.is_incomplete = self.exit_code == 2
 
@@ -113,8 +113,8 @@ class OverRest(Graded):
             job, self._address = answer.json["job"], "grade-program"
         self._client, self._job = client, job
         grading = client.get(f"/api/grade-log/{job}").json
-        remarks = [remark for table in grading["exports"] for remark in table["remarks"]]
-        self.said = " ".join([*grading["problems"], *grading["remarks"], *remarks])
+        notes = [note for table in grading["exports"] for note in table["remarks"]]
+        self.output = " ".join([*grading["problems"], *grading["remarks"], *notes])
         self.is_incomplete = bool(grading["problems"])
 
     def report(self, form):
@@ -135,12 +135,12 @@ class WithLibrary(Graded):
         try:
             grade(root, folder / "r.csv", choices)
         except grader.IntakeError as error:
-            self.cells, self.said, self.is_incomplete = {}, str(error), True
+            self.cells, self.output, self.is_incomplete = {}, str(error), True
             return
         tables = grader.platform_tables(self._sheet)
         problems = [*self._sheet.problems, *(line for table in tables for line in table.problems)]
-        remarks = [*self._sheet.remarks, *(line for table in tables for line in table.remarks)]
-        self.said = " ".join([*problems, *remarks])
+        notes = [*self._sheet.staff_notes, *(line for table in tables for line in table.remarks)]
+        self.output = " ".join([*problems, *notes])
         self.is_incomplete = bool(problems)
 
     def _grade_logs(self, root: Path, roster_file: Path, choices):

@@ -197,7 +197,7 @@ def copying_a_log_adds_no_points_without_a_warning(course, result, grade, chance
     if gains:  # As the manual says, a program can write the same log in two scenarios.
         assert gains == {first.login}
         assert name != "dbg (1).log", "this name suggests no separate run"
-        assert re.search(rf"warning: .*{first.login}.* has identical logs", after.said.lower())
+        assert re.search(rf"warning: .*{first.login}.* has identical logs", after.output.lower())
 
 
 @relation("logs")
@@ -230,7 +230,7 @@ def unreadable_work_replaces_no_grade(course, result, grade, chance):
     work = classes.Work(login, course.kind, (), "", extra=extra)
     changed = grade(course.plus(work))
     assert (changed.cells, changed.is_incomplete) == (result.cells, True)
-    assert login in changed.said.lower()
+    assert login in changed.output.lower()
     assert not changed.is_green
 
 

@@ -92,7 +92,7 @@ def test_cells_of_a_grade_in_doubt_are_empty():
 def test_table_shows_whose_store_was_graded_with_the_staffs_mp1():
     book = book_of(program_of(ANN, 90, staff_mp1=True), program_of(BOB, 90))
     assert [row["staff_mp1"] for row in rows_of(replace(book, has_staff_mp1=True))] == ["yes", ""]
-    assert book.remarks[-1].endswith("The staff's MP1 counts for 1 student.")
+    assert book.staff_notes[-1].endswith("The staff's MP1 counts for 1 student.")
 
 
 def test_each_member_of_a_group_has_a_row():
@@ -154,14 +154,14 @@ def test_files_of_a_submission_that_does_not_count_are_not_used():
     (program_of(ANN, 3, lacks_mp1=True), "have a store (MP2), but no MP1: Ann (1)."),
 ])  # fmt: skip
 def test_staff_are_told_about_a_likely_mistake_until_they_correct_the_grade(grade, note):
-    assert note in book_of(grade, program_of(BOB, 90)).remarks[0]
-    [routine] = book_of(grade, corrections=[Correction("Ann", 0, "checked")]).remarks
+    assert note in book_of(grade, program_of(BOB, 90)).staff_notes[0]
+    [routine] = book_of(grade, corrections=[Correction("Ann", 0, "checked")]).staff_notes
     assert "Ann" not in routine
 
 
 def test_missing_mp1_needs_no_note_if_staff_have_given_theirs():
     book = book_of(program_of(ANN, 3, lacks_mp1=True))
-    assert len(replace(book, has_staff_mp1=True).remarks) == 1
+    assert len(replace(book, has_staff_mp1=True).staff_notes) == 1
 
 
 @pytest.mark.parametrize(("with_cpp", "settings", "is_warned"), [
@@ -174,8 +174,8 @@ def test_missing_mp1_needs_no_note_if_staff_have_given_theirs():
 def test_node_in_a_class_of_cpp_is_a_warning_until_staff_decide(with_cpp, settings, is_warned):
     others = [program_of(student, 60) for student in with_cpp]
     book = replace(book_of(program_of(ANN, 90, is_node=True), *others), settings=settings)
-    assert ("graded by a Python node: Ann (1)." in book.remarks[0]) == is_warned
-    assert len(book_of(*others).remarks) == 1
+    assert ("graded by a Python node: Ann (1)." in book.staff_notes[0]) == is_warned
+    assert len(book_of(*others).staff_notes) == 1
 
 
 @pytest.mark.parametrize(("found", "corrections", "is_class"), [
@@ -187,7 +187,7 @@ def test_node_in_a_class_of_cpp_is_a_warning_until_staff_decide(with_cpp, settin
 ])  # fmt: skip
 def test_single_submission_is_reported_without_the_notes_on_a_class(found, corrections, is_class):
     book = GradeBook("2015", 5, "median", [program_of(ANN, 60)])
-    assert bool(book.of_class(found, StaffChoices(corrections=corrections)).remarks) == is_class
+    assert bool(book.of_class(found, StaffChoices(corrections=corrections)).staff_notes) == is_class
 
 
 @pytest.mark.parametrize(("points", "kind"), [(89, "mp2"), (90, "mp1")])
@@ -256,7 +256,7 @@ def test_points_are_rounded_half_up_to_two_decimals(points, text):
 
 
 def test_grade_in_doubt_is_not_reported_as_0_points():
-    [routine] = book_of(replace(UNBUILT, doubt="the machine failed")).remarks
+    [routine] = book_of(replace(UNBUILT, doubt="the machine failed")).staff_notes
     assert "Ann" not in routine
 
 
@@ -344,7 +344,7 @@ def test_book_keeps_its_choices_if_its_class_brings_none():
 
 def test_account_ends_with_the_effect_of_an_import():
     book = book_of(program_of(ANN, 60))
-    assert book.account[:-1] == book.remarks
+    assert book.account[:-1] == book.staff_notes
     assert book.account[-1].startswith("The points of MP2 go into")
     assert replace(book, inventory=None).account == []
 
@@ -372,7 +372,7 @@ def test_program_that_has_lost_points_gets_no_verdict_about_its_other_runs():
 
 def test_student_without_a_program_does_not_count_as_cpp():
     grades = program_of(ANN, 90, is_node=True), program_of(BOB, 60), program_of(CY, 0, None)
-    assert "Python node" not in " ".join(book_of(*grades, assignments=["mp1", "mp2"]).remarks)
+    assert "Python node" not in " ".join(book_of(*grades, assignments=["mp1", "mp2"]).staff_notes)
 
 
 def test_strict_checks_beside_the_official_ones_have_no_points_in_gradescope():

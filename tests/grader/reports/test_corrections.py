@@ -110,8 +110,8 @@ def test_dropped_student_without_any_assignment_has_no_grade():
 def test_later_of_two_rows_counts(first, is_noted):
     sheet = sheet_of(work_of(ANN, 40), corrections=[fix(first), fix(65), fix(70, "1")])
     assert points_of(sheet) == {"mp2": 70}
-    assert ("Ann (1) has several corrections: 70 counts, not 60." in sheet.remarks) == is_noted
-    assert len(sheet.remarks) == (2 if is_noted else 1)
+    assert ("Ann (1) has several corrections: 70 counts, not 60." in sheet.staff_notes) == is_noted
+    assert len(sheet.staff_notes) == (2 if is_noted else 1)
 
 
 @pytest.mark.parametrize(("points", "problems"), [("dropped", 0), (70, 1)])

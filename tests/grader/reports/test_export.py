@@ -228,8 +228,8 @@ def test_moodle_gets_no_sum_if_one_assignment_is_in_doubt():
 def test_points_are_scaled_from_the_students_own_full_marks():
     sheet = sheet_of(work_of(ANN, 45), roster=canvas({MP2: ""}, "100"), maxima={"mp2": 120})
     assert cells_of(sheet) == ["50"]
-    [remark] = table_of(sheet).remarks
-    assert remark.endswith("column MP2 (5), which is worth 100, scaled from 90 to 100.")
+    [note] = table_of(sheet).remarks
+    assert note.endswith("column MP2 (5), which is worth 100, scaled from 90 to 100.")
 
 
 @pytest.mark.parametrize(("full_marks", "is_noted"), [("90", False), ("45", True)])
@@ -316,15 +316,15 @@ def test_history_after_a_grade_of_70_has_the_values_that_the_platform_may_still_
     assert (list(after.earlier), after.found, list(after.overruled)) == (earlier, found, overruled)
 
 
-@pytest.mark.parametrize(("roster", "remark"), [
+@pytest.mark.parametrize(("roster", "note"), [
     (None, "go into the column MP2. The import overwrites"),
     (canvas({"Quiz (7)": ""}), "go into a new column MP2"),
     (canvas({MP2: ""}, ""), "The roster does not give its maximum."),
 ])  # fmt: skip
-def test_staff_are_told_where_unscaled_points_go(roster, remark):
-    remarks = table_of(sheet_of((ANN, unreadable("a.zip", "mp2")), roster=roster)).remarks
-    assert remark in remarks[0]
-    assert remarks[1].endswith("must be worth 90 points.")
+def test_staff_are_told_where_unscaled_points_go(roster, note):
+    notes = table_of(sheet_of((ANN, unreadable("a.zip", "mp2")), roster=roster)).remarks
+    assert note in notes[0]
+    assert notes[1].endswith("must be worth 90 points.")
 
 
 def test_there_is_no_table_for_a_platform_on_which_nobody_has_an_id():

@@ -15,7 +15,7 @@ Lines = list[str]
 Lost = Callable[[str, Lines], dict[str, int]]
 
 
-def judge(name: str, lines: Lines) -> dict[str, Check]:
+def check_log(name: str, lines: Lines) -> dict[str, Check]:
     section = grade_strict(CourseLog(name, read_log("\n".join(lines))))
     return {check.id.split(".", 2)[2]: check for check in section.checks}
 
@@ -23,7 +23,7 @@ def judge(name: str, lines: Lines) -> dict[str, Check]:
 @pytest.fixture(scope="session")
 def lost() -> Lost:
     def lost(name: str, lines: Lines) -> dict[str, int]:
-        checks = judge(name, lines)
+        checks = check_log(name, lines)
         return {part: c.max - c.points for part, c in checks.items() if c.points < c.max}
 
     return lost

@@ -12,7 +12,7 @@ from ringscope.grader.strict import RULES, grade_strict
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.run import run
 
-from .conftest import Lines, Lost, judge
+from .conftest import Lines, Lost, check_log
 
 
 def failed(lines: Lines) -> list[str]:
@@ -210,7 +210,7 @@ def test_any_number_of_peers_can_be_graded(peers: int, test: str, conf: str) -> 
 def test_a_lost_check_states_what_was_expected_and_seen(perfect: dict[str, Lines]) -> None:
     lines = perfect["multifailure"]
     peer, other = survivors(lines)[:2]
-    check = judge("multifailure", [*lines, f" {peer} [200] Node {other} removed at time 200"])[
+    check = check_log("multifailure", [*lines, f" {peer} [200] Node {other} removed at time 200"])[
         "accuracy"
     ]
     assert (check.id, check.passed, check.points, check.max) == (

@@ -190,7 +190,7 @@ class Term:
     def happens(self, probability):
         return self.chance.random() < probability
 
-    def play(self):
+    def run(self):
         self.grade(self.uploads, {}, is_skeleton_new=True, table=None)
         for _ in range(GRADINGS):
             self.decide()
@@ -205,18 +205,18 @@ class Term:
         for doubted in self.model.list_doubts():
             if self.happens(0.4):
                 self.model.corrections[doubted][1].append(self.model.find_result(doubted))
-                self.tell_books("confirm", doubted)
+                self.update_books("confirm", doubted)
             elif self.happens(0.5):
                 del self.model.corrections[doubted]
-                self.tell_books("delete", doubted)
+                self.update_books("delete", doubted)
         if self.happens(0.4):
             self.colleague = {student: correction}
             self.correct_in_copy(student, points)
         elif self.happens(0.8):
             self.model.corrections[student] = correction
-            self.tell_books("correct", student, points)
+            self.update_books("correct", student, points)
 
-    def tell_books(self, action, *arguments):
+    def update_books(self, action, *arguments):
         for book in self.books:
             getattr(book, action)(*arguments)
 
@@ -260,7 +260,7 @@ class Term:
         files = {student: files_of(work) for student, work in uploads.items()}
         self.download = course.download(name, numbers, **files)
         self.model.receive(uploads, mailed)
-        self.tell_books("grade", name, mailed, is_skeleton_new, table)
+        self.update_books("grade", name, mailed, is_skeleton_new, table)
         for book in self.books:
             assert book.read() == (self.model.list_cells(), sorted(self.model.list_doubts())), book
 
@@ -273,4 +273,4 @@ def test_each_grade_is_that_of_the_model_and_only_its_doubts_need_a_decision(see
     limits = ServerLimits(grades_programs=True, program_isolation=False)
     config = Config(instance=tmp_path / "server", limits=limits)
     with application(config) as client, chdir(tmp_path / "course"):
-        Term(Random(seed), client).play()
+        Term(Random(seed), client).run()

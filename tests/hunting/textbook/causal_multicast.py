@@ -35,7 +35,7 @@ class Causal(rs.Node):
     def invariant(nodes):
         """A message is delivered after all that its sender had delivered."""
         return all(
-            past <= {name for name, _ in node.delivered[:place]}
+            past <= {name for name, _ in node.delivered[:index]}
             for node in nodes
-            for place, (_, past) in enumerate(node.delivered)
+            for index, (_, past) in enumerate(node.delivered)
         )

@@ -139,8 +139,8 @@ def test_a_run_may_start_at_a_later_tick(client: FlaskClient) -> None:
 
 def test_a_run_of_an_edited_scenario_can_be_a_branch(client: FlaskClient, parent: Json) -> None:
     text = SMALL + "AT 12 LEAVE 2\n"
-    place = {"parent": parent["id"], "forked_at": 12}
-    branch = post(client, "/api/runs", {"text": text, "paused": True, "tick": 12} | place)
+    location = {"parent": parent["id"], "forked_at": 12}
+    branch = post(client, "/api/runs", {"text": text, "paused": True, "tick": 12} | location)
     assert (branch["parent"], branch["forked_at"]) == (parent["id"], 12)
     family = read(client, f"/api/runs/{branch['id']}/family")
     assert [run["id"] for run in family] == [parent["id"], branch["id"]]

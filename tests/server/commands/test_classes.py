@@ -41,7 +41,7 @@ def exists(client: FlaskClient, grading: str) -> bool:
     return client.get(f"/api/grade-log/{grading}").status_code == 200
 
 
-@pytest.mark.parametrize("limits", [ServerLimits(log_gradings=1), ServerLimits(log_room=1)])
+@pytest.mark.parametrize("limits", [ServerLimits(log_gradings=1), ServerLimits(log_capacity=1)])
 def test_single_logs_displace_each_other_but_no_class(tmp_path: Path, limits: ServerLimits) -> None:
     with application(Config(tmp_path, limits=limits)) as client:
         graded = upload(client)
@@ -62,7 +62,7 @@ def test_single_logs_displace_each_other_but_no_class(tmp_path: Path, limits: Se
 
 
 def test_a_full_server_refuses_only_new_classes(tmp_path: Path) -> None:
-    limits = ServerLimits(class_room=1, guest_class_room=1)
+    limits = ServerLimits(class_capacity=1, guest_class_capacity=1)
     with application(Config(tmp_path, token="secret", limits=limits)) as client:
         assert "id" in upload(client, who=GUEST)
         assert upload(client, who=OTHER)["status"] == 409
@@ -78,7 +78,7 @@ def test_a_full_server_refuses_only_new_classes(tmp_path: Path) -> None:
 
 @pytest.mark.posix("grading programs")
 def test_a_full_server_starts_no_job_for_a_class_of_programs(tmp_path: Path) -> None:
-    limits = ServerLimits(class_room=0, grades_programs=True, program_isolation=False)
+    limits = ServerLimits(class_capacity=0, grades_programs=True, program_isolation=False)
     files = {f"{who}/{name}": who for who in ("ann", "bob") for name in ("Makefile", "MP2Node.cpp")}
     with application(Config(tmp_path, limits=limits)) as client:
         answer = client.post("/api/grade-program", data={"file": (BytesIO(zipped(files)), "c.zip")})

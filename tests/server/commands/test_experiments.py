@@ -48,7 +48,7 @@ def test_experiment_warns_of_an_ineffective_setting_before_any_run(
 
 
 @pytest.mark.parametrize(
-    ("vary", "seeds", "says"),
+    ("vary", "seeds", "message"),
     [
         ({"FANOUT": ["1", "many"]}, 1, "With FANOUT many: FANOUT must be"),
         ({"FANOUT": ["1\nNODE: raft"]}, 1, "FANOUT must be"),
@@ -59,11 +59,11 @@ def test_experiment_warns_of_an_ineffective_setting_before_any_run(
     ],
 )
 def test_invalid_experiment_is_rejected_before_any_run(
-    shared_client: FlaskClient, vary: dict[str, list[str]], seeds: int, says: str
+    shared_client: FlaskClient, vary: dict[str, list[str]], seeds: int, message: str
 ) -> None:
     [problem] = lines(shared_client, vary, seeds)
     assert problem["status"] == 422
-    assert says in problem["detail"]
+    assert message in problem["detail"]
 
 
 def test_experiment_that_ends_early_reports_the_reason(

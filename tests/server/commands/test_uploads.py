@@ -39,8 +39,8 @@ def test_scenario_is_read_in_any_encoding_and_a_guessed_encoding_is_reported(
     body = json.dumps({"name": "other", "text": CONF}, ensure_ascii=False).encode(encoding)
     posted: Any = client.post("/api/scenarios", data=body, content_type="application/json")
     assert posted.json["text"] == CONF
-    for said in (stored.headers, posted.headers, dropped.json["notes"], caplog.text):
-        assert ("read as Windows-1252" in str(said)) == (encoding == "cp1252")
+    for message in (stored.headers, posted.headers, dropped.json["notes"], caplog.text):
+        assert ("read as Windows-1252" in str(message)) == (encoding == "cp1252")
 
 
 @pytest.mark.slow

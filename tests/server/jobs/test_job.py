@@ -14,7 +14,7 @@ class Counts(Jobs):
 
     def __init__(self, time):
         super().__init__(time.runtime)
-        self.stored, self.released, self.has_room = {}, [], True
+        self.stored, self.released, self.has_capacity = {}, [], True
 
     def start(self, numbers, job="a"):
         first = Hunt(job, "running", "counting")
@@ -28,9 +28,9 @@ class Counts(Jobs):
         self._launch(first, states(), lambda: self.released.append(job))
 
     def _store(self, ended):
-        if self.has_room:
+        if self.has_capacity:
             self.stored[ended.job] = ended
-        return self.has_room
+        return self.has_capacity
 
     def _load(self, job):
         if job not in self.stored:
@@ -91,16 +91,16 @@ def test_job_is_cancelled_permanently_when_its_client_disconnects(jobs, time):
 
 def test_a_job_that_ends_on_a_full_disk_is_stored_later(jobs, time):
     jobs.start([1])
-    jobs.has_room = False
+    jobs.has_capacity = False
     time.run()
     assert (ending(jobs), jobs.stored) == (("done", 1, None), {})
-    jobs.has_room = True
+    jobs.has_capacity = True
     jobs.cleanup()
     assert jobs.stored == {"a": jobs.find("a")}
 
 
 def test_only_the_latest_jobs_stay_in_memory(jobs, time):
-    jobs.has_room = False
+    jobs.has_capacity = False
     for number in range(101):
         jobs.start([], str(number))
     time.run()

@@ -163,14 +163,14 @@ def test_a_folder_may_be_uploaded_as_single_files(shared_client: FlaskClient) ->
 
 def test_a_grading_can_be_read_again_until_it_is_deleted(shared_client: FlaskClient) -> None:
     answer = upload(shared_client, ("create.log", correct_log("create")))
-    place = answer.headers["Location"]
-    again = shared_client.get(place, headers={"Accept-Encoding": "gzip"})
+    location = answer.headers["Location"]
+    again = shared_client.get(location, headers={"Accept-Encoding": "gzip"})
     assert msgspec.json.decode(gzip.decompress(again.data)) == answer.json
     replay = replay_of(msgspec.convert(answer.json, LogGrading))
-    assert shared_client.delete(place).status_code == 204
-    for deleted in (place, f"/api/runs/{replay}", f"/api/logs/{replay}/lines?to=3"):
+    assert shared_client.delete(location).status_code == 204
+    for deleted in (location, f"/api/runs/{replay}", f"/api/logs/{replay}/lines?to=3"):
         assert shared_client.get(deleted).status_code == 404
-    assert shared_client.delete(place).status_code == 404
+    assert shared_client.delete(location).status_code == 404
 
 
 # --- replays --------------------------------------------------------------------------------------
@@ -189,17 +189,17 @@ def test_a_replay_is_a_finished_run_that_is_not_listed(
 def test_a_replay_has_a_snapshot_of_every_tick(
     shared_client: FlaskClient, read_log: LogGrading
 ) -> None:
-    place = f"/api/runs/{replay_of(read_log)}"
-    early = msgspec.convert(shared_client.get(f"{place}/snapshot?tick=0").json, Snapshot)
+    location = f"/api/runs/{replay_of(read_log)}"
+    early = msgspec.convert(shared_client.get(f"{location}/snapshot?tick=0").json, Snapshot)
     assert {peer.state for peer in early.peers} == {"waiting"}
-    late = msgspec.convert(shared_client.get(f"{place}/snapshot").json, Snapshot)
+    late = msgspec.convert(shared_client.get(f"{location}/snapshot").json, Snapshot)
     assert "failed" in {peer.state for peer in late.peers}
     assert late.unknown
-    rejected = shared_client.get(f"{place}/snapshot?tick=9999")
+    rejected = shared_client.get(f"{location}/snapshot?tick=9999")
     assert rejected.status_code == 422
-    operations = shared_client.get(f"{place}/history").json["operations"]
+    operations = shared_client.get(f"{location}/history").json["operations"]
     assert len(operations) == 106
-    assert shared_client.get(f"{place}/plots/members").status_code == 200
+    assert shared_client.get(f"{location}/plots/members").status_code == 200
 
 
 def test_a_replay_shows_the_grade_of_its_log(
@@ -258,11 +258,11 @@ def test_log_lines_are_numbered_as_in_the_uploaded_file(
     shared_client: FlaskClient, read_log: LogGrading
 ) -> None:
     log = correct_log("read").decode().split("\n")
-    place = f"/api/logs/{replay_of(read_log)}/lines"
-    shown = msgspec.convert(shared_client.get(f"{place}?from=10&to=14").json, LogLines)
+    location = f"/api/logs/{replay_of(read_log)}/lines"
+    shown = msgspec.convert(shared_client.get(f"{location}?from=10&to=14").json, LogLines)
     assert (shown.first, shown.total, shown.lines) == (10, len(log), log[9:14])
     end = msgspec.convert(
-        shared_client.get(f"{place}?from={len(log)}&to={len(log) + 99}").json, LogLines
+        shared_client.get(f"{location}?from={len(log)}&to={len(log) + 99}").json, LogLines
     )
     assert end.lines == log[-1:]
 
@@ -282,8 +282,8 @@ def test_lines_in_all_chunks_of_a_long_log_can_be_read(shared_client: FlaskClien
     before = correct_log("create").count(b"\n") + 1
     for number in (0, 8_000, 44_444, 89_990):
         first = before + number + 1
-        place = f"/api/logs/{replay_of(grading)}/lines?from={first}&to={first + 300}"
-        shown = msgspec.convert(shared_client.get(place).json, LogLines)
+        location = f"/api/logs/{replay_of(grading)}/lines?from={first}&to={first + 300}"
+        shown = msgspec.convert(shared_client.get(location).json, LogLines)
         assert shown.lines[0].endswith(f"chatter {number:07d}")
         assert len(shown.lines) == min(301, 90_000 - number)
 

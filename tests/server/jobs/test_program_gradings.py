@@ -119,8 +119,8 @@ def test_canvas_download_is_matched_to_the_roster_and_exported_as_canvas_csv(
     sent = form(file=files, roster=roster)
     job = client.post(f"/api/grade-program?wait={PATIENCE}", data=sent).json["job"]
     grading = client.get(f"/api/grade-log/{job}").json
-    said = " ".join(grading["remarks"] + grading["problems"])
-    assert all(part in said for part in ("from Canvas", "Cy (103)", "notes.txt", "dan (104)"))
+    output = " ".join(grading["remarks"] + grading["problems"])
+    assert all(part in output for part in ("from Canvas", "Cy (103)", "notes.txt", "dan (104)"))
     assert grading["tables"] == ["excel.csv", "canvas.csv"]
     table = client.get(f"/api/grade-program/{job}/canvas.csv").text
     assert table == "Student,ID,Section,MP2\nBob,102,A,0\n"

@@ -85,7 +85,7 @@ scenarios = st.builds(
 clicks = st.lists(st.tuples(st.integers(0, 25), lines), max_size=14)
 
 
-def play(session: Session, clicked: list[tuple[int, str]]) -> None:
+def simulate(session: Session, clicked: list[tuple[int, str]]) -> None:
     """Step, read the past now and then, and inject actions; rejected ones have no effect."""
     for ticks, click in clicked:
         if ticks and session.state == "paused":
@@ -152,7 +152,7 @@ def test_a_saved_conf_gives_the_same_run_as_injected_actions(
         return
     time = VirtualTime()
     session = session_of(stored(text, name="clicked", seed=seed), time.runtime, RecordingListener())
-    play(session, clicked)
+    simulate(session, clicked)
     if branch_at is not None:
         tick = int(session.tick * branch_at)
         kept = session.inputs.truncated(tick).lines
@@ -160,7 +160,7 @@ def test_a_saved_conf_gives_the_same_run_as_injected_actions(
         session = session_of(parent, time.runtime, RecordingListener())
         session.restore(tick)
         assert session.state_hash() == run_of_parent.state_hash(tick)
-        play(session, more)
+        simulate(session, more)
     if session.state == "paused":
         session.step(10_000)
     assert session.state == "finished"

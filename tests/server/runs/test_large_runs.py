@@ -72,16 +72,14 @@ def past_worker(session: Session) -> Worker:
 def test_a_worker_process_computes_the_same_as_the_server(time: VirtualTime) -> None:
     far, near = WorkerPool(ServerLimits(), time.runtime).start("runs"), TaskContext(time.now)
     encode = msgspec.json.encode
-    for place in (far, near):
-        place.run(engine.begin(RunInputs("small", STORE, 1), "run"))
+    for target in (far, near):
+        target.run(engine.begin(RunInputs("small", STORE, 1), "run"))
     tick = 0
     for ticks in (1, 6, 18, 15, 50):
         lines = ["AT 25 FAIL 3"] if tick == 25 else []
         tick += ticks
-        assert {place.run(engine.advance(ticks, inf, lines)).tick for place in (far, near)} == {
-            tick
-        }
-        there, here = (place.run(engine.draw("running", whole=True)) for place in (far, near))
+        assert {tick.run(engine.advance(ticks, inf, lines)).tick for tick in (far, near)} == {tick}
+        there, here = (tick.run(engine.draw("running", whole=True)) for tick in (far, near))
         assert (there.changes, there.whole) == (here.changes, here.whole)
         assert far.run(engine.draw("running")).changes == b"", "nothing has changed since"
         grade = engine.grade(tick, injected=tick > 25)

@@ -37,9 +37,9 @@ def test_file_saved_on_a_full_disk_is_loaded_once_space_is_free(tmp_path, monkey
         assert "File too large" in spoilt.error
         assert (spoilt.node, files.scenarios[conf].peers) == (before[0].node, 3)
         files.refresh()
-        mended, _ = files.all().files
-        assert mended.error is other.error is None
-        assert mended.node != before[0].node
+        fixed, _ = files.all().files
+        assert fixed.error is other.error is None
+        assert fixed.node != before[0].node
 
 
 @pytest.mark.parametrize(

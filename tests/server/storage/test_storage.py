@@ -221,8 +221,8 @@ def test_an_unusable_folder_is_named_in_the_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(FileExistsError) as refused:
         (tmp_path / "file").mkdir()
-    said = f"the folder {tmp_path / 'file'} cannot be written ({refused.value.strerror})"
-    with pytest.raises(CannotOpenError, match=re.escape(said)):
+    message = f"the folder {tmp_path / 'file'} cannot be written ({refused.value.strerror})"
+    with pytest.raises(CannotOpenError, match=re.escape(message)):
         Storage(tmp_path / "file")
 
 

@@ -42,7 +42,7 @@ print(client.getresponse().readline().decode(), end="")
 """
 
 
-def play(program: str, error: str, folder: Path) -> subprocess.CompletedProcess[str]:
+def simulate(program: str, error: str, folder: Path) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-c", FAILING + program, error]
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=PATIENCE)
 
@@ -50,7 +50,7 @@ def play(program: str, error: str, folder: Path) -> subprocess.CompletedProcess[
 def test_server_survives_too_many_open_files_and_streams_short_lines_at_once(
     tmp_path: Path,
 ) -> None:
-    done = play(STREAM, "EMFILE", tmp_path)
+    done = simulate(STREAM, "EMFILE", tmp_path)
     assert done.stdout == "draft\n"
     assert "could not be accepted: Too many open files" in done.stderr
 
@@ -59,7 +59,7 @@ def test_server_survives_too_many_open_files_and_streams_short_lines_at_once(
 def test_process_exits_when_the_server_stops_accepting_connections(
     tmp_path: Path, error: str
 ) -> None:
-    done = play("from ringscope.server.web.app import serve; serve(port=0)", error, tmp_path)
+    done = simulate("from ringscope.server.web.app import serve; serve(port=0)", error, tmp_path)
     assert done.returncode == 2
     assert "ringscope: the server no longer accepts connections" in done.stderr
 

@@ -30,7 +30,7 @@ PREDICTING = [name for name in lesson_files() if name != "detective"]
 
 
 @pytest.fixture(params=PREDICTING)
-def played(request: pytest.FixtureRequest) -> Lesson:
+def lesson(request: pytest.FixtureRequest) -> Lesson:
     return get_lesson(request.param)
 
 
@@ -40,20 +40,20 @@ def test_the_lessons_are_listed_in_the_recommended_order() -> None:
 
 
 @pytest.mark.slow
-def test_the_steps_of_a_lesson_have_increasing_ticks_within_the_run(played: Lesson) -> None:
-    ticks = [step.tick for step in played.steps]
+def test_the_steps_of_a_lesson_have_increasing_ticks_within_the_run(lesson: Lesson) -> None:
+    ticks = [step.tick for step in lesson.steps]
     assert ticks == sorted(ticks)
     assert len(set(ticks)) == len(ticks)
-    assert ticks[-1] <= Cluster(parse_scenario(played.conf, played.name)).ticks
+    assert ticks[-1] <= Cluster(parse_scenario(lesson.conf, lesson.name)).ticks
 
 
-def test_a_lesson_has_questions_with_a_single_right_choice_each(played: Lesson) -> None:
-    questions = [step.question for step in played.steps if step.question]
+def test_a_lesson_has_questions_with_a_single_right_choice_each(lesson: Lesson) -> None:
+    questions = [step.question for step in lesson.steps if step.question]
     assert len(questions) >= 2
     for question in questions:
         assert sum(choice.right for choice in question.choices) == 1
         assert all(choice.because for choice in question.choices)
-    assert played.steps[-1].question is None
+    assert lesson.steps[-1].question is None
 
 
 def test_a_question_records_the_tick_of_its_answer() -> None:
@@ -87,28 +87,28 @@ def test_a_lesson_can_wait_for_workload_answers_of_an_example_node() -> None:
 
 
 def test_the_right_choice_is_not_always_at_the_same_position() -> None:
-    places = {
+    locations = {
         [choice.right for choice in step.question.choices].index(True)
         for name in PREDICTING
         for step in get_lesson(name).steps
         if step.question
     }
-    assert places >= {0, 1, 2}
+    assert locations >= {0, 1, 2}
 
 
-def test_a_lesson_is_short_and_has_no_placeholder_left(played: Lesson) -> None:
-    assert 3 <= played.minutes <= 6
-    for step in played.steps:
+def test_a_lesson_is_short_and_has_no_placeholder_left(lesson: Lesson) -> None:
+    assert 3 <= lesson.minutes <= 6
+    for step in lesson.steps:
         assert "{" not in step.text
         assert len(step.text.split()) <= 130, step.text
-    assert 5 <= len(played.steps) <= 8
-    assert "*Remember:*" in played.steps[-1].text
-    assert "*Try it:*" in played.steps[-1].text
+    assert 5 <= len(lesson.steps) <= 8
+    assert "*Remember:*" in lesson.steps[-1].text
+    assert "*Try it:*" in lesson.steps[-1].text
 
 
-def test_a_lesson_has_short_headlines_and_a_single_step_with_suggestions(played: Lesson) -> None:
-    assert all(len(step.text.partition("\n\n")[0]) <= 40 for step in played.steps)
-    assert sum(bool(step.suggest) for step in played.steps) == 1
+def test_a_lesson_has_short_headlines_and_a_single_step_with_suggestions(lesson: Lesson) -> None:
+    assert all(len(step.text.partition("\n\n")[0]) <= 40 for step in lesson.steps)
+    assert sum(bool(step.suggest) for step in lesson.steps) == 1
 
 
 @pytest.mark.parametrize(("name", "last"), [("quorum", "timeout"), ("quorum-lost", "failure")])
@@ -134,8 +134,8 @@ def test_any_caption_survives_formatting_and_parsing(text: str) -> None:
     assert parse_source(format_source(source)).steps[0].text == text
 
 
-def test_the_scenario_of_a_lesson_has_a_seed(played: Lesson) -> None:
-    assert re.search(r"^SEED: \d+$", played.conf, re.MULTILINE)
+def test_the_scenario_of_a_lesson_has_a_seed(lesson: Lesson) -> None:
+    assert re.search(r"^SEED: \d+$", lesson.conf, re.MULTILINE)
 
 
 def test_the_detective_has_a_case_for_each_rule_and_its_text_does_not_name_the_rule() -> None:

@@ -77,8 +77,8 @@ def _(fact, run, refs=()):
     crashed = run.of(e.PeerFailed, tick=fact.tick)
     gone = {event.peer for event in crashed if run.events.index(event) < run.events.index(started)}
     held = {peer: copy.value for peer, copy in copies.items() if copy.value is not None}
-    told = {peer: value for value, peers in fact.holders.items() for peer in peers}
-    assert told == {peer: value for peer, value in held.items() if peer not in gone}
+    reported = {peer: value for value, peers in fact.holders.items() for peer in peers}
+    assert reported == {peer: value for peer, value in held.items() if peer not in gone}
 
 
 @of(clients.CopiesChanged)

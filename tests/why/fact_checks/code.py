@@ -25,9 +25,9 @@ def value_of(copies, peer):
 ABSENT = object()
 
 
-def value_at(variables, place):
+def value_at(variables, location):
     """Return what an expression such as `log[3]` or `len(disk['log'])` is among variables."""
-    name, rest = re.fullmatch(r"(len\(.*\)|\w+)(.*)", place).groups()
+    name, rest = re.fullmatch(r"(len\(.*\)|\w+)(.*)", location).groups()
     try:
         if name.startswith("len("):
             return len(value_at(variables, name[4:-1]))
@@ -223,13 +223,15 @@ def _(fact, run, refs=()):
 def _(fact, run, refs=()):
     for peer in fact.peers:
         variables = [call for call in run.calls[peer] if call.tick <= fact.tick][-1].after
-        for place, text in fact.values.items():
-            element, _, place = place.rpartition(" in ")
-            value = value_at(variables, place)
+        for location, text in fact.values.items():
+            element, _, location = location.rpartition(" in ")
+            value = value_at(variables, location)
             # What is absent here is a property of the class, which only the node can compute.
             assert value is ABSENT or (
                 contains(value, element) if element else is_shown(value, text)
             )
         assert all(
-            value_at(variables, place) is ABSENT for place in fact.missing if " in " not in place
+            value_at(variables, location) is ABSENT
+            for location in fact.missing
+            if " in " not in location
         )

@@ -29,7 +29,9 @@ def were_done(fact, run, lines):
     """Exactly the injected ones among some lines are told as deeds, each with its tick."""
     injected = {str(action): action.tick for action in run.inputs.actions}
     assert {*fact.deeds} == {*lines} & {*injected}
-    assert all(told.endswith(f" at tick {injected[line]}") for line, told in fact.deeds.items())
+    assert all(
+        reported.endswith(f" at tick {injected[line]}") for line, reported in fact.deeds.items()
+    )
 
 
 def has_ended(run, transaction, tick, outcome):
@@ -46,15 +48,15 @@ def shows(got, ended):
     )
 
 
-def have_fates(fates, run, refs):
+def have_outcomes(outcomes, run, refs):
     if len(refs) < 50:
         # A message that is still in flight may be held back later, by a peer without a turn.
         seen = Counter(message.lost or "late" for message in refs)
-        told = Counter()
-        for fate, count in fates.counts.items():
-            told[fate if fate in ("lost", "cut off") else "late"] += count
-        assert seen == told
-    assert all(applied(run, line) for line in fates.lines)
+        reported = Counter()
+        for outcome, count in outcomes.counts.items():
+            reported[outcome if outcome in ("lost", "cut off") else "late"] += count
+        assert seen == reported
+    assert all(applied(run, line) for line in outcomes.lines)
 
 
 def arrived(run, peer, tick, **fields):

@@ -12,7 +12,7 @@ from tests.why.fact_checks.common import (
 from ringscope import events as e
 from ringscope.why.facts import incidents
 
-LIVES = {
+INCARNATIONS = {
     "started": e.PeerStarted, "joined": e.PeerStarted, "returned": e.PeerStarted,
     "crashed": e.PeerFailed, "leaving": e.PeerLeaving, "left": e.PeerLeft,
 }  # fmt: skip
@@ -36,7 +36,7 @@ def _(fact, run, refs=()):
     assert not fact.is_injected or fact.line in map(str, run.inputs.actions)
     assert not fact.replicas_of or re.search(rf"REPLICAS \d+ {fact.replicas_of}$", fact.line)
     for peer in fact.peers:
-        found = run.of(LIVES[fact.change], tick=fact.tick, peer=peer)
+        found = run.of(INCARNATIONS[fact.change], tick=fact.tick, peer=peer)
         assert found
         assert not fact.lost_disk or not all(event.keeps_store for event in found)
         if fact.change == "returned":

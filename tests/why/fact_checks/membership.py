@@ -1,6 +1,14 @@
 """Checks of the facts about member lists."""
 
-from tests.why.fact_checks.common import LISTS, applied, arrived, check, have_fates, of, were_done
+from tests.why.fact_checks.common import (
+    LISTS,
+    applied,
+    arrived,
+    check,
+    have_outcomes,
+    of,
+    were_done,
+)
 
 from ringscope import events as e
 from ringscope.nodes.values import describe
@@ -17,7 +25,7 @@ def _(fact, run, refs=()):
 @of(membership.NoHeartbeat)
 def _(fact, run, refs=()):
     if fact.fates:
-        have_fates(fact.fates, run, refs)
+        have_outcomes(fact.fates, run, refs)
     assert fact.why != "hindered" or {message.target for message in refs} == {fact.observer}
     assert fact.why != "chance" or fact.fanout == run.scenario.fanout
 

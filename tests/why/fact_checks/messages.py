@@ -6,7 +6,7 @@ from tests.why.played import NEVER
 from ringscope.why.facts import messages
 
 
-def fate_of(message):
+def delivery_outcome_of(message):
     return message.lost or ("sent too late" if message.arrival == message.tick + 1 else "held back")
 
 
@@ -32,7 +32,7 @@ def _(fact, run, refs=()):
 
 @of(messages.MessageHindered)
 def _(fact, run, refs=()):
-    assert fate_of(run.messages[fact.message]) == fact.fate
+    assert delivery_outcome_of(run.messages[fact.message]) == fact.fate
     for fault in fact.faults:
         check(fault, run)
 

@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from tests.why.fact_checks.common import arrived, has_ended, have_fates, of, stored_by
+from tests.why.fact_checks.common import arrived, has_ended, have_outcomes, of, stored_by
 from tests.why.played import NEVER
 
 from ringscope import events as e
@@ -46,7 +46,7 @@ def _(fact, run, refs=()):
 
 @of(store.RoundHindered)
 def _(fact, run, refs=()):
-    have_fates(fact.fates, run, refs)
+    have_outcomes(fact.fates, run, refs)
     ends = {message.source if fact.what == "reply" else message.target for message in refs}
     assert ends == {*fact.replicas} or len(refs) == 50
     assert all((message.kind == "reply") == (fact.what == "reply") for message in refs)

@@ -17,9 +17,9 @@ def _(fact, run, refs=()):
 
 @of(verdicts.CheckJudged)
 def _(fact, run, refs=()):
-    judged = run.checks[fact.check]
-    assert fact.reason == judged.reason
-    assert fact.lost in (0, judged.max - judged.points)
+    checked = run.checks[fact.check]
+    assert fact.reason == checked.reason
+    assert fact.lost in (0, checked.max - checked.points)
 
 
 @of(verdicts.OperationBehind)
@@ -41,10 +41,10 @@ def _(fact, run, refs=()):
     without = run.other(tuple(fact.lines))
     assert without.checks[fact.check].passed
 
-    def answered(played):
+    def answered(simulated):
         peers = defaultdict(set)
-        for event in played.of(e.ReplicaAnswered):
-            if played.started[event.transaction].kind == fact.operation:
+        for event in simulated.of(e.ReplicaAnswered):
+            if simulated.started[event.transaction].kind == fact.operation:
                 peers[event.transaction].add(event.peer)
         return peers.values()
 

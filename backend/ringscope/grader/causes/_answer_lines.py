@@ -134,7 +134,7 @@ def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
                     "the coordinator sends the request late, or sends it again",
                 ],
                 [earlier.operation, *late],
-                telling=late,
+                key_lines=late,
             )
             return
 

@@ -100,7 +100,7 @@ def wrong_result_of_other_key(
         f"For {name}, the coordinator logged {line}. It must log "
         f"{'a failure' if must_fail else 'success'} instead, with the key of the request."
     )
-    yield LossCause(defect, finding, reasons, evidence, telling=[first])
+    yield LossCause(defect, finding, reasons, evidence, key_lines=[first])
 
 
 def _results_with_other_key(lost: LostCheck, request: LoggedRequest) -> list[ResultRecord]:
@@ -156,7 +156,7 @@ def _find_late_failure(
                 ],
                 [*request.lines(), result],
                 [request.coordinator],
-                telling=[result],
+                key_lines=[result],
             )
     return None
 
@@ -175,7 +175,7 @@ def _find_misnamed_failure(lost: LostCheck, request: LoggedRequest, name: str) -
                 ),
                 [*request.lines(), result],
                 [request.coordinator],
-                telling=[result],
+                key_lines=[result],
             )
     return None
 

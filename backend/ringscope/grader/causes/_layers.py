@@ -6,14 +6,14 @@ from ringscope.course.report import Cause
 from ringscope.grader.causes.links.placement import FIX_MP1_FIRST
 
 
-def is_in_mp1(place: str) -> bool:
-    """Return whether the `file:line` in `place` belongs to the membership code."""
-    return basename(place).startswith("MP1Node.")
+def is_in_mp1(location: str) -> bool:
+    """Return whether the `file:line` in `location` belongs to the membership code."""
+    return basename(location).startswith("MP1Node.")
 
 
-def is_in_store(place: str) -> bool:
-    """Return whether the `file:line` in `place` belongs to the store."""
-    return basename(place).startswith("MP2Node.")
+def is_in_store(location: str) -> bool:
+    """Return whether the `file:line` in `location` belongs to the store."""
+    return basename(location).startswith("MP2Node.")
 
 
 def is_about_mp1(cause: Cause) -> bool:

@@ -116,7 +116,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         f"Too few replicas answered {name}. Its coordinator, peer {coordinator}, {sign.had_done}.",
         reasons,
         [*request.lines(), *failures],
-        telling=sign.telling,
+        key_lines=sign.key_lines,
     )
 
 
@@ -125,12 +125,12 @@ class _StaleRingSign(NamedTuple):
 
     Attributes:
         had_done: A phrase that says what the coordinator had done before the request.
-        telling: The lines that show the problem best.
+        key_lines: The lines that show the problem best.
     """
 
     had_done: str
     reasons: Sequence[str]
-    telling: Sequence[Record]
+    key_lines: Sequence[Record]
 
 
 def _find_unremoved(

@@ -30,7 +30,7 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
     file = crash.place.rpartition(":")[0]
     text = live.code.sources.modules.get(file, "") if live.code.sources else ""
     statements = [statement for body in parse_functions(file, text) for statement in body.walk()]
-    if any(line.place == crash.place for line in live.lines_with(r"^\s*\}\s*$")):
+    if any(line.location == crash.place for line in live.lines_with(r"^\s*\}\s*$")):
         # A destructor crashes here, unless the function has ended without its `return`.
         if any(warning.startswith(f"{crash.place}:") for warning in live.code.warnings()):
             return crash
@@ -45,10 +45,10 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
     for loop in (crashed[-1], *crashed[-1].ancestors()):
         if counter := _UNSIGNED_COUNTDOWN.match(loop.code):
             finding = (
-                f"{crash.finding} The counter of the loop at {loop.place} is unsigned, so "
+                f"{crash.finding} The counter of the loop at {loop.location} is unsigned, so "
                 f"`{counter[1]} >= 0` is always true."
             )
-            return replace(in_function, finding=finding, place=loop.place)
+            return replace(in_function, finding=finding, place=loop.location)
     if _only_uses_arguments(crashed[0]):
         return replace(in_function, function="")
     return replace(in_function, finding=crash.finding + _suspect_erasure(crash, live, crashed[-1]))
@@ -80,10 +80,12 @@ def _suspect_erasure(crash: Cause, live: LiveRun, crashed: Statement) -> str:
     for loop in (crashed, *crashed.ancestors()):
         if loop.kind != "loop":
             continue
-        if places := [statement.place for statement in loop.walk() if "erase" in statement.code]:
+        if locations := [
+            statement.location for statement in loop.walk() if "erase" in statement.code
+        ]:
             return (
                 f" Perhaps the loop uses an iterator that the `erase` at "
-                f"{join_words(places, 3, last='or')} has made invalid. If so, continue with the "
+                f"{join_words(locations, 3, last='or')} has made invalid. If so, continue with the "
                 "iterator that `erase` returns."
             )
     return ""

@@ -5,7 +5,7 @@ Several detectors can report the same defect. The summary then lists it only onc
 
 from typing import Any, NamedTuple
 
-from ringscope.course.report import Cause, CauseKind, Link, Task
+from ringscope.course.report import AdviceStep, Cause, CauseKind, Task
 
 
 class Defect(NamedTuple):
@@ -14,24 +14,24 @@ class Defect(NamedTuple):
     Attributes:
         id: A stable name, which is stored in grades.
         task: The job of the student's function that usually has the mistake, such as "receive".
-        link: The processing step at which the mistake shows, such as "sent" or "stored".
+        step: The processing step at which the mistake shows, such as "sent" or "stored".
     """
 
     id: str
     title: str
     task: Task | None = None
-    link: Link | None = None
+    step: AdviceStep | None = None
 
     def cause(self, finding: str, **fields: Any) -> Cause:
         """Create a `Cause` that reports this defect to the student.
 
         `finding` describes what was observed. `fields` are passed on to `Cause`.
         """
-        return Cause(self.title, finding, id=self.id, task=self.task, link=self.link, **fields)
+        return Cause(self.title, finding, id=self.id, task=self.task, link=self.step, **fields)
 
 
 #: The placeholder defect of a note that only explains how the grader counts.
-REMARK = Defect("", "")
+NOTE = Defect("", "")
 
 # --- The program ----------------------------------------------------------------------------------
 
@@ -52,7 +52,7 @@ DRIVER_ABORTS = Defect("driver-aborts", "The course's driver aborts")
 FULL_NETWORK = Defect("full-network", "Messages to failed peers fill the network")
 MEMORY_ERROR = Defect("memory-error", "A memory checker finds an error")
 ERASED_IN_LOOP = Defect("erased-in-loop", "A loop uses its iterator after `erase`")
-REFUSED = Defect("refused", "The network refuses messages", link="sent")
+REFUSED = Defect("refused", "The network refuses messages", step="sent")
 
 # --- The log --------------------------------------------------------------------------------------
 
@@ -71,124 +71,124 @@ HIDDEN_TEST = Defect("hidden-test", "Hidden tests")
 # --- The first steps from a template --------------------------------------------------------------
 
 MISSING_HANDLER = Defect("missing-handler", "Write the handler for this operation")
-FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this peer is alive", link="sent")
-FIRST_ANSWER = Defect("first-answer", "Answer the peers that ask to join", link="joined")
-FIRST_RING = Defect("first-ring", "Build the ring", link="sent")
+FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this peer is alive", step="sent")
+FIRST_ANSWER = Defect("first-answer", "Answer the peers that ask to join", step="joined")
+FIRST_RING = Defect("first-ring", "Build the ring", step="sent")
 FIRST_REQUEST = Defect(
-    "first-request", "Send each operation to the replicas of its key", link="sent"
+    "first-request", "Send each operation to the replicas of its key", step="sent"
 )
 
 # --- Membership -----------------------------------------------------------------------------------
 
 NO_GROUP = Defect("no-group", "The log shows that no group was formed")
-NO_JOIN_REQUEST = Defect("no-join-request", "No peer asks to join", link="joined")
-SILENT_INTRODUCER = Defect("silent-introducer", "The introducer does not answer", link="joined")
-NOT_IN_GROUP = Defect("not-in-group", "Peers never enter the group", link="joined")
+NO_JOIN_REQUEST = Defect("no-join-request", "No peer asks to join", step="joined")
+SILENT_INTRODUCER = Defect("silent-introducer", "The introducer does not answer", step="joined")
+NOT_IN_GROUP = Defect("not-in-group", "Peers never enter the group", step="joined")
 ONLY_INTRODUCER = Defect("only-introducer", "Only the introducer takes part")
 UNKNOWN_MEMBERS = Defect("unknown-members", "Member addresses do not belong to any peer")
 JOINS_MISSING = Defect("joins-missing", "Joins are missing", "receive")
 LATE_JOINS = Defect("late-joins", "Peers join too late")
 JOINED_AGAIN = Defect("joined-again", "Joins are logged more than once")
-NO_HEARTBEATS = Defect("no-heartbeats", "Peers send no heartbeats for too long", link="sent")
+NO_HEARTBEATS = Defect("no-heartbeats", "Peers send no heartbeats for too long", step="sent")
 LIVE_REMOVED = Defect("live-removed", "Live peers are removed")
 NOT_REMOVED = Defect("not-removed", "Failed peers are not removed", "tick", "removed")
-REMOVED_LATE = Defect("removed-late", "Failed peers are removed late", link="timed-out")
-LISTED_TWICE = Defect("listed-twice", "A member is listed twice", link="stored")
+REMOVED_LATE = Defect("removed-late", "Failed peers are removed late", step="timed-out")
+LISTED_TWICE = Defect("listed-twice", "A member is listed twice", step="stored")
 REMOVED_AGAIN = Defect("removed-again", "Failed peers are removed more than once")
-WRONG_REMOVED = Defect("wrong-removed", "Removals are logged with the wrong address", link="logged")
+WRONG_REMOVED = Defect("wrong-removed", "Removals are logged with the wrong address", step="logged")
 
 # --- Steps of a heartbeat that only a live run shows ----------------------------------------------
 
 NAMELESS_REQUEST = Defect(
-    "nameless-request", "A join request does not contain the sender's id", link="joined"
+    "nameless-request", "A join request does not contain the sender's id", step="joined"
 )
 ANSWER_ASTRAY = Defect(
-    "answer-astray", "The introducer's answer does not go to the joining peer", link="joined"
+    "answer-astray", "The introducer's answer does not go to the joining peer", step="joined"
 )
-NOT_RAISED = Defect("not-raised", "A peer's own heartbeat never increases", link="raised")
-OWN_ENTRY = Defect("own-entry", "A peer does not update its own entry", link="raised")
+NOT_RAISED = Defect("not-raised", "A peer's own heartbeat never increases", step="raised")
+OWN_ENTRY = Defect("own-entry", "A peer does not update its own entry", step="raised")
 RAISED_BY_OTHERS = Defect(
-    "raised-by-others", "Peers increase the heartbeats of other peers", link="raised"
+    "raised-by-others", "Peers increase the heartbeats of other peers", step="raised"
 )
-NOT_CARRIED = Defect("not-carried", "The heartbeat is not in the message", link="sent")
-LEFT_OUT = Defect("left-out", "Messages leave out members", link="sent")
+NOT_CARRIED = Defect("not-carried", "The heartbeat is not in the message", step="sent")
+LEFT_OUT = Defect("left-out", "Messages leave out members", step="sent")
 FEW_TARGETS = Defect(
-    "few-targets", "Updates about a live peer do not reach all peers in time", link="sent"
+    "few-targets", "Updates about a live peer do not reach all peers in time", step="sent"
 )
-NO_ACK = Defect("no-ack", "A peer does not answer the sender of a ping", link="sent")
-BACKLOG = Defect("backlog", "Messages arrive but stay in the queue", link="arrived")
+NO_ACK = Defect("no-ack", "A peer does not answer the sender of a ping", step="sent")
+BACKLOG = Defect("backlog", "Messages arrive but stay in the queue", step="arrived")
 MEMBER_NOT_STORED = Defect(
-    "member-not-stored", "A message arrives, but no member is stored", link="stored"
+    "member-not-stored", "A message arrives, but no member is stored", step="stored"
 )
-OVERWRITTEN = Defect("overwritten", "A new member overwrites another member", link="stored")
-STRANGER = Defect("stranger", "An entry is stored for a peer that does not exist", link="stored")
+OVERWRITTEN = Defect("overwritten", "A new member overwrites another member", step="stored")
+STRANGER = Defect("stranger", "An entry is stored for a peer that does not exist", step="stored")
 NOT_STORED = Defect(
-    "not-stored", "A message arrives, but its heartbeat is not stored", link="stored"
+    "not-stored", "A message arrives, but its heartbeat is not stored", step="stored"
 )
 AS_IF_SILENT = Defect(
     "as-if-silent",
     "A member is removed, and the messages from this member seem to be ignored",
-    link="stored",
+    step="stored",
 )
 WRONG_HEARTBEAT = Defect(
-    "wrong-heartbeat", "A stored heartbeat is higher than the member's real one", link="stored"
+    "wrong-heartbeat", "A stored heartbeat is higher than the member's real one", step="stored"
 )
 OLD_TIMESTAMP = Defect(
-    "old-timestamp", "A heartbeat is stored without the current time", link="stored"
+    "old-timestamp", "A heartbeat is stored without the current time", step="stored"
 )
 KEPT_FRESH = Defect(
-    "kept-fresh", "A failed peer's entry is still updated, so it never times out", link="stored"
+    "kept-fresh", "A failed peer's entry is still updated, so it never times out", step="stored"
 )
-COMES_BACK = Defect("comes-back", "A removed peer comes back", link="removed")
-TOO_SOON = Defect("too-soon", "An entry times out too early", link="timed-out")
-NOT_TIMED_OUT = Defect("not-timed-out", "A failed peer never times out", link="timed-out")
+COMES_BACK = Defect("comes-back", "A removed peer comes back", step="removed")
+TOO_SOON = Defect("too-soon", "An entry times out too early", step="timed-out")
+NOT_TIMED_OUT = Defect("not-timed-out", "A failed peer never times out", step="timed-out")
 NOT_EVERYWHERE = Defect(
-    "not-everywhere", "A failed peer times out at only some peers", link="timed-out"
+    "not-everywhere", "A failed peer times out at only some peers", step="timed-out"
 )
 REMOVED_ON_MESSAGE = Defect(
     "removed-on-message",
     "A peer removes an up-to-date entry when it handles a message",
-    link="removed",
+    step="removed",
 )
 NOT_ERASED = Defect(
-    "not-erased", "A removal is logged, but the entry is not erased", link="removed"
+    "not-erased", "A removal is logged, but the entry is not erased", step="removed"
 )
-WRONG_ERASED = Defect("wrong-erased", "The wrong entry is erased", link="removed")
+WRONG_ERASED = Defect("wrong-erased", "The wrong entry is erased", step="removed")
 JOIN_UNLOGGED = Defect(
-    "join-unlogged", "Members are added, but the joins are not logged", link="logged"
+    "join-unlogged", "Members are added, but the joins are not logged", step="logged"
 )
-WRONG_JOINED = Defect("wrong-joined", "Joins are logged with the wrong address", link="logged")
+WRONG_JOINED = Defect("wrong-joined", "Joins are logged with the wrong address", step="logged")
 REMOVAL_UNLOGGED = Defect(
-    "removal-unlogged", "Members are erased, but the removals are not logged", link="logged"
+    "removal-unlogged", "Members are erased, but the removals are not logged", step="logged"
 )
-LOGGED_TWICE = Defect("logged-twice", "One removal is logged twice", link="logged")
+LOGGED_TWICE = Defect("logged-twice", "One removal is logged twice", step="logged")
 
 # --- Steps of an operation that only a live run shows ---------------------------------------------
 
-WRONG_TARGETS = Defect("wrong-targets", "An operation is not sent to three replicas", link="sent")
+WRONG_TARGETS = Defect("wrong-targets", "An operation is not sent to three replicas", step="sent")
 WRONG_REQUEST = Defect(
-    "wrong-request", "A request does not match the client's operation", link="sent"
+    "wrong-request", "A request does not match the client's operation", step="sent"
 )
 NOT_KEPT = Defect(
-    "not-kept", "A replica's store does not have the key after a create", link="stored"
+    "not-kept", "A replica's store does not have the key after a create", step="stored"
 )
-WRONG_COPY = Defect("wrong-copy", "A replica stores the wrong value", link="stored")
-FALSE_FAIL = Defect("false-fail", "Replicas log a failure for a key that they have", link="logged")
-WRONG_REPLY = Defect("wrong-reply", "A reply does not match the replica's result", link="answered")
-COPY_ERASED = Defect("copy-erased", "A replica erases a key that it needs", link="repaired")
-COPIES_ASTRAY = Defect("copies-astray", "Copies are not sent to the new replica", link="repaired")
-COPY_SPOILT = Defect("copy-spoilt", "A repaired copy has the wrong value", link="repaired")
-COPY_NOT_KEPT = Defect("copy-not-kept", "A new replica does not store its copy", link="repaired")
+WRONG_COPY = Defect("wrong-copy", "A replica stores the wrong value", step="stored")
+FALSE_FAIL = Defect("false-fail", "Replicas log a failure for a key that they have", step="logged")
+WRONG_REPLY = Defect("wrong-reply", "A reply does not match the replica's result", step="answered")
+COPY_ERASED = Defect("copy-erased", "A replica erases a key that it needs", step="repaired")
+COPIES_ASTRAY = Defect("copies-astray", "Copies are not sent to the new replica", step="repaired")
+COPY_SPOILT = Defect("copy-spoilt", "A repaired copy has the wrong value", step="repaired")
+COPY_NOT_KEPT = Defect("copy-not-kept", "A new replica does not store its copy", step="repaired")
 
 # --- The ring -------------------------------------------------------------------------------------
 
-NO_MEMBERS = Defect("no-members", "The store gets too few members from MP1", link="joined")
-EMPTY_RING = Defect("empty-ring", "The ring is empty", link="sent")
+NO_MEMBERS = Defect("no-members", "The store gets too few members from MP1", step="joined")
+EMPTY_RING = Defect("empty-ring", "The ring is empty", step="sent")
 SMALL_RING = Defect("small-ring", "A ring has too few members")
 DIFFERENT_RINGS = Defect(
-    "different-rings", "Peers disagree on the replicas of a key", "ring", link="sent"
+    "different-rings", "Peers disagree on the replicas of a key", "ring", step="sent"
 )
-STALE_RING = Defect("stale-ring", "Failed peers stay in the ring", "ring", link="sent")
+STALE_RING = Defect("stale-ring", "Failed peers stay in the ring", "ring", step="sent")
 REPLICA_TWICE = Defect("replica-twice", "A key has the same replica more than once")
 
 # --- Replicas -------------------------------------------------------------------------------------
@@ -196,68 +196,68 @@ REPLICA_TWICE = Defect("replica-twice", "A key has the same replica more than on
 NO_ANSWERS = Defect("no-answers", "No replica answers")
 TOO_FEW_ANSWER = Defect("too-few-answer", "Too few replicas answer", "serve")
 TOO_MANY_ANSWER = Defect("too-many-answer", "Too many replicas answer")
-NO_REPLIES = Defect("no-replies", "Replicas do not reply", link="answered")
-REPLIES_ASTRAY = Defect("replies-astray", "Replies do not reach the coordinator", link="answered")
-LATE_REPLIES = Defect("late-replies", "Replicas answer late", link="answered")
+NO_REPLIES = Defect("no-replies", "Replicas do not reply", step="answered")
+REPLIES_ASTRAY = Defect("replies-astray", "Replies do not reach the coordinator", step="answered")
+LATE_REPLIES = Defect("late-replies", "Replicas answer late", step="answered")
 REPEATED_REPLIES = Defect(
-    "repeated-replies", "Replicas log an operation more than once", link="logged"
+    "repeated-replies", "Replicas log an operation more than once", step="logged"
 )
-NO_REFUSAL = Defect("no-refusal", "Replicas do not log a failure for an unknown key", link="logged")
+NO_REFUSAL = Defect("no-refusal", "Replicas do not log a failure for an unknown key", step="logged")
 FALSE_SUCCESS = Defect(
-    "false-success", "Replicas log success for a key that does not exist", link="logged"
+    "false-success", "Replicas log success for a key that does not exist", step="logged"
 )
 NOT_CREATED = Defect("not-created", "Keys are not created")
-KEY_MISSING = Defect("key-missing", "Replicas do not have the key", link="stored")
-NOT_REPLACED = Defect("not-replaced", "Lost copies are not replaced", link="repaired")
+KEY_MISSING = Defect("key-missing", "Replicas do not have the key", step="stored")
+NOT_REPLACED = Defect("not-replaced", "Lost copies are not replaced", step="repaired")
 NEEDLESS_COPIES = Defect("needless-copies", "Stabilisation makes unnecessary copies")
 COPIES_LOGGED = Defect(
-    "copies-logged", "Stabilisation is logged like a client's operation", link="logged"
+    "copies-logged", "Stabilisation is logged like a client's operation", step="logged"
 )
 OLD_VALUES = Defect("old-values", "Old values come back")
 
 
 def not_sent(kind: str) -> Defect:
     """Return the defect for coordinators that do not send operations of `kind`, such as "read"."""
-    return Defect(f"{kind}-not-sent", f"{kind.title()}s are not sent", link="sent")
+    return Defect(f"{kind}-not-sent", f"{kind.title()}s are not sent", step="sent")
 
 
 def not_handled(kind: str) -> Defect:
     """Return the defect for replicas that ignore operations of `kind`, such as "read"."""
-    return Defect(f"{kind}-not-handled", f"Replicas do not handle {kind}s", link="stored")
+    return Defect(f"{kind}-not-handled", f"Replicas do not handle {kind}s", step="stored")
 
 
 def not_logged(kind: str) -> Defect:
     """Return the defect for replicas that do not log operations of `kind`, such as "read"."""
-    return Defect(f"{kind}-not-logged", f"Replicas do not log {kind}s", link="logged")
+    return Defect(f"{kind}-not-logged", f"Replicas do not log {kind}s", step="logged")
 
 
 # --- Coordinators and their results ---------------------------------------------------------------
 
-NO_QUORUM = Defect("no-quorum", "Coordinators log success without a quorum", link="counted")
+NO_QUORUM = Defect("no-quorum", "Coordinators log success without a quorum", step="counted")
 QUORUM_IGNORED = Defect(
     "quorum-ignored",
     "Coordinators do not log success although a quorum succeeded",
     "serve",
-    link="counted",
+    step="counted",
 )
 NO_FAIL = Defect(
-    "no-fail", "Coordinators do not log a failure when replies are missing", "serve", link="counted"
+    "no-fail", "Coordinators do not log a failure when replies are missing", "serve", step="counted"
 )
 REFUSALS_IGNORED = Defect(
-    "refusals-ignored", "Coordinators do not log a failure when replicas refuse", link="counted"
+    "refusals-ignored", "Coordinators do not log a failure when replicas refuse", step="counted"
 )
-LATE_RESULTS = Defect("late-results", "Coordinators answer late", link="counted")
+LATE_RESULTS = Defect("late-results", "Coordinators answer late", step="counted")
 REPEATED_RESULTS = Defect(
-    "repeated-results", "Coordinators log an operation more than once", link="logged"
+    "repeated-results", "Coordinators log an operation more than once", step="logged"
 )
-SHARED_NUMBER = Defect("shared-number", "Operations share a transaction number", link="counted")
+SHARED_NUMBER = Defect("shared-number", "Operations share a transaction number", step="counted")
 WRONG_KIND = Defect(
-    "wrong-kind", "An operation is logged as the wrong kind of operation", link="logged"
+    "wrong-kind", "An operation is logged as the wrong kind of operation", step="logged"
 )
 WRONG_TIMEOUT = Defect("wrong-timeout", "A timeout is logged for the wrong kind of operation")
-WRONG_KEY = Defect("wrong-key", "Results are logged with the wrong key", link="logged")
+WRONG_KEY = Defect("wrong-key", "Results are logged with the wrong key", step="logged")
 NO_KEY = Defect("no-key", "Results are logged without a key")
-WRONG_VALUE = Defect("wrong-value", "The wrong value is logged", link="logged")
+WRONG_VALUE = Defect("wrong-value", "The wrong value is logged", step="logged")
 WRONG_ROLE = Defect("wrong-role", "Results are logged with the wrong role (coordinator or server)")
 WRONG_ADDRESS = Defect("wrong-address", "Results are logged with the wrong address")
 

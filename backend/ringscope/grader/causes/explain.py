@@ -139,7 +139,7 @@ def _to_cause(found: Found, live: LiveRun | None) -> Cause:
         line=line,
         kind=loss.kind,
         place=loss.faulty,
-        shows_at=loss.place,
+        shows_at=loss.location,
         key=loss.keys[0] if detector == id_of(operation) and loss.keys else "",
         tick=line.tick if line else loss.tick,
         peer=None if peer == UNNAMED else peer,
@@ -157,9 +157,9 @@ def _to_cause(found: Found, live: LiveRun | None) -> Cause:
 def _find_line_and_peer(loss: LossCause) -> tuple[LogEvidence | None, int | None]:
     """Return the log line to quote for `loss`, and the peer at which the problem shows."""
     peer = loss.peers[0] if loss.peers else None
-    if not loss.telling:
+    if not loss.key_lines:
         return None, peer
-    shown = loss.telling[0]
+    shown = loss.key_lines[0]
     if isinstance(shown, Record):
         peer = shown.peer
         shown = shown.line

@@ -21,7 +21,7 @@ from ringscope.grader.causes.live_run import (
     Sent,
     Turn,
     View,
-    place_of,
+    location_of,
 )
 from ringscope.grader.causes.wording import CPP_NAMES
 from ringscope.grader.logs.course_log import LoggedRequests
@@ -100,7 +100,7 @@ class LiveCppRun(LiveRun):
         assert isinstance(host, CppHost)
         host.watched = range(self.end + 1)
         host.watcher = self._on_call
-        host.tells_variables = True
+        host.reports_variables = True
         host.splits_mp1 = self._has_mp1
         return False
 
@@ -183,18 +183,18 @@ class LiveCppRun(LiveRun):
             definition = rf"\b{name}\s*\([^;{{]*\{{(\s*(return[^;(]*;\s*)?\}})?"
             for file, text in self._source_texts.items():
                 if found := re.search(definition, text):
-                    place = place_of(file, text, found.start())
-                    return Function(name.partition("::")[2], place, bool(found[1]))
+                    location = location_of(file, text, found.start())
+                    return Function(name.partition("::")[2], location, bool(found[1]))
         return Function(self._FUNCTIONS[task][0].partition("::")[2])
 
-    def function_at(self, place: str) -> Function:
-        """Return the function that contains the `file:line` in `place`. Its name is "" if none."""
-        file, _, line = place.rpartition(":")
+    def function_at(self, location: str) -> Function:
+        """Return the function that contains `location`, a `file:line`. Its name is "" if none."""
+        file, _, line = location.rpartition(":")
         text = self._source_texts.get(file, "")
         for body in parse_functions(file, text):
             if int(line) <= text.count("\n", 0, body.span.end) + 1:
                 head = text.rfind(body.function, 0, body.span.start)
-                return Function(body.function, place_of(file, text, head))
+                return Function(body.function, location_of(file, text, head))
         return Function("")
 
     def functions_with(self, pattern: str, root: Function) -> set[str]:
@@ -204,7 +204,7 @@ class LiveCppRun(LiveRun):
         """
         from ringscope.grader.causes.branches.trace import CallGraph
 
-        file = root.place.rpartition(":")[0]
+        file = root.location.rpartition(":")[0]
         bodies = parse_functions(file, self._source_texts.get(file, ""))
         statements = [statement for body in bodies for statement in body.walk()]
         matching = {s.function for s in statements if re.search(pattern, s.code)}
@@ -218,14 +218,14 @@ class LiveCppRun(LiveRun):
         """
         sender = self.sender(message)
         pattern = rf"(?<![=!]= )\b{message.kind}\b" if of_type else r"\bMessage\b[\s\w]*\([^;]*,"
-        for place in dropwhile(lambda at: str(at) != sender, self.code.lines.of(message.stack)):
-            bodies = parse_functions(place.file, self._source_texts[place.file])
-            calls = [s for body in bodies for s in body.walk() if s.covers(str(place))]
+        for location in dropwhile(lambda at: str(at) != sender, self.code.lines.of(message.stack)):
+            bodies = parse_functions(location.file, self._source_texts[location.file])
+            calls = [s for body in bodies for s in body.walk() if s.covers(str(location))]
             if not calls:
                 continue
             for statement in (calls[-1], *calls[-1].predecessors()):
                 if statement.kind == "simple" and re.search(pattern, statement.code):
-                    return statement.place
+                    return statement.location
         return ""
 
     def handler(self, task: Task | str, message: Sent) -> Function:
@@ -241,29 +241,29 @@ class LiveCppRun(LiveRun):
         Helper functions that send messages for several callers are skipped.
         """
         stacks = {sent.stack for sent in (*self.gossip, *self.store_messages)} | {message.stack}
-        places = self.code.lines.of(message.stack)
+        locations = self.code.lines.of(message.stack)
         others = [self.code.lines.of(stack) for stack in stacks]
-        for depth, place in enumerate(places[:_MAX_HELPER_DEPTH], 1):
-            through_place = [other for other in others if other[:depth] == places[:depth]]
+        for depth, location in enumerate(locations[:_MAX_HELPER_DEPTH], 1):
+            through_location = [other for other in others if other[:depth] == locations[:depth]]
             has_one_caller = all(
-                other[: depth + 1] == places[: depth + 1] for other in through_place
+                other[: depth + 1] == locations[: depth + 1] for other in through_location
             )
             if has_one_caller:
-                return str(place)
-        candidates = places[: _MAX_HELPER_DEPTH + 1]
+                return str(location)
+        candidates = locations[: _MAX_HELPER_DEPTH + 1]
         return str(candidates[-1]) if candidates else ""
 
     def writer(self, message: Sent) -> str:
         """Return the `file:line` that passed `message` to the network, skipping header files."""
-        places = self.code.lines.of(message.stack)
-        written = (str(place) for place in places if not place.file.endswith(".h"))
+        locations = self.code.lines.of(message.stack)
+        written = (str(location) for location in locations if not location.file.endswith(".h"))
         return next(written, "") or self.sender(message)
 
     def logger(self, record: Record) -> str:
         """Return the student's `file:line` that logged `record`, or "" if it is unknown."""
         _, stack = self._logged.get(record.line.number, _NO_WRITER)
-        places = self.code.lines.of(stack)
-        return str(places[0]) if places else ""
+        locations = self.code.lines.of(stack)
+        return str(locations[0]) if locations else ""
 
     def decider(self, record: Record) -> str:
         """Return the `file:line` that decided the result logged in `record`, or "" if unknown.
@@ -271,24 +271,24 @@ class LiveCppRun(LiveRun):
         If a shared logging helper wrote the record, this is the line that called the helper.
         """
         _, stack = self._logged.get(record.line.number, _NO_WRITER)
-        places = self.code.lines.of(stack)
-        if not places:
+        locations = self.code.lines.of(stack)
+        if not locations:
             return ""
-        if len(places) > 1 and places[1].function != self.function("serve").name:
-            if self._logs_for_several_callers(places[0].function):
-                return str(places[1])
-        return str(places[0])
+        if len(locations) > 1 and locations[1].function != self.function("serve").name:
+            if self._logs_for_several_callers(locations[0].function):
+                return str(locations[1])
+        return str(locations[0])
 
     def _logs_for_several_callers(self, function: str) -> bool:
         callers = set()
         for stack in {stack for _, stack in self._logged.values()}:
-            places = self.code.lines.of(stack)
-            if len(places) > 1 and places[0].function == function:
-                callers.add(places[1])
+            locations = self.code.lines.of(stack)
+            if len(locations) > 1 and locations[0].function == function:
+                callers.add(locations[1])
         return len(callers) > 1
 
-    def caller(self, place: str) -> str:
-        """Return the `file:line` from which the function that sends at `place` was called.
+    def caller(self, location: str) -> str:
+        """Return the `file:line` from which the function that sends at `location` was called.
 
         Returns "" if the run had no such line or several, or if it is in the course's own main
         loop.
@@ -297,7 +297,7 @@ class LiveCppRun(LiveRun):
             self.code.lines.of, {sent.stack for sent in (*self.gossip, *self.store_messages)}
         )
         callers = {
-            outer for stack in stacks for inner, outer in pairwise(stack) if str(inner) == place
+            outer for stack in stacks for inner, outer in pairwise(stack) if str(inner) == location
         }
         if len(callers) != 1:
             return ""
@@ -311,10 +311,10 @@ class LiveCppRun(LiveRun):
         """
         lines = self.code.lines
         return [
-            Line(str(place), lines.quote(place))
+            Line(str(location), lines.quote(location))
             for file, text in self._source_texts.items()
             for number, line in enumerate(text.split("\n"), 1)
-            if re.search(pattern, line) and (place := lines.own(file, number))
+            if re.search(pattern, line) and (location := lines.own(file, number))
         ]
 
     def with_branch(self, cause: Cause) -> Cause:
@@ -339,5 +339,5 @@ class LiveCppRun(LiveRun):
             return "", ""
         sent = turn.handled
         doing = f", while the peer handles {sent.name} from peer {sent.source}" if sent else ""
-        place = str(self.code.lines.of(stack)[0])
-        return place, f"The log line at tick {line.tick} is written in {where}{doing}."
+        location = str(self.code.lines.of(stack)[0])
+        return location, f"The log line at tick {line.tick} is written in {where}{doing}."

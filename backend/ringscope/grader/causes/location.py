@@ -52,7 +52,7 @@ def with_location(cause: Cause, live: LiveRun) -> Cause:
     function = live.function_at(cause.place or cause.shows_at)
     if cause.place:
         return replace(cause, function=function.name)
-    is_new = cause.shows_at != function.place and cause.shows_at not in cause.finding
+    is_new = cause.shows_at != function.location and cause.shows_at not in cause.finding
     sentence = describe_related_code(cause, live) if is_new else ""
     name = _choose_function(cause, live, function)
     return replace(cause, finding=cause.finding + sentence, function=name)
@@ -65,7 +65,7 @@ def _choose_function(cause: Cause, live: LiveRun, shown: Function) -> str:
     if not live.names.is_cpp or cause.kind == "start":
         return shown.name
     is_handler = shown.name in (live.function("receive").name, live.function("serve").name)
-    if cause.shows_at != shown.place:
+    if cause.shows_at != shown.location:
         may_only_log = cause.link == "counted" or cause.id in _WRONG_RESULTS
         return "" if may_only_log and not is_handler else shown.name
     # The detector knows only the entry point, which may leave the work to other functions.
@@ -87,7 +87,7 @@ def _with_origin_of_log_line(cause: Cause, live: LiveRun) -> Cause:
     origin, sentence = live.origin(cause.line) if cause.line else ("", "")
     shows_at = origin
     if not origin and cause.task:
-        shows_at = live.function(cause.task).place
+        shows_at = live.function(cause.task).location
     return replace(
         cause,
         finding=f"{cause.finding} {sentence}".strip(),

@@ -57,9 +57,9 @@ class LossCause:
         reasons: The mistakes that could explain the finding. A string is a single reason.
         peers: The peers involved. By default, the peers that logged the evidence.
         keys: The keys involved. By default, the keys in the evidence.
-        telling: The lines that show the problem best. The first of them, or else the first line of
-            the evidence, is quoted to the student.
-        place: The `file:line` of the related statement or function, if known.
+        key_lines: The lines that show the problem best. The first of them, or else the first line
+            of the evidence, is quoted to the student.
+        location: The `file:line` of the related statement or function, if known.
         tick: The tick in which the problem shows. It is used if there is no line to quote.
         faulty: The `file:line` to change, if there is evidence such as a wrong argument.
     """
@@ -72,22 +72,22 @@ class LossCause:
         evidence: Evidence = (),
         peers: Iterable[int] | None = None,
         keys: Iterable[str] | None = None,
-        telling: Evidence = (),
+        key_lines: Evidence = (),
         *,
         kind: CauseKind = "",
-        place: str = "",
+        location: str = "",
         tick: int | None = None,
         faulty: str = "",
     ) -> None:
         self.faulty = faulty
         self.kind = kind
-        self.place = place
+        self.location = location
         self.tick = tick
         self.defect = defect
         self.finding = finding
         self.reasons = (reasons,) if isinstance(reasons, str) else tuple(reasons)
         self.lines = [item.line if isinstance(item, Record) else item for item in evidence]
-        self.telling = (telling or evidence)[:1]
+        self.key_lines = (key_lines or evidence)[:1]
         if peers is None:
             peers = sorted(
                 {
@@ -241,16 +241,17 @@ def request_cause(
     defect: Defect,
     finding: str,
     reasons: str | Sequence[str],
-    telling: Evidence = (),
+    key_lines: Evidence = (),
     peers: Iterable[int] | None = None,
 ) -> LossCause:
     """Create a diagnosis that blames `defect` for `request`, with its log lines as evidence.
 
     `finding` says what the log shows, and `reasons` are the mistakes that could explain it. The
-    first line of `telling` is quoted to the student. `peers` defaults to the request's coordinator.
+    first line of `key_lines` is quoted to the student. `peers` defaults to the request's
+    coordinator.
     """
     involved = [request.coordinator] if peers is None else peers
-    return LossCause(defect, finding, reasons, request.lines(), involved, telling=telling)
+    return LossCause(defect, finding, reasons, request.lines(), involved, key_lines=key_lines)
 
 
 def has_one_address(request: LoggedRequest) -> bool:

@@ -327,7 +327,7 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
                 wording.STAYS_FRESH,
             ],
             late,
-            telling=[slowest],
+            key_lines=[slowest],
         )
 
 
@@ -364,7 +364,7 @@ def added_again(lost: LostCheck) -> Iterator[LossCause]:
         _COMES_BACK,
         [record for join in back for record in (removals[join.peer][join.member], join)],
         sorted({joined.peer for joined in back} | {joined.member for joined in back}),
-        telling=[first],
+        key_lines=[first],
     )
 
 
@@ -504,14 +504,14 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
         finding += " The grader counts each of these lines."
     evidence = [removal for removals in twice for removal in removals]
     if any(added_again(lost)):  # That detector gives the reason.
-        yield LossCause(defects.REMARK, finding, (), evidence, telling=first[1:])
+        yield LossCause(defects.NOTE, finding, (), evidence, key_lines=first[1:])
         return
     reasons = [
         OfCpp("gossip adds the failed peer's entry again, without a call to logNodeAdd"),
         "the entry is not erased when its removal is logged",
         "the member is in the list twice",
     ]
-    yield LossCause(defects.REMOVED_AGAIN, finding, reasons, evidence, telling=first[1:])
+    yield LossCause(defects.REMOVED_AGAIN, finding, reasons, evidence, key_lines=first[1:])
 
 
 def _repeated_removals(lost: LostCheck) -> list[list[RemovedRecord]]:
@@ -574,7 +574,7 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
         ]
         wanted = len(survivors) * (len(failed) - 1)
         yield LossCause(
-            defects.REMARK,
+            defects.NOTE,
             "The grader does one check for each failed peer. In each check, it counts the "
             f"removals of all the other failed peers, and expects exactly {wanted:,}. So each "
             f"failed peer must be removed by {pluralize(len(survivors), 'surviving peer')}. In "

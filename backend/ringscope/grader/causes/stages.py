@@ -132,6 +132,6 @@ def _merge(causes: Sequence[LossCause]) -> LossCause:
         [line for cause in causes for line in cause.lines],
         sorted({peer for cause in causes for peer in cause.peers}),
         dict.fromkeys(key for cause in causes for key in cause.keys),
-        first.telling,
+        first.key_lines,
         kind=first.kind,
     )

@@ -81,7 +81,7 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
                 "belong to each step."
             )
         yield LossCause(
-            defects.OTHER_SCENARIO if log.stopped_at is None else defects.REMARK,
+            defects.OTHER_SCENARIO if log.stopped_at is None else defects.NOTE,
             finding,
             (),
             [request.operation.line for request in requests],

@@ -17,7 +17,7 @@ from contextlib import closing
 from time import monotonic
 from typing import NamedTuple, cast
 
-from ringscope.course.campaign import _find_refusal
+from ringscope.course.campaign import find_refusal
 from ringscope.events import NodeFailed, NodePrinted
 from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, has_passed
 from ringscope.grader.confirming.result import SandboxLimit
@@ -117,7 +117,7 @@ def _group_by_limit(
 
 def _examine_live_run(scenario: Scenario, seed: int) -> _LiveRun:
     """Run `scenario` until its first error. If a limit causes it, try again without the limits."""
-    if _find_refusal(scenario):
+    if find_refusal(scenario):
         return _LiveRun()
     inputs = RunInputs.of(scenario, seed)
     first, printed = _run_until_error(inputs, has_limits=True)

@@ -53,7 +53,7 @@ from ringscope.nodes.cpp._memory_repairs import (
     find_success_reads,
 )
 from ringscope.nodes.cpp.code import CppCode
-from ringscope.nodes.cpp.lines import Place
+from ringscope.nodes.cpp.lines import CodeLocation
 from ringscope.nodes.cpp.process import Launch
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.scenario import Scenario, ScenarioError
@@ -68,7 +68,7 @@ _JUNK_BYTES = 0, 1
 #: decides a check with at most one seed in four.
 _JUNK_SEEDS = 4
 #: An experiment gets so many official runs that they would all pass by chance at most this often.
-_CHANCE_OF_LUCK = 0.02
+_CHANCE_OF_COINCIDENCE = 0.02
 _MIN_SEEDS = 2
 _MAX_SEEDS = 16
 #: Each repair that is tested on its own needs a build.
@@ -94,14 +94,14 @@ class _Suspect(NamedTuple):
     """A memory error that may cost the points.
 
     Attributes:
-        place: The `file:line` to change, such as the line that frees the memory.
+        location: The `file:line` to change, such as the line that frees the memory.
         shows_at: The `file:line` that uses the memory.
         text: Sentences that quote the line and say what it does wrong.
         tick: The tick in which the error first happens, or -1 if that is unknown.
         repair: An edit that makes the error harmless, if one is known.
     """
 
-    place: str
+    location: str
     shows_at: str
     text: str
     tick: int = -1
@@ -125,41 +125,43 @@ class _Diagnosis(NamedTuple):
 
 
 def with_memory_error(
-    standing: Standing,
+    current_grade: Standing,
     failure: FailedRun,
     scenario: Scenario,
     official: OfficialRuns,
     program: SeededProgram,
 ) -> Standing:
-    """Return `standing` with a memory error as its advice, if the error explains the `failure`.
+    """Return `current_grade` with a memory error as its advice, if that explains the `failure`.
 
     Args:
-        standing: The grade with the best advice that is known so far.
+        current_grade: The grade with the best advice that is known so far.
         scenario: The scenario of the `failure`, with the student's code.
     """
-    known = standing.next
+    known = current_grade.next
     if known is None or failure.run.stopped or not _may_follow_from_memory_error(known):
-        return standing
+        return current_grade
     diagnosis = None
     # If the machine prevents an experiment, the known advice is still valid.
     with suppress(GraderError, IntakeError, OSError, ScenarioError):
-        diagnosis = _Experiments(standing, failure, scenario, official, program).diagnose()
+        diagnosis = _Experiments(current_grade, failure, scenario, official, program).diagnose()
     if diagnosis is None:
-        return standing
+        return current_grade
     if not diagnosis.suspects:
-        warned = {warning.place for warning in standing.warnings}
-        unproven = [suspect for suspect in diagnosis.unproven if suspect.place not in warned]
-        warnings = (*standing.warnings, *map(_as_warning, unproven[:MAX_ERRORS]))
-        return replace(standing, next=_with_unlocated_error(known, diagnosis), warnings=warnings)
-    places = {suspect.place for suspect in diagnosis.suspects}
-    places |= {suspect.shows_at for suspect in diagnosis.suspects}
+        warned = {warning.place for warning in current_grade.warnings}
+        unproven = [suspect for suspect in diagnosis.unproven if suspect.location not in warned]
+        warnings = (*current_grade.warnings, *map(_as_warning, unproven[:MAX_ERRORS]))
+        return replace(
+            current_grade, next=_with_unlocated_error(known, diagnosis), warnings=warnings
+        )
+    locations = {suspect.location for suspect in diagnosis.suspects}
+    locations |= {suspect.shows_at for suspect in diagnosis.suspects}
     repeating = defects.WARNED.id, defects.MEMORY_ERROR.id
     warnings = tuple(
         warning
-        for warning in standing.warnings
-        if not (warning.id in repeating and warning.place in places)
+        for warning in current_grade.warnings
+        if not (warning.id in repeating and warning.place in locations)
     )
-    return replace(standing, next=_blame(diagnosis, known), warnings=warnings)
+    return replace(current_grade, next=_blame(diagnosis, known), warnings=warnings)
 
 
 def _may_follow_from_memory_error(known: Cause) -> bool:
@@ -170,24 +172,24 @@ def _may_follow_from_memory_error(known: Cause) -> bool:
 
 
 def _as_warning(suspect: _Suspect) -> Cause:
-    text = suspect.text.removeprefix(f"{suspect.place}: ")
-    return defects.MEMORY_ERROR.cause(f"{text} {MAY_BE_UNRELATED}", place=suspect.place)
+    text = suspect.text.removeprefix(f"{suspect.location}: ")
+    return defects.MEMORY_ERROR.cause(f"{text} {MAY_BE_UNRELATED}", place=suspect.location)
 
 
 def _blame(diagnosis: _Diagnosis, known: Cause) -> Cause:
     culprit, *others = diagnosis.suspects[:MAX_ERRORS]
     finding = f"{culprit.text} {diagnosis.evidence}"
-    place = culprit.place
+    location = culprit.location
     if others:
         texts = " ".join(suspect.text for suspect in others)
         finding += f" So the cause is probably this error, or one of the following errors. {texts}"
-        place = ""  # Any one of the errors may be harmless.
+        location = ""  # Any one of the errors may be harmless.
     else:
         finding += " So this error is probably the cause."
     finding += f" Its likely consequence is this: {known.finding}"
     return culprit.defect.cause(
         finding,
-        place=place,
+        place=location,
         shows_at=culprit.shows_at,
         kind=known.kind,
         tick=known.tick,
@@ -216,7 +218,7 @@ class _Experiments:
 
     def __init__(
         self,
-        standing: Standing,
+        current_grade: Standing,
         failure: FailedRun,
         scenario: Scenario,
         official: OfficialRuns,
@@ -230,9 +232,11 @@ class _Experiments:
         self._files = [file for file in self._texts if self._code.lines.own(file, 1)]
         checks = in_fixing_order(failure.run.section.checks)
         self._check = next(check.id for check in checks if not check.passed)
-        self._is_reproduced = standing.scenario == scenario.name
-        self._scenario = scenario.with_(seed=standing.seed if self._is_reproduced else failure.seed)
-        known = cast(Cause, standing.next)
+        self._is_reproduced = current_grade.scenario == scenario.name
+        self._scenario = scenario.with_(
+            seed=current_grade.seed if self._is_reproduced else failure.seed
+        )
+        known = cast(Cause, current_grade.next)
         self._last_tick = _LAST_STEP_TICK if known.tick is None else known.tick
         # The first tick in which scrambled memory changes the run, once that is known.
         self._differs_at: int | None = None
@@ -276,7 +280,7 @@ class _Experiments:
         pass_rate = 1 - len(failed) / len(runs)
         count = _MIN_SEEDS
         if pass_rate:
-            count = max(count, math.ceil(math.log(_CHANCE_OF_LUCK, pass_rate)))
+            count = max(count, math.ceil(math.log(_CHANCE_OF_COINCIDENCE, pass_rate)))
         seeds = dict.fromkeys([*failed, *pad_seeds(sorted(runs), _MAX_SEEDS)])
         return list(seeds)[: min(count, _MAX_SEEDS)]
 
@@ -289,26 +293,26 @@ class _Experiments:
             distance = abs(self._last_tick - suspect.tick)
             return self._is_in_other_layer(suspect), is_too_late, distance
 
-        by_place: dict[str, _Suspect] = {}
+        by_location: dict[str, _Suspect] = {}
         for suspect in suspects:
-            by_place.setdefault(suspect.place, suspect)
-        return sorted(by_place.values(), key=unlikeliness)
+            by_location.setdefault(suspect.location, suspect)
+        return sorted(by_location.values(), key=unlikeliness)
 
     def _is_in_other_layer(self, suspect: _Suspect) -> bool:
         """Return whether `suspect` is in MP1 although the store goes wrong, or the reverse."""
         if self._is_about_store:
-            return is_in_mp1(suspect.place)
-        return is_in_store(suspect.place)
+            return is_in_mp1(suspect.location)
+        return is_in_store(suspect.location)
 
-    def _describe(self, place: Place, does: str, tick: int = -1) -> _Suspect:
-        text = f"{place}: {self._code.lines.quote(place)} {does}."
-        return _Suspect(str(place), str(place), text, tick)
+    def _describe(self, location: CodeLocation, does: str, tick: int = -1) -> _Suspect:
+        text = f"{location}: {self._code.lines.quote(location)} {does}."
+        return _Suspect(str(location), str(location), text, tick)
 
     # --- 1. Repaired lines ------------------------------------------------------------------------
 
     def _list_oversized_copies(self) -> list[_Suspect]:
         return [
-            self._describe(copy.place, copy.does)._replace(repair=copy.repair)
+            self._describe(copy.location, copy.does)._replace(repair=copy.repair)
             for copy in find_oversized_copies(self._texts, self._files)
         ]
 
@@ -316,7 +320,7 @@ class _Experiments:
         if self._failure.scenario != "read":
             return []
         return [
-            self._describe(read.place, _USES_UNSET_SUCCESS)._replace(repair=read.repair)
+            self._describe(read.location, _USES_UNSET_SUCCESS)._replace(repair=read.repair)
             for read in find_success_reads(self._texts, self._files)
             if read.is_for_read_reply or not only_for_read_reply
         ]
@@ -391,7 +395,7 @@ class _Experiments:
         )
         found = self._run_valgrind(losing_junk, self._last_tick + _DAMAGE_TICKS)
         if self._is_about_store:  # The live run has shown that the membership works.
-            found = [suspect for suspect in found if not is_in_mp1(suspect.place)]
+            found = [suspect for suspect in found if not is_in_mp1(suspect.location)]
         if not found and losing_junk != 0:  # A zero would end a text.
             found = self._find_unterminated_texts()
         return self._blame_if_alone(found, evidence)
@@ -432,7 +436,7 @@ class _Experiments:
         launch = Launch(is_scrambled=True, junk=junk)
         errors = cpp_memory._run_valgrind(self._scenario, launch, min(until, self._scenario.ticks))
         return [
-            self._describe(error.place, error.does, error.tick)
+            self._describe(error.location, error.does, error.tick)
             for error in errors
             if error.does == cpp_memory._USES_UNSET_VALUE
         ]
@@ -484,10 +488,10 @@ class _Experiments:
         # The sanitizer's ticks come from the log's last line, but those of valgrind are exact.
         until = min(step.stop, self._scenario.ticks)
         errors = cpp_memory._run_valgrind(self._scenario, Launch(is_scrambled=True), until)
-        places = {str(error.place) for error in errors if error.tick in step}
-        found = [error for error in suspects if error.tick in step or error.shows_at in places]
+        locations = {str(error.location) for error in errors if error.tick in step}
+        found = [error for error in suspects if error.tick in step or error.shows_at in locations]
         if not self._is_about_store:  # The membership does not depend on the store.
-            found = [error for error in found if not is_in_store(error.place)]
+            found = [error for error in found if not is_in_store(error.location)]
         evidence = (
             f"The error begins at about tick {tick}. From that tick on, what the peers do depends "
             "on the contents of freed or uninitialised memory."
@@ -496,7 +500,7 @@ class _Experiments:
 
     def _describe_sanitizer_error(self, error: FaultyLine) -> _Suspect:
         # The mistake is more likely where the memory is freed than where it is used.
-        suspect = _Suspect(error.freed_at or error.place, error.place, str(error), error.tick)
+        suspect = _Suspect(error.freed_at or error.location, error.location, str(error), error.tick)
         if error.harm == Harm.AFTER_ERASE:
             return suspect._replace(text=f"{error} {HOW_TO_ERASE}", defect=defects.ERASED_IN_LOOP)
         file, _, line = error.freed_at.rpartition(":")

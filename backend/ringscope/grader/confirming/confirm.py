@@ -82,11 +82,11 @@ class Confirmed(NamedTuple):
     """The grade of a C++ solution while or after it is run with the course's own driver.
 
     Attributes:
-        standing: The grade so far.
+        current_grade: The grade so far.
         official: The runs with the course's driver, or None if they do not decide the points.
     """
 
-    standing: Standing
+    current_grade: Standing
     official: OfficialRuns | None = None
 
 
@@ -156,7 +156,7 @@ class Confirmer:
         explains: bool,
         jobs: int | None,
     ) -> None:
-        self._standing = live
+        self._current_grade = live
         self._graded = scenarios
         self._seeds = seeds
         self._explains = explains
@@ -180,7 +180,7 @@ class Confirmer:
         is_build_ruled_out = obstacle and obstacle.is_proven
         if not self._is_advice_enough():
             if self._explains:
-                self._standing = with_named_branch(self._standing, self._graded)
+                self._current_grade = with_named_branch(self._current_grade, self._graded)
             try:
                 if not is_build_ruled_out:
                     yield from self._examine(_read_files(self._code, self._graded, folder))
@@ -195,7 +195,7 @@ class Confirmer:
 
     def _is_advice_enough(self) -> bool:
         """Return whether official runs would add nothing."""
-        cause = self._standing.next
+        cause = self._current_grade.next
         return bool(self._evidence.review.errors or (cause and cause.kind == "start"))
 
     def with_obstacle_check(self, report: Report) -> Report:
@@ -226,7 +226,7 @@ class Confirmer:
                 self._discard_runs(edits)
                 return
             self._evidence._limited, endless = remove_limited_runs(
-                self._evidence.official, self._scenarios, program, self._standing.seed
+                self._evidence.official, self._scenarios, program, self._current_grade.seed
             )
             if endless:  # Further runs would each take until the time limit.
                 self._advise_on_endless_loop(*endless)
@@ -237,9 +237,9 @@ class Confirmer:
                 self._note(*self._describe_differences(files, restored))
                 if self._explains:
                     self._note(*self._check_seed(program))
-                    self._note(*point_to_log(self._standing, self._evidence.official, program))
-                    self._standing = explain_official_runs(
-                        self._standing, self._scenarios, self._evidence.official, program
+                    self._note(*point_to_log(self._current_grade, self._evidence.official, program))
+                    self._current_grade = explain_official_runs(
+                        self._current_grade, self._scenarios, self._evidence.official, program
                     )
 
     def _list_changes(self, files: Files, restored: Restored) -> list[Edit]:
@@ -256,18 +256,18 @@ class Confirmer:
 
     def _advise_on_endless_loop(self, scenario: Scenario, error: NodeFailed) -> None:
         """Make the endless loop `error` the advice, in place of a limit of the live runs."""
-        live = self._standing
+        live = self._current_grade
         limit = self._evidence.live_limit
         if limit is None or error.limit:  # The advice is about the loop, or an earlier mistake.
             return
         cause = cause_of_error(error, is_cpp=True)
         if limit.kind == "crash":
             self._evidence.live_limit = None
-            self._standing = replace(live, next=cause, scenario=scenario.name)
+            self._current_grade = replace(live, next=cause, scenario=scenario.name)
         else:
             # A live run cannot show the loop, because it is stopped earlier.
             warnings = (*live.warnings, limit)
-            self._standing = replace(live, next=cause, scenario="", warnings=warnings)
+            self._current_grade = replace(live, next=cause, scenario="", warnings=warnings)
 
     def _build(self, program: SeededProgram, restored: Restored) -> Restored | None:
         """Build the submitted files with the course's framework, or else the student's folder.
@@ -318,7 +318,7 @@ class Confirmer:
 
     def _progress(self, done: int = 0, total: int = 0) -> Confirmed:
         pending = Confirmation("pending", done=done, total=total)
-        return Confirmed(replace(self._standing, confirmation=pending))
+        return Confirmed(replace(self._current_grade, confirmation=pending))
 
     def _run_scenarios(self, program: SeededProgram, official: OfficialRuns) -> Iterator[Confirmed]:
         # More seeds only make a pass more certain, and an obstacle rules out a pass.
@@ -376,7 +376,7 @@ class Confirmer:
         is_pass = not (failed or self._evidence.review.main_obstacle or self._evidence._limited)
         if self._doubted and is_pass and not self._evidence.live_limit:
             yield (
-                f"With Ringscope's driver and seed {self._standing.seed}, "
+                f"With Ringscope's driver and seed {self._current_grade.seed}, "
                 f"{join_words(self._doubted)} {verb(len(self._doubted), 'fails', 'fail')}. The "
                 "advice is about the run with Ringscope's driver."
             )
@@ -409,37 +409,41 @@ class Confirmer:
     def _conclude(self) -> Confirmed:
         official = self._evidence.official
         confirmation = decide_verdict(self._evidence)
-        standing = self._standing
+        current_grade = self._current_grade
         limit = self._evidence.live_limit
         has_obstacle = self._evidence.review.errors or self._evidence.review.main_obstacle
-        if limit and limit == standing.next and (confirmation.state == "passed" or has_obstacle):
+        if (
+            limit
+            and limit == current_grade.next
+            and (confirmation.state == "passed" or has_obstacle)
+        ):
             if limit.kind == "crash" and confirmation.state == "passed":
                 limit = replace(limit, title="A call takes too long for a live run")
-            warnings = (*standing.warnings, limit)
-            standing = replace(standing, next=None, scenario="", warnings=warnings)
+            warnings = (*current_grade.warnings, limit)
+            current_grade = replace(current_grade, next=None, scenario="", warnings=warnings)
         if official:  # The summary already says why the code cannot be simulated.
-            others = [warning for warning in standing.warnings if warning.id != REFUSED]
-            standing = replace(standing, warnings=tuple(others))
-        standing = with_obstacle(standing, self._evidence.review)
-        standing = replace(standing, confirmation=confirmation)
+            others = [warning for warning in current_grade.warnings if warning.id != REFUSED]
+            current_grade = replace(current_grade, warnings=tuple(others))
+        current_grade = with_obstacle(current_grade, self._evidence.review)
+        current_grade = replace(current_grade, confirmation=confirmation)
         is_stopped = limit is not None and limit.kind == "stop"
         # With only a suspected obstacle, official points say more than those of a stopped run.
         has_better_points = is_stopped and not (confirmation.limit or self._evidence.why_not_run)
         if not official or (confirmation.state == "unconfirmed" and not has_better_points):
-            return Confirmed(standing)
+            return Confirmed(current_grade)
         sections = official.worst_sections(official.list_seeds())
         tests = {scenario.name: test for test, scenario in self._scenarios.items()}
         points = []
-        for live in standing.scenarios:
+        for live in current_grade.scenarios:
             test = tests[live.name]
             section = sections.get(test)
             # The dashboard opens this scenario to show the advice, which may be for another seed.
             shown = self._scenarios[test]
-            if shown.seed != standing.seed:
-                shown = shown.with_(seed=standing.seed)
+            if shown.seed != current_grade.seed:
+                shown = shown.with_(seed=current_grade.seed)
             total = int(section.total) if section else live.points
             points.append(replace(live, points=total, text=shown.text))
-        return Confirmed(replace(standing, scenarios=points), official)
+        return Confirmed(replace(current_grade, scenarios=points), official)
 
 
 def _read_seconds_of_children() -> float:

@@ -20,7 +20,7 @@ from posixpath import basename
 from msgspec.structs import replace
 
 from ringscope.course._result import is_missing_run
-from ringscope.course.campaign import _find_refusal, grade_seed
+from ringscope.course.campaign import find_refusal, grade_seed
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause
 from ringscope.course.run_verdict import list_costly_settings
@@ -29,7 +29,7 @@ from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import HOW_TO_ERASE, with_crash_note
 from ringscope.grader.causes._layers import is_about_mp1, is_in_store
-from ringscope.grader.causes.summary import what_to_mend
+from ringscope.grader.causes.summary import list_defects_to_fix
 from ringscope.grader.confirming._memory_advice import MAY_BE_UNRELATED, with_memory_error
 from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, has_passed
 from ringscope.grader.confirming.undelivered import find_full_network
@@ -38,7 +38,7 @@ from ringscope.grader.programs.crash import CrashReport, FaultyLine
 from ringscope.grader.programs.program import ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
-from ringscope.grader.standing import Standing, standing_in, with_named_branch
+from ringscope.grader.standing import Standing, current_grade_in, with_named_branch
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 from ringscope.nodes.cpp.text import without_comments
 from ringscope.nodes.loading.sources import NodeSources
@@ -125,7 +125,7 @@ def _with_new_cause(
         if known and other.next and other.next.id == known.id:
             kept = []
         return replace(other, scenarios=live.scenarios, warnings=(*other.warnings, *kept))
-    cause = what_to_mend(run.section.checks)[0].cause
+    cause = list_defects_to_fix(run.section.checks)[0].cause
     cause = replace(
         cause, finding=f"In an official run of {name} with seed {seed}: {cause.finding}"
     )
@@ -236,13 +236,13 @@ def _leads_to(error: FaultyLine, known: Cause, report: CrashReport, scenario: Sc
         return error.harm == Harm.AFTER_ERASE or not known.place
     if known.kind:
         return False
-    known_places = {known.place, known.shows_at} - {""}
-    if error.place in known_places or error.freed_at in known_places:
+    known_locations = {known.place, known.shows_at} - {""}
+    if error.location in known_locations or error.freed_at in known_locations:
         return True
     # An error's tick comes from the log's last line, so it may be too early unless a crash follows.
     is_earlier = known.tick is not None and error.tick <= known.tick
     # The membership does not depend on the store, so there the order of events proves nothing.
-    is_in_other_layer = is_about_mp1(known) and is_in_store(error.freed_at or error.place)
+    is_in_other_layer = is_about_mp1(known) and is_in_store(error.freed_at or error.location)
     if error.harm == Harm.LIKELY and is_earlier and not is_in_other_layer:
         return True
     # The sanitizer keeps an error from doing damage. If that repairs the step, the error broke it.
@@ -251,7 +251,7 @@ def _leads_to(error: FaultyLine, known: Cause, report: CrashReport, scenario: Sc
 
 def _memory_warning(line: FaultyLine) -> Cause:
     finding = f"`{line.source}` {line.error}. {MAY_BE_UNRELATED}"
-    return defects.MEMORY_ERROR.cause(finding, place=line.place)
+    return defects.MEMORY_ERROR.cause(finding, place=line.location)
 
 
 def _blame(culprit: FaultyLine, report: CrashReport) -> Cause:
@@ -266,8 +266,8 @@ def _blame(culprit: FaultyLine, report: CrashReport) -> Cause:
     elif others := [str(line) for line in suspects if line != culprit]:
         finding += f" The cause may also be one of the other memory errors. {' '.join(others)}"
     # The mistake is more likely in the line that frees the memory than in the line that uses it.
-    place = culprit.freed_at or culprit.place
-    return defect.cause(finding, place=place, shows_at=culprit.place, kind="crash")
+    location = culprit.freed_at or culprit.location
+    return defect.cause(finding, place=location, shows_at=culprit.location, kind="crash")
 
 
 def _crash_cause(report: CrashReport) -> Cause:
@@ -276,7 +276,7 @@ def _crash_cause(report: CrashReport) -> Cause:
     line = report.fatal or report.damaging[0]
     return defects.CRASHES.cause(
         f"The program crashes with the course's driver. {report.text}",
-        shows_at=line.place,
+        shows_at=line.location,
         function=line.function.rpartition("::")[2],
         kind="crash",
     )
@@ -288,7 +288,7 @@ def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
     Otherwise the result is None.
     """
     measured = _find_measured_network_cause(failure)
-    if _find_refusal(scenario):
+    if find_refusal(scenario):
         return measured
     counted = find_full_network(RunInputs.of(scenario, failure.seed))
     if counted is None:
@@ -316,8 +316,8 @@ def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:
         if any(map(is_missing_run, report.properties)):
             return None
         if verdict_of([report]) == "failed":
-            standing = standing_in([scenario], report)
-            if is_our_limit(standing.next):
+            current_grade = current_grade_in([scenario], report)
+            if is_our_limit(current_grade.next):
                 return None
-            return with_named_branch(standing, [scenario])
+            return with_named_branch(current_grade, [scenario])
     return None

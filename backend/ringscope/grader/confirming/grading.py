@@ -13,7 +13,7 @@ from ringscope.course.campaign import (
 from ringscope.course.report import Report
 from ringscope.course.verdict import worst_of
 from ringscope.grader.confirming.result import Confirmation
-from ringscope.grader.standing import Standing, standing_in
+from ringscope.grader.standing import Standing, current_grade_in
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario
 from ringscope.simulation.run_name import RunName
@@ -25,16 +25,20 @@ class DecidedGrading(NamedTuple):
 
     Attributes:
         reports: One report per seed, with the final points.
-        standings: The grade of each solution.
+        current_grades: The grade of each solution.
     """
 
     reports: list[Report]
-    standings: list[Standing]
+    current_grades: list[Standing]
 
     @property
     def confirmations(self) -> list[Confirmation]:
         """The result of running each C++ solution with the course's own driver."""
-        return [standing.confirmation for standing in self.standings if standing.confirmation]
+        return [
+            current_grade.confirmation
+            for current_grade in self.current_grades
+            if current_grade.confirmation
+        ]
 
 
 def decide_grading(
@@ -44,7 +48,7 @@ def decide_grading(
     *,
     explains: bool = True,
     jobs: int | None = None,
-    on_progress: Callable[[Standing], object] = lambda standing: None,
+    on_progress: Callable[[Standing], object] = lambda current_grade: None,
 ) -> DecidedGrading:
     """Return the final grades, after running any C++ solution with the course's own main program.
 
@@ -56,33 +60,33 @@ def decide_grading(
         on_progress: Called repeatedly with the current grade while a C++ solution runs.
     """
     decided = list(reports)
-    standings = []
+    current_grades = []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
         tests = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
         if not tests or not (explains or needs_confirmation(tests[0])):
             continue
         worst = worst_of([_restrict_report(tests, scenarios, report) for report in reports])
-        standing = standing_in(tests, worst)
+        current_grade = current_grade_in(tests, worst)
         if needs_confirmation(tests[0]):
             from ringscope.grader.confirming._reports import as_undecided, with_official_points
             from ringscope.grader.confirming.confirm import Confirmer
 
             seeds = [report.seed for report in reports]
             official = None
-            confirmer = Confirmer(standing, tests, seeds, explains=explains, jobs=jobs)
+            confirmer = Confirmer(current_grade, tests, seeds, explains=explains, jobs=jobs)
             steps = confirmer.run(folders.get(code.reference))
-            for standing, official in steps:  # noqa: B007 (The last values are the result.)
-                on_progress(standing)
+            for current_grade, official in steps:  # noqa: B007 (The last values are the result.)
+                on_progress(current_grade)
             decided = [confirmer.with_obstacle_check(report) for report in decided]
             if official is not None:
                 decided = with_official_points(decided, scenarios, code, official)
-            elif standing.confirmation and standing.confirmation.limit:
+            elif current_grade.confirmation and current_grade.confirmation.limit:
                 decided = [as_undecided(report, scenarios, code) for report in decided]
-        standings.append(standing)
-    return DecidedGrading(decided, standings)
+        current_grades.append(current_grade)
+    return DecidedGrading(decided, current_grades)
 
 
-def confirm_standing(
+def confirm_current_grade(
     live: Standing, code: NodeCode, membership: str | None, folder: Path
 ) -> Iterator[Standing]:
     """Confirm the provisional grade `live` of C++ `code` by running it with the course's driver.
@@ -97,7 +101,7 @@ def confirm_standing(
 
     scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
     for step in confirm(live, scenarios, folder, [live.seed]):
-        yield step.standing
+        yield step.current_grade
 
 
 def _restrict_report(

@@ -54,10 +54,12 @@ def find_full_network(inputs: RunInputs) -> Cause | None:
     [((kind, stack), most)] = backlog.most_common(1)
     messages = "messages" if kind in UNNAMED else f"{kind} messages"
     details = f"{most / backlog.total():.0%} of them are {messages}"
-    places = code.lines.of(stack)
-    details += f" sent in {code.lines.origin(stack)}." if places else "."
+    locations = code.lines.of(stack)
+    details += f" sent in {code.lines.origin(stack)}." if locations else "."
     # The innermost line is often a helper for all messages, and its caller chooses the target.
-    chooser = next((place for place in places if "send" not in place.function.lower()), None)
+    chooser = next(
+        (location for location in locations if "send" not in location.function.lower()), None
+    )
     return replace(
-        full_network_cause(tick, details), place=str(chooser or "".join(map(str, places[:1])))
+        full_network_cause(tick, details), place=str(chooser or "".join(map(str, locations[:1])))
     )

@@ -16,7 +16,7 @@ from ringscope.course.report import Check, LogEvidence, LostPoints, Section
 from ringscope.grader._work_digest import compute_digest
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_section
-from ringscope.grader.causes.summary import ToMend, what_to_mend, with_unknown_cause
+from ringscope.grader.causes.summary import ToMend, list_defects_to_fix, with_unknown_cause
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
@@ -106,9 +106,11 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         return [check for check in self.checks if check.points < check.max]
 
     @property
-    def to_mend(self) -> dict[Rubric, list[ToMend]]:
+    def defects_to_fix(self) -> dict[Rubric, list[ToMend]]:
         """The distinct defects that cost points and should be fixed, for each rubric."""
-        return {rubric: what_to_mend(section.checks) for rubric, section in self.sections.items()}
+        return {
+            rubric: list_defects_to_fix(section.checks) for rubric, section in self.sections.items()
+        }
 
     @property
     def full_marks(self) -> bool:

@@ -86,5 +86,5 @@ def _with_declaration(
     variable = _ACCESSED_VARIABLE.search(report)
     if owner is None or variable is None:
         return line
-    place = f"{owner.file}:{variable[2]}"
-    return line._replace(error=f"{line.error}: `{variable[1]}` at {place}", freed_at=place)
+    location = f"{owner.file}:{variable[2]}"
+    return line._replace(error=f"{line.error}: `{variable[1]}` at {location}", freed_at=location)

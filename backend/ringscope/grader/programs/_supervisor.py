@@ -21,7 +21,7 @@ from ringscope.grader.programs.machine_failures import (
     find_machine_problem,
 )
 from ringscope.grader.programs.sandbox import CommandResult, Runner, Sandboxes, SandboxLimits
-from ringscope.nodes.cpp.machine import KILLED, NO_ROOM
+from ringscope.nodes.cpp.machine import DISK_FULL, KILLED
 from ringscope.phrasing import blank_unprintable
 
 
@@ -84,7 +84,7 @@ class Supervisor:
         why = find_machine_problem(outcome.code, output) if outcome.started else NOT_STARTED
         # A compiler deletes its partial output, so the disk may no longer look full. Check that
         # there is space for the whole command.
-        if why == NO_ROOM:
+        if why == DISK_FULL:
             self.check_disk_space(limits.space)
         if why == NOT_STARTED and is_retry:
             raise GraderError(f"the sandbox does not start any more: {blank_unprintable(output)}")

@@ -159,7 +159,7 @@ class Batch:
         self.unchanged: list[str] = []
         self.cache_files: set[Path] = set()  # The cached results that were read or written.
         self._recalled: set[Path] = set()  # The folders of the submissions with cached results.
-        self._played: set[Path] = set()  # The folders of the submissions whose programs ran.
+        self._folders_run: set[Path] = set()  # The folders of the submissions whose programs ran.
         self._python: list[str] = []
         self._python_lock = Lock()
         self.base = Path(tempfile.mkdtemp(prefix="ringscope-"))
@@ -251,7 +251,7 @@ class Batch:
         grades = self._grades_of(submission, folder)
         if self._staff_mp1 and _is_cpp_store(submission) and grades[0].points < grades[0].max:
             grades = [self._retry_with_staff_mp1(submission, grades[0], folder)]
-        if folder in self._recalled and folder not in self._played:
+        if folder in self._recalled and folder not in self._folders_run:
             self.unchanged.append(submission.name)
         return [self._account_for_files(grade, submission) for grade in grades]
 
@@ -361,7 +361,7 @@ class Batch:
         else:
             found = [self._try_program(submission, files, folder)]
         if any(result.runs for result in found):
-            self._played.add(folder)
+            self._folders_run.add(folder)
         # Failed builds are not cached. They may succeed once the machine is fixed, and trying again
         # is cheap.
         is_built = all(result.build.built for result in found)

@@ -138,12 +138,12 @@ class FaultyLine(NamedTuple):
     tick: int = -1
 
     @property
-    def place(self) -> str:
+    def location(self) -> str:
         """The location as `file:line`."""
         return f"{self.file}:{self.line}"
 
     def __str__(self) -> str:
-        return f"{self.place} in {self.function}: `{self.source}` {self.error}."
+        return f"{self.location} in {self.function}: `{self.source}` {self.error}."
 
 
 class CrashReport(NamedTuple):
@@ -168,7 +168,7 @@ class CrashReport(NamedTuple):
 
     def _leads_to_crash(self, line: FaultyLine) -> bool:
         fatal = self.fatal
-        if line.harm == Harm.AFTER_ERASE or (fatal and fatal.place == line.place):
+        if line.harm == Harm.AFTER_ERASE or (fatal and fatal.location == line.location):
             return True
         if line.harm == Harm.UNLIKELY:
             return False
@@ -413,8 +413,8 @@ def find_iterator_after_erase(
     erasers = {line.function: line for line in reversed(list(_student_frames(erasing_stack, code)))}
     for line in _student_frames(stack, code):
         if eraser := erasers.get(line.function):
-            error = error.format(eraser.place)
-            return line._replace(error=error, freed_at=eraser.place)
+            error = error.format(eraser.location)
+            return line._replace(error=error, freed_at=eraser.location)
     return None
 
 
@@ -446,12 +446,12 @@ def faulty_lines(
         line, error = _find_written_line(list(_student_frames(stack, code)), error)
         freed = innermost(stack_after("freed by", origin), code)
         if line and freed:
-            yield line._replace(error=f"{error} at {freed.place}", freed_at=freed.place)
+            yield line._replace(error=f"{error} at {freed.location}", freed_at=freed.location)
         elif line:
             yield line._replace(error=error)
         elif freed:
             error = "frees memory that the course's framework uses or frees later"
-            yield freed._replace(error=error, freed_at=freed.place)
+            yield freed._replace(error=error, freed_at=freed.location)
 
 
 def _find_written_line(frames: Sequence[FaultyLine], error: str) -> tuple[FaultyLine | None, str]:

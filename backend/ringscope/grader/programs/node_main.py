@@ -24,14 +24,14 @@ from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import load_node
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.with_node import default_scenario, parse_with_node
-from ringscope.simulation.determinism import check_determinism, check_played
+from ringscope.simulation.determinism import check_after_run, check_determinism
 from ringscope.simulation.inputs import RunInputs
 
 #: The exit code after an error in the node. The course's tester treats it as a crash.
 _CRASH_EXIT_CODE = 255
 
 
-def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
+def run_node(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
     """Load the student's Python class from the file `node`, and write the file dbg.log.
 
     Args:
@@ -61,13 +61,15 @@ def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
     scenario = parse_with_node(Path(conf).read_text("utf-8"), Path(conf).stem, conf, code)
     if demanded:
         report = NodeReport.of(scenario, int(seed))
-        check_played(scenario, int(seed))
+        check_after_run(scenario, int(seed))
         written.write_bytes(msgspec.json.encode(report))
         return
     log = DebugLog(store=scenario.crud_test is not None)
     errors = NodeErrors()
-    RunInputs.of(scenario, int(seed)).play([log, errors])
-    check_played(scenario, int(seed))  # If this raises, no log is written and there are no points.
+    RunInputs.of(scenario, int(seed)).run([log, errors])
+    check_after_run(
+        scenario, int(seed)
+    )  # If this raises, no log is written and there are no points.
     written.write_text(log.text(), "utf-8")
     if errors.events:
         raise ScenarioError(errors.text)
@@ -85,7 +87,7 @@ def _report_line(code: NodeCode, number: int, frame: FrameType | None) -> None:
 
 if __name__ == "__main__" and sys.argv[1:]:
     try:
-        play(*sys.argv[1:])
+        run_node(*sys.argv[1:])
     except ScenarioError as error:
         print("error:", *str(error).split(), file=sys.stderr)
         sys.exit(_CRASH_EXIT_CODE)

@@ -130,7 +130,7 @@ class GradingMemory(msgspec.Struct, frozen=True, omit_defaults=True):
                 return students[name]
         return SeenWork(NO_WORK)
 
-    def is_news(self, row: Correction) -> bool:
+    def is_new_result(self, row: Correction) -> bool:
         """Return whether `row` names a result that no correction with its points has been for."""
         named = {name for name in row.work if not name.startswith(STAMP_PREFIX)}
         for students in self.seen.values():

@@ -52,7 +52,7 @@ def list_new_rows(table: Path, book: StoredBook, own: Sequence[Correction]) -> l
     """
     known = book._entered | {name_row(row) for row in own}
     rows = read_corrections(table)
-    return [row for row in rows if name_row(row) not in known or book.memory.is_news(row)]
+    return [row for row in rows if name_row(row) not in known or book.memory.is_new_result(row)]
 
 
 def _is_stamped(path: Path) -> bool:

@@ -164,7 +164,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         return self.sheet.heading if self.inventory else []
 
     @property
-    def remarks(self) -> list[str]:
+    def staff_notes(self) -> list[str]:
         """Notes for staff about the class: warnings first, and one line of routine last."""
         return self._list_notes([])
 
@@ -172,16 +172,16 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         if self.inventory is None:
             return [*self.notes, *self.routine]
         rows = self.rows
-        remarks = [*self.notes, *_describe_missing_work(rows)]
+        notes = [*self.notes, *_describe_missing_work(rows)]
         if not self.has_staff_mp1:
-            remarks += _describe_missing_mp1(rows)
+            notes += _describe_missing_mp1(rows)
         if self._is_language_undecided:
-            remarks += _describe_nodes_among_cpp(rows)
+            notes += _describe_nodes_among_cpp(rows)
         # The sheet reports a notable inventory itself.
-        routine = [] if self.inventory.is_notable else self.inventory.remarks
+        routine = [] if self.inventory.is_notable else self.inventory.staff_notes
         if count := sum(row.has_staff_mp1 for row in rows):
             routine.append(f"The staff's MP1 counts for {pluralize(count, 'student')}.")
-        return self.sheet.list_notes([*remarks, *more], [*routine, *self.routine])
+        return self.sheet.list_notes([*notes, *more], [*routine, *self.routine])
 
     @property
     def _is_language_undecided(self) -> bool:
@@ -191,7 +191,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def account(self) -> list[str]:
-        """The notes for staff (`remarks`), plus the effects of an import into Canvas or Moodle."""
+        """The `staff_notes`, plus the effects of an import into Canvas or Moodle."""
         tables = self._tables if self.inventory else []
         lines = self._list_notes([line for table in tables for line in table.notes])
         return lines + [line for table in tables for line in table.routine]

@@ -31,7 +31,7 @@ from ringscope.grader.reports.person_mark import PersonMark
 from ringscope.grader.reports.remarks import (
     describe_missed_deadline,
     describe_routine,
-    list_remarks,
+    list_staff_notes,
 )
 from ringscope.grader.reports.shared_logs import find_shared_logs
 from ringscope.intake import Member, Roster, Student, label_of
@@ -548,17 +548,19 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return [self.assignment.describe(), *self.warnings] if self.assignment else []
 
     @property
-    def remarks(self) -> list[str]:
+    def staff_notes(self) -> list[str]:
         """Notes for staff: what they may want to correct, and then one line of routine."""
         return self.list_notes()
 
     def list_notes(self, notes: Iterable[str] = (), routine: Iterable[str] = ()) -> list[str]:
-        """Return the `remarks` with more `notes`, and with more sentences in the `routine` line.
+        """Return the `staff_notes` with more `notes`, and more sentences in the `routine` line.
 
         Warnings come first.
         """
-        remarks = list_remarks(self.marks, self.final_grades, self.assignments, self.shared_logs)
-        lines = [*notes, *remarks, *self._describe_overridden()]
+        staff_notes = list_staff_notes(
+            self.marks, self.final_grades, self.assignments, self.shared_logs
+        )
+        lines = [*notes, *staff_notes, *self._describe_overridden()]
         lines += self._describe_former_students()
         lines += describe_missed_deadline(self.inventory, self.marks, self.final_grades)
         lines.sort(key=lambda line: not line.startswith("Warning:"))

@@ -83,7 +83,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     @property
     def notes(self) -> list[str]:
         """Lines about the grades that staff have entered on the platform, and any warnings."""
-        notes = [remark for remark in self.remarks if remark.startswith("Warning:")]
+        notes = [note for note in self.remarks if note.startswith("Warning:")]
         if self.kept:
             grades = "; ".join(
                 f"{self._name_grade(grade)} has {grade.before or 'no grade'}, not {grade.after}"
@@ -105,7 +105,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     @property
     def routine(self) -> list[str]:
         """One line about the column, the students who are left out and updated grades, if any."""
-        sentences = [remark for remark in self.remarks if not remark.startswith("Warning:")]
+        sentences = [note for note in self.remarks if not note.startswith("Warning:")]
         # Staff may have chosen our earlier grade on purpose, or may have forgotten a folder now.
         # Only they can tell, so every student is named.
         if changes := [change for change in self.changes if change.is_ours]:
@@ -214,7 +214,7 @@ def _describe_export(export: Export) -> PlatformTable:
         columns={kind: column.title for column in columns for kind in column.kinds},
         choices=_list_column_choices(export.sheet, export.form),
         changes=list(_list_changes(export)),
-        remarks=[*_list_remarks_on_columns(export), *_list_remarks_on_people(export)],
+        remarks=[*_list_notes_on_columns(export), *_list_notes_on_people(export)],
         maxima={column.title: column.worth for column in columns if column.worth},
         doubts=_list_doubts(export.sheet, export.platform),
         kept=[
@@ -254,7 +254,7 @@ def _list_doubts(sheet: MarkSheet, platform: str) -> list[str]:
     ]
 
 
-def _list_remarks_on_columns(export: Export) -> Iterator[str]:
+def _list_notes_on_columns(export: Export) -> Iterator[str]:
     sheet = export.sheet
     for column in export.columns:
         yield from _describe_column(export, column)
@@ -315,7 +315,7 @@ def _describe_full_marks(export: Export, column: Column) -> str:
     return " or ".join(map(str, sorted(maxima)))
 
 
-def _list_remarks_on_people(export: Export) -> Iterator[str]:
+def _list_notes_on_people(export: Export) -> Iterator[str]:
     excused = [who.name for who in export.rows if _stays_excused(export, who)]
     if excused:
         yield (

@@ -26,7 +26,7 @@ _DEVICE = re.compile(r"^(con|prn|aux|nul|(com|lpt)[\d¹²³])(?=\.|$)", re.IGNOR
 def write_gradescope(
     grades: Iterable[GradedLogSet],
     out: TextIO,
-    *remarks: str,
+    *notes: str,
     extra: Mapping[str, object] | None = None,
 ) -> None:
     """Write Gradescope's `results.json` for the grades of a single submission.
@@ -36,7 +36,7 @@ def write_gradescope(
     score, so one failed test stands in their place, and its name says that this is no grade.
 
     Args:
-        remarks: Lines to show before the notes on the grades.
+        notes: Lines to show before the notes on the grades.
         extra: Additional fields for Gradescope's `extra_data`.
     """
     sets = list(grades)
@@ -46,7 +46,7 @@ def write_gradescope(
     if is_final:
         results["score"] = _combine_sections(sets).total
     results |= {
-        "output": "\n".join([*remarks, *_notes(sets)]),
+        "output": "\n".join([*notes, *_notes(sets)]),
         "output_format": "text",
         "visibility": "visible",
         "stdout_visibility": "hidden",

@@ -20,7 +20,7 @@ _FinalGrades = Mapping[Member, Mapping[Assignment | None, FinalGrade]]
 _MAX_FILES_LISTED = 8
 
 
-def list_remarks(
+def list_staff_notes(
     marks: Sequence[PersonMark],
     final_grades: _FinalGrades,
     assignments: Sequence[Assignment],
@@ -58,7 +58,7 @@ def describe_routine(inventory: Inventory, final_grades: _FinalGrades) -> list[s
     sentences = []
     if inventory.is_notable:
         left = _without_corrected(inventory.left, final_grades)
-        sentences = replace(inventory, missing=[], left=left).remarks
+        sentences = replace(inventory, missing=[], left=left).staff_notes
     if corrected := _list_corrected(final_grades):
         sentences.append(f"Corrections are applied for {pluralize(len(corrected), 'student')}.")
     return sentences

@@ -27,7 +27,7 @@ def find_shared_logs(graded: Iterable[tuple[Student, GradedLogSet]]) -> list[tup
 
 
 def describe_shared_logs(shared: Sequence[Sequence[str]]) -> list[str]:
-    """Return a single remark on the result of `find_shared_logs`, or none if that is empty."""
+    """Return a single note on the result of `find_shared_logs`, or none if that is empty."""
     names = "; ".join(join_words(students, _MAX_NAMES) for students in shared)
-    remark = f"These students have submitted an identical log, which may be a copy: {names}."
-    return [remark] if shared else []
+    note = f"These students have submitted an identical log, which may be a copy: {names}."
+    return [note] if shared else []

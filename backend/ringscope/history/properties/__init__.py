@@ -56,7 +56,12 @@ from ringscope.scenario.rules import rules_of
 from ringscope.scenario.scenario import check_is_scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
+from ringscope.simulation.play import (
+    EventDispatcher,
+    EventObserver,
+    deferred_gc,
+    run_with_observers,
+)
 
 __all__ = [
     "PROPERTIES", "Property", "PropertyChange", "PropertyMonitor", "PropertyStatus",
@@ -90,7 +95,7 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
     """
     capabilities = scenario.capabilities
     known = {prop.name: prop for prop in PROPERTIES}
-    if capabilities.needs_calm:
+    if capabilities.needs_fault_free_period:
         known |= {prop.name: prop for prop in NODE_LIVENESS}
     if capabilities.workload:
         known["consistency"] = WorkloadConsistency
@@ -105,13 +110,15 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
             f"choose from {', '.join(known)}"
         )
     of_code = [Code] if capabilities.may_crash else []
-    claims = {
+    conditions = {
         Invariant: capabilities.invariants,
         Eventually: capabilities.eventualities,
         Detection: capabilities.detects_within,
     }
     of_author = [
-        prop for prop, made in claims.items() if made or prop.name in capabilities.flawed_claims
+        prop
+        for prop, made in conditions.items()
+        if made or prop.name in capabilities.flawed_conditions
     ]
     return *of_code, *of_author, *(prop for name, prop in known.items() if name in names)
 
@@ -244,9 +251,9 @@ class PropertyMonitor:
             self._now = event.tick
             if self._assumed and (outside := self._assumed.new_verdict()):
                 self._record(event.tick, assumptions.NAME, outside, ())
-                self._marks.append(new_mark(event.tick, "outside", told=outside.text))
+                self._marks.append(new_mark(event.tick, "outside", phrase=outside.text))
             if self._due or self._open:
-                self._judge(event.tick)
+                self._check(event.tick)
             if event.tick == self._last_tick:
                 self._end()
         elif (receivers := self._receivers.get(kind)) is not None:
@@ -278,7 +285,7 @@ class PropertyMonitor:
         doc = next(prop.__doc__ or "" for prop in self._properties if prop.name == name)
         return " ".join(doc.partition("\n\n")[0].split())
 
-    def standing(self, name: str) -> PropertyStatus | None:
+    def status(self, name: str) -> PropertyStatus | None:
         """Return the latest status of the property `name`, or None if it has no verdict yet.
 
         A user's invariant that is true only because its variables never changed counts as "holds".
@@ -306,7 +313,7 @@ class PropertyMonitor:
         if self._postponed:
             self._due = self._due | self._postponed
             self._postponed = set()
-            self._judge_due(self._now)
+            self._check_due(self._now)
         for name, verdict in list(self._uncounted.items()):
             self._record(self._now, name, verdict, ())
 
@@ -318,9 +325,9 @@ class PropertyMonitor:
     def _end(self) -> None:
         assert self._context is not None
         self.record_counts()
-        if verdict := faults.judge_faults(self._context, self._rejected, self._seed):
+        if verdict := faults.check_faults(self._context, self._rejected, self._seed):
             self._record(self._now, faults.NAME, verdict, ())
-            self._marks.append(new_mark(self._now, "never-struck", told=verdict.text))
+            self._marks.append(new_mark(self._now, "never-struck", phrase=verdict.text))
 
     def _begin(self, scenario: Scenario) -> None:
         self._last_tick = scenario.ticks - 1
@@ -341,7 +348,7 @@ class PropertyMonitor:
         }
         self._open = dict.fromkeys(self._properties, -1)
 
-    def _judge(self, now: int) -> None:
+    def _check(self, now: int) -> None:
         """Check the properties whose verdict may have changed in tick `now`."""
         due = self._due
         for prop, until in self._open.items():
@@ -350,7 +357,7 @@ class PropertyMonitor:
         if self._postpones and now:
             self._postpone()
         if due:
-            self._judge_due(now)
+            self._check_due(now)
 
     def _postpone(self) -> None:
         for prop in [prop for prop in self._due if prop.can_wait()]:
@@ -362,14 +369,14 @@ class PropertyMonitor:
                 self._open.pop(prop, None)
             self._due.remove(prop)
 
-    def _judge_due(self, now: int) -> None:
+    def _check_due(self, now: int) -> None:
         assert self._context is not None
         due = self._due
         self._postponed -= due
         self._context.changed_keys = self._copies.changes()
         for prop in self._properties:
             if prop in due:
-                verdict = prop.judge(now)
+                verdict = prop.check(now)
                 last = self._last.get(prop.name)
                 if self._assumed:
                     verdict = self._assumed.exempt_after_breach(verdict, last)
@@ -380,7 +387,7 @@ class PropertyMonitor:
                 elif last and self._is_minor_count_update(last, verdict):
                     self._uncounted[prop.name] = verdict
                 else:
-                    self._record(now, prop.name, verdict, prop.cures)
+                    self._record(now, prop.name, verdict, prop.suggested_fixes)
                 self._open.pop(prop, None)
                 if prop.looks_again or (verdict.standing == "open" and verdict.kind != "unchecked"):
                     self._open[prop] = prop.open_until
@@ -388,7 +395,7 @@ class PropertyMonitor:
         if self._context.answers_are_empty != self._were_empty:
             self._were_empty = not self._were_empty
             due.update(prop for prop in self._properties if prop.needs_sense)
-            self._judge_due(now)
+            self._check_due(now)
 
     def _is_minor_count_update(self, last: Verdict, verdict: Verdict) -> bool:
         """Return whether recording `verdict` can wait, because it is no real change from `last`.
@@ -403,7 +410,9 @@ class PropertyMonitor:
             return True
         return 0 < (verdict.checked - last.checked) * _COUNT_STEPS < last.checked
 
-    def _record(self, tick: int, name: str, verdict: Verdict, cures: tuple[Cure, ...]) -> None:
+    def _record(
+        self, tick: int, name: str, verdict: Verdict, suggested_fixes: tuple[Cure, ...]
+    ) -> None:
         self._last[name] = verdict
         self._uncounted.pop(name, None)
         # After a plain kill, the peers would have run other code. So the power cut is also
@@ -413,9 +422,11 @@ class PropertyMonitor:
             verdict = verdict._replace(text=f"{verdict.text} {self._power_cut}")
         if self._context and (tick_ms := self._context.scenario.capabilities.tick_ms):
             verdict = verdict._replace(text=with_seconds(verdict.text, tick_ms))
-        self.changes.append(PropertyChange(tick + 1, name, cures=cures, **verdict._asdict()))
-        if cures and verdict.standing == "open":
-            mark = new_mark(tick, "wait", told=verdict.text, detail=name, brief=verdict.brief)
+        self.changes.append(
+            PropertyChange(tick + 1, name, cures=suggested_fixes, **verdict._asdict())
+        )
+        if suggested_fixes and verdict.standing == "open":
+            mark = new_mark(tick, "wait", phrase=verdict.text, detail=name, brief=verdict.brief)
             self._marks.append(mark)
         if verdict.standing == "violated" and name not in self._violated:
             self._violated.add(name)
@@ -438,11 +449,11 @@ def _violation_mark(tick: int, name: str, verdict: Verdict) -> Mark:
     elif verdict.transaction is not None:
         why = f"operation={verdict.transaction}"
     elif verdict.kind == "exception":
-        brief = new_mark(tick, "violated", told=verdict.brief, detail=name).text
+        brief = new_mark(tick, "violated", phrase=verdict.brief, detail=name).text
     else:
         why = f"violated={name}"
     return new_mark(
-        tick, "violated", told=verdict.text, detail=name, why=why, key=verdict.key,
+        tick, "violated", phrase=verdict.text, detail=name, why=why, key=verdict.key,
         transaction=verdict.transaction, brief=brief,
     )  # fmt: skip
 
@@ -555,7 +566,7 @@ def judge_run(
     seed: int | None = None,
     actions: Iterable[Action] = (),
     observers: Iterable[EventObserver] = (),
-    drive: Callable[[Cluster, EventDispatcher], object] = play,
+    drive: Callable[[Cluster, EventDispatcher], object] = run_with_observers,
 ) -> list[PropertySummary]:
     """Run `scenario` and return the final verdict on each of its properties.
 
@@ -573,7 +584,7 @@ def judge_run(
     return summarize_properties(monitor.changes)
 
 
-def judge_events(scenario: Scenario, events: Iterable[AnyEvent]) -> list[PropertySummary]:
+def check_events(scenario: Scenario, events: Iterable[AnyEvent]) -> list[PropertySummary]:
     """Return the final verdict on each property, given the recorded `events` of a run.
 
     Checks are postponed where possible, for speed. So the number of checked cases in an undecided

@@ -185,8 +185,8 @@ class AnswerTracker:
                 faults.
         """
         workload = self.workload
-        if workload.judge_cure:
-            return unchecked(workload.judge_cure)
+        if workload.judge_fix:
+            return unchecked(workload.judge_fix)
         if workload.cls.judge is not Workload.judge:
             lacking = "Too few clients have received an answer."
         elif not issubclass(workload.cls, Convergent):
@@ -231,9 +231,11 @@ class AnswerTracker:
         if self._has_own_record:
             run.on_disturbance(event)
         since = max([run.presence.changed, *(obstacle.cleared for obstacle in run.obstacles)])
-        is_calm = all(obstacle.incident.ended is not None for obstacle in run.obstacles)
-        is_calm = is_calm and not run.too_many_down()
-        self._conditions = self._conditions._replace(calm_since=int(since) if is_calm else None)
+        is_fault_free = all(obstacle.incident.ended is not None for obstacle in run.obstacles)
+        is_fault_free = is_fault_free and not run.too_many_down()
+        self._conditions = self._conditions._replace(
+            fault_free_since=int(since) if is_fault_free else None
+        )
 
 
 class WorkloadConsistency(Property):
@@ -278,7 +280,7 @@ class WorkloadConsistency(Property):
     def can_wait(self) -> bool:
         return self._problem is None
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         if self._problem:
             return self._problem
         verdict = self._answers.verdict_on(self._checked)

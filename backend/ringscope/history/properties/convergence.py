@@ -95,7 +95,7 @@ class Convergence(QuietProperty):
                         held.pop(event.peer, None)
                 self._changed |= dict.fromkeys(self._values)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         for key in self._changed:
             was_equal = key not in self._differing
             self._compare(now, key)
@@ -137,7 +137,7 @@ class Convergence(QuietProperty):
 
         Call this when equal copies begin to differ. It has no effect without `Recovery.is_strict`.
         """
-        since = max(self._changes.last_change(key), self.calm_since())
+        since = max(self._changes.last_change(key), self.fault_free_since())
         if self.recovery.is_strict and not self._is_final and now >= self.due_from(since):
             text = f"{self._describe(key)} {describe_relapse(now, since)}"
             self._violation = Verdict("violated", text, key, "copies-differ")

@@ -65,7 +65,7 @@ class Detection(Property):
     def cases(self, now: int) -> int:
         return len(self._detected) + len(self._pending)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         listed = [crash for crash in self._pending.values() if self._observers_listing(crash)]
         urgent = min(listed, key=self._deadline, default=None)
         if urgent and self._deadline(urgent) <= now and not self._violation:
@@ -82,7 +82,7 @@ class Detection(Property):
             return self._verdict_on(urgent, is_missed=False)
         ends = [crash.tick + self._all for crash in self._pending.values()]
         self.open_until = min(ends, default=now) - 1
-        return self._judge_sound()
+        return self._verdict_if_sound()
 
     def _seconds(self, ticks: int) -> str:
         return seconds_of(ticks, self.context.scenario.capabilities.tick_ms or 0)
@@ -119,7 +119,7 @@ class Detection(Property):
         peers = observer, crash.peer
         return Verdict("violated" if is_missed else "open", text, None, "still-listed", peers)
 
-    def _judge_sound(self) -> Verdict:
+    def _verdict_if_sound(self) -> Verdict:
         every = (*self._detected, *self._pending.values())
         times = [crash.removals for crash in every if crash.removals]
         if not times:

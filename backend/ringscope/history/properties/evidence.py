@@ -85,7 +85,7 @@ def find_unproven(
     if Consistency.name in proven:
         # Clients got answers. Progress is then unchecked only if no request follows the last fault.
         required.discard("progress")
-    required |= {Invariant.name, Eventually.name, *peers.flawed_claims, *promised}
+    required |= {Invariant.name, Eventually.name, *peers.flawed_conditions, *promised}
     if requests is Requests.READS or (requests and Replicas.name not in proven):
         required.add(Consistency.name)
     if Consistency.name in proven:
@@ -106,8 +106,8 @@ def lacking_evidence(
     If the node needs an invariant and has none, the result has an entry that is not in
     `properties`.
     """
-    remarks = assumptions.NAME, faults.NAME
-    by_name = {summary.name: summary for summary in properties if summary.name not in remarks}
+    note_names = assumptions.NAME, faults.NAME
+    by_name = {summary.name: summary for summary in properties if summary.name not in note_names}
     proven = {
         name
         for name, summary in by_name.items()

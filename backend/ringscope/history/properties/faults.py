@@ -32,7 +32,7 @@ _NOTHING_TO_HEAL = (
 )
 
 
-def judge_faults(
+def check_faults(
     run: Disturbances, rejected: Sequence[ActionRejected], seed: int
 ) -> Verdict | None:
     """Return a verdict that lists the faults and operations that had no effect, or None.

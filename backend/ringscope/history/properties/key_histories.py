@@ -235,26 +235,24 @@ def _workload_verdict(answers: AnswerTracker, key: str, tick: int) -> KeyVerdict
         return KeyVerdict(key, len(known), "violated", text, since, misplaced, order, wrong)
     if history.unchecked is None or history.unchecked >= tick:
         checked = bisect_left(history.checked_by, tick)
-        standing, text, *_ = answers.verdict_on(checked, is_current=False)
-        return KeyVerdict(key, len(known), standing, text, None, (), order, checked=checked)
-    standing, text, *_ = object_verdict(history, key)
-    return KeyVerdict(key, len(known), standing, text, history.unchecked, (), ())
+        status, text, *_ = answers.verdict_on(checked, is_current=False)
+        return KeyVerdict(key, len(known), status, text, None, (), order, checked=checked)
+    status, text, *_ = object_verdict(history, key)
+    return KeyVerdict(key, len(known), status, text, history.unchecked, (), ())
 
 
 def _verdict(key: str, calls: Sequence[Call]) -> KeyVerdict:
     history = check_history(key, calls)
     since = history.since
     if since is None:
-        standing, text, *_ = found = consistent(_count_checked(calls), history.text)
-        return KeyVerdict(
-            key, len(calls), standing, text, None, (), history.order, (), found.checked
-        )
-    standing = "violated" if history.misplaced else "open"
+        status, text, *_ = found = consistent(_count_checked(calls), history.text)
+        return KeyVerdict(key, len(calls), status, text, None, (), history.order, (), found.checked)
+    status = "violated" if history.misplaced else "open"
     wrong = tuple(history.misplaced[-1:])
     if wrong and len(calls) <= _MAX_FULLY_CHECKED_CALLS:
         wrong = tuple(check_answers(calls).wrong)
     return KeyVerdict(
-        key, len(calls), standing, history.text, since, history.misplaced, history.order, wrong
+        key, len(calls), status, history.text, since, history.misplaced, history.order, wrong
     )
 
 

@@ -51,11 +51,11 @@ class _ListProperty(LivenessProperty):
 class Completeness(_ListProperty):
     """The running peers form one group, and each peer lists exactly the other running peers."""
 
-    def judge(self, now: int) -> Verdict:
-        fix = self.context.scenario.capabilities.flawed_claims.get(self.name)
-        return unchecked(fix) if fix else super().judge(now)
+    def check(self, now: int) -> Verdict:
+        fix = self.context.scenario.capabilities.flawed_conditions.get(self.name)
+        return unchecked(fix) if fix else super().check(now)
 
-    def judge_sound(self) -> Verdict:
+    def verdict_if_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
         if self.context.lists_are_idle:
             return unchecked(IDLE)
@@ -106,7 +106,7 @@ class Completeness(_ListProperty):
 class Agreement(_ListProperty):
     """All live members have the same ring."""
 
-    def judge_sound(self) -> Verdict:
+    def verdict_if_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
         if count < 2:
             return unchecked(
@@ -166,7 +166,7 @@ class Accuracy(Property):
                 self._has_removals = True
                 self._check(event)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         if self._violation:
             return self._violation
         self._lists = max(self._lists, len(self.context.membership.rings().members))

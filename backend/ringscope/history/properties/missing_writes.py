@@ -213,12 +213,12 @@ class MissingWriteTracker:
         if not (self.may_hide and self._has_disks):
             return []
         presence = self._faults.presence
-        lives = ((peer, presence.lives[peer]) for peer in presence.crashed)
+        incarnations = ((peer, presence.incarnations[peer]) for peer in presence.crashed)
         return [
             peer
-            for peer, life in lives
-            if life.remembers_since <= missing.since
-            and (life.stopped or 0) >= missing.write.started
+            for peer, incarnation in incarnations
+            if incarnation.remembers_since <= missing.since
+            and (incarnation.stopped or 0) >= missing.write.started
         ]
 
     def _last_chance(self, now: int, since: int, in_memory_until: int) -> float:
@@ -236,13 +236,15 @@ class MissingWriteTracker:
         if not self._up:
             return last_arrival(incidents, faults.presence.changed)
         # A Paxos acceptor keeps a value on its disk until a client reads it, however late that is.
-        has_old_disk = any(life.remembers_since <= since for life in self._up.values())
+        has_old_disk = any(
+            incarnation.remembers_since <= since for incarnation in self._up.values()
+        )
         if self._has_disks and has_old_disk:
             return inf
         if any(incident.ended is None for incident in incidents):
             return inf
-        calm = max(faults.last_disturbance, in_memory_until)
-        return last_arrival(incidents, calm) + recovery_ticks(faults.scenario)
+        fault_free_since = max(faults.last_disturbance, in_memory_until)
+        return last_arrival(incidents, fault_free_since) + recovery_ticks(faults.scenario)
 
     # --- events ---------------------------------------------------------------------------------
 

@@ -26,7 +26,7 @@ from ringscope.events import (
     OperationEnded,
     OperationStarted,
 )
-from ringscope.history.properties.calm import CalmProperty
+from ringscope.history.properties.calm import FaultFreeProperty
 from ringscope.history.properties.property import (
     DISTURBANCES,
     EMPTY_ANSWERS,
@@ -92,7 +92,7 @@ class _Refusals:
             self.peers.add(write.coordinator)
 
 
-class Progress(CalmProperty):
+class Progress(FaultFreeProperty):
     """After enough time without faults, clients get answers."""
 
     events = (OperationStarted, OperationEnded, OperationAnsweredLate, *DISTURBANCES)
@@ -162,12 +162,12 @@ class Progress(CalmProperty):
     def can_wait(self) -> bool:
         return not (self._starved or self._grantable or self._unserved or self._final)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         last = self.context.scenario.ticks - 1
         # Check again in the last tick, to report the clients that are still waiting.
         self.open_until = max(now, last - 1)
         self.looks_again = now < last
-        unserved = self._judge_grantable(now)
+        unserved = self._check_grantable(now)
         violation = self._final or self._unserved or next(iter(self._starved.values()), None)
         if violation:
             if self.recovery.has_hard_deadline:
@@ -176,9 +176,9 @@ class Progress(CalmProperty):
         if unserved:
             return unserved
         pending = list(self._pending.values()) if now == last else []
-        return self._judge_unanswered(pending) or self._judge_answers(pending)
+        return self._check_unanswered(pending) or self._check_answers(pending)
 
-    def _judge_unanswered(self, pending: Sequence[OperationStarted]) -> Verdict | None:
+    def _check_unanswered(self, pending: Sequence[OperationStarted]) -> Verdict | None:
         """Return an undecided verdict on the first operation that lacks an answer, or None."""
         timed_out = chain.from_iterable(self._unanswered.values())
         if op := next(filterfalse(self._has_to_wait, timed_out), None):
@@ -201,10 +201,10 @@ class Progress(CalmProperty):
                 return _verdict_about(silence.overdue[0], "open", "timeout", text)
         return None
 
-    def _judge_answers(self, pending: Sequence[OperationStarted]) -> Verdict:
+    def _check_answers(self, pending: Sequence[OperationStarted]) -> Verdict:
         """Return whether the answers so far show progress. No operation may be overdue."""
-        if self._last_answer < self.calm_since():
-            since = f" since tick {self.calm_since()}" if self._last_answer >= 0 else " yet"
+        if self._last_answer < self.fault_free_since():
+            since = f" since tick {self.fault_free_since()}" if self._last_answer >= 0 else " yet"
             text = f"No client has received an answer{since}. {self._describe_when_due()}"
             return unchecked(text)
         if not self._has_succeeded:
@@ -227,7 +227,7 @@ class Progress(CalmProperty):
         return f"{_name(op)} {'was logged as failed' if has_failed else 'timed out'}"
 
     def _describe_when_due(self) -> str:
-        due = self.calm_since() + self.patience
+        due = self.fault_free_since() + self.patience
         return (
             self.why_not_due()
             or f"Operations that begin at tick {due} or later must get an answer."
@@ -276,8 +276,8 @@ class Progress(CalmProperty):
         if refusals.peers and refusals.peers >= self.context.presence.running and not self._final:
             text = (
                 f"The {_name(write)} was refused at tick {end.tick}, although its key was unused. "
-                f"Since tick {self.calm_since()}, every running peer has refused a write to an "
-                "unused key. During that time, no fault began or ended, and no peer started or "
+                f"Since tick {self.fault_free_since()}, every running peer has refused a write to "
+                "an unused key. During that time, no fault began or ended, and no peer started or "
                 "stopped."
             )
             self._final = _verdict_about(write, "violated", "wrong-answer", text)
@@ -312,7 +312,7 @@ class Progress(CalmProperty):
             self._grantable[number] = halfway
         return False
 
-    def _judge_grantable(self, now: int) -> Verdict | None:
+    def _check_grantable(self, now: int) -> Verdict | None:
         """Check the timed-out requests that had no reason to wait, for example for a free lock.
 
         The node gets extra time for a late answer. After that, a violation may be recorded. Returns
@@ -382,9 +382,13 @@ class Progress(CalmProperty):
             return overdue if alone or has_lasted else ()
         if scope == "kind":
             # A peer that answers no request at all may expect its clients to go to a leader.
-            calm = self.calm_since()
+            fault_free_since = self.fault_free_since()
             answered = self._answered
-            alone = [op for op in alone if answered.get(("peer", str(op.coordinator)), -1) >= calm]
+            alone = [
+                op
+                for op in alone
+                if answered.get(("peer", str(op.coordinator)), -1) >= fault_free_since
+            ]
             return alone if len(alone) >= _STARVING_TIMEOUTS and not self._may_block else ()
         if len(alone) < _STARVING_TIMEOUTS:
             return ()
@@ -393,7 +397,7 @@ class Progress(CalmProperty):
 
     def _violation(self, now: int, group: _Group, evidence: Sequence[OperationStarted]) -> Verdict:
         op = evidence[-1]
-        calm = self.calm_since()
+        fault_free_since = self.fault_free_since()
         whom = {
             "key": "operation on this key",
             "peer": f"operation through peer {op.coordinator}",
@@ -404,7 +408,8 @@ class Progress(CalmProperty):
         had = "" if op.transaction in self._logged else f", and OPERATION_TIMEOUT is {timeout}"
         text = (
             f"The {self._describe_end(op)} at tick {now}. But when it began, the faults and the "
-            f"running peers had not changed for {pluralize(op.tick - calm, 'tick')}{had}. "
+            "running peers had not changed for "
+            f"{pluralize(op.tick - fault_free_since, 'tick')}{had}. "
         )
         if self._last_answer < 0:
             return _verdict_about(
@@ -417,9 +422,9 @@ class Progress(CalmProperty):
 
 
 def _verdict_about(
-    op: OperationStarted, standing: PropertyStatus, kind: VerdictKind, text: str
+    op: OperationStarted, status: PropertyStatus, kind: VerdictKind, text: str
 ) -> Verdict:
-    return Verdict(standing, text, op.key, kind, (op.coordinator,), op.transaction)
+    return Verdict(status, text, op.key, kind, (op.coordinator,), op.transaction)
 
 
 def _groups(op: OperationStarted) -> Iterator[_Group]:

@@ -44,7 +44,7 @@ class _EachTick(Property):
     def cases(self, now: int) -> int:
         return now + 1
 
-    def _judge_sound(self, now: int, text: str) -> Verdict:
+    def _verdict_if_sound(self, now: int, text: str) -> Verdict:
         last = self.context.scenario.ticks - 1
         self.looks_again = now < last
         self.open_until = last - 1
@@ -71,19 +71,19 @@ class Code(_EachTick):
     def can_wait(self) -> bool:
         return self._error is None
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         if error := self._error:
-            place = f"{error.file}:{error.line}"
+            location = f"{error.file}:{error.line}"
             return Verdict(
                 "violated",
                 error.text,
                 None,
                 "exception",
                 (error.peer,),
-                place=place,
+                place=location,
                 brief=error.brief,
             )
-        return self._judge_sound(now, self.context.scenario.capabilities.words.no_error)
+        return self._verdict_if_sound(now, self.context.scenario.capabilities.words.no_error)
 
 
 class Invariant(_EachTick):
@@ -105,18 +105,20 @@ class Invariant(_EachTick):
     def can_wait(self) -> bool:
         return self._violation is None
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         if violation := self._violation:
             return Verdict(
                 "violated", violation.text, kind="false-claim", claim=violation.invariant
             )
         capabilities = self.context.scenario.capabilities
-        if fix := capabilities.flawed_claims.get(self.name):
+        if fix := capabilities.flawed_conditions.get(self.name):
             return unchecked(fix)
         tested = [
-            claim for n, claim in enumerate(capabilities.invariants) if n not in self._unchanged
+            condition
+            for n, condition in enumerate(capabilities.invariants)
+            if n not in self._unchanged
         ]
-        verdict = self._judge_sound(now, _sentences(tested))
+        verdict = self._verdict_if_sound(now, _sentences(tested))
         if verdict.standing != "holds" or not self._unchanged:
             return verdict
         unchanged = tuple(capabilities.invariants[number] for number in self._unchanged)
@@ -126,16 +128,16 @@ class Invariant(_EachTick):
         return unchecked(text)._replace(unchanged=unchanged)
 
 
-def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
-    """Return a warning that the invariants in `claims` are untested: their inputs never changed.
+def describe_unchanged(conditions: Sequence[str], where: str = "") -> str:
+    """Return a warning that the given invariants are untested: their inputs never changed.
 
     `where` is a phrase to insert into the warning, such as " in any schedule".
     """
-    were = verb(len(claims), "was", "were")
-    they_read = verb(len(claims), "it reads", "they read")
-    they_say = verb(len(claims), "it says", "they say")
+    were = verb(len(conditions), "was", "were")
+    they_read = verb(len(conditions), "it reads", "they read")
+    they_say = verb(len(conditions), "it says", "they say")
     return (
-        f"{quoted(claims)} {were} never exercised{where}: {they_read} only values that never "
+        f"{quoted(conditions)} {were} never exercised{where}: {they_read} only values that never "
         f"changed in any peer. This is fine only if {they_say} that something never happens."
     )
 
@@ -156,7 +158,7 @@ class Eventually(QuietProperty):
 
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
-        self._claims = context.scenario.capabilities.eventualities
+        self._conditions = context.scenario.capabilities.eventualities
         self._forms = context.scenario.capabilities.liveness_forms
         self._false: dict[int, EventuallyChanged] = {}  # By condition number, oldest first.
         self._true_since: int | None = None  # None until a false condition has become true.
@@ -183,17 +185,17 @@ class Eventually(QuietProperty):
     def due_record(self, now: int) -> DueRecord:
         return super().due_record(now)._replace(has_relapsed=bool(self._warning))
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         self.looks_again = False
         if self._violations:
             return next(iter(self._violations.values()))
-        verdict = self._judge_false(now) if self._false else self._judge_true(now)
+        verdict = self._verdict_if_false(now) if self._false else self._verdict_if_true(now)
         if self._warning and verdict.standing != "violated":
             text = f"{verdict.text} {self._warning}"
             return verdict._replace(text=text, advice=self._warning)
         return verdict
 
-    def _judge_false(self, now: int) -> Verdict:
+    def _verdict_if_false(self, now: int) -> Verdict:
         """Return the verdict for a tick in which some of the user's liveness conditions are false.
 
         The condition with the earliest deadline decides.
@@ -203,22 +205,26 @@ class Eventually(QuietProperty):
             if is_plain and relapse.tick == now and self.is_due(now) and not self._warning:
                 self._warning = f"{self._describe_relapse(relapse)} {FORMS_ADVICE}"
         change = min(self._false.values(), key=self._time_runs_from)
-        claim = self._claims[change.number]
+        condition = self._conditions[change.number]
         kind: VerdictKind = "false-claim"
         if self._forms[change.number] == "eventually_always" and self._is_relapse(change):
             text = self._describe_relapse(change)
             kind = "relapse"
         else:
             error = f" ({change.error})" if change.error else ""
-            text = f"“{claim.removesuffix('.')}” has been false since tick {change.tick}{error}."
-        problem = Verdict("open", text, kind=kind, claim=claim)
+            text = (
+                f"“{condition.removesuffix('.')}” has been false since tick {change.tick}{error}."
+            )
+        problem = Verdict("open", text, kind=kind, claim=condition)
         verdict = self.verdict_on(now, problem, self._time_runs_from(change))
         if verdict.standing == "violated":
             self._violations[change.number] = verdict
         elif all(map(self._is_allowed_relapse, self._false.values())):
             self.looks_again = True  # Check again at the deadline.
-            text = f"{_sentences(self._claims)} This has become true again and again, as required."
-            return holds(len(self._claims), text)
+            text = (
+                f"{_sentences(self._conditions)} This has become true again and again, as required."
+            )
+            return holds(len(self._conditions), text)
         return verdict
 
     def _is_allowed_relapse(self, change: EventuallyChanged) -> bool:
@@ -233,7 +239,7 @@ class Eventually(QuietProperty):
 
         Either its deadline had passed, or it had become true with no fault or operation after that.
         """
-        quiet_since = max(self.calm_since(), self.last_operation)
+        quiet_since = max(self.fault_free_since(), self.last_operation)
         has_recovered = self._recovered.get(change.number, -1) >= quiet_since
         return self.is_due(change.tick) or (has_recovered and not self.why_not_due())
 
@@ -243,26 +249,32 @@ class Eventually(QuietProperty):
         return max(change.tick, self.last_operation)
 
     def _describe_relapse(self, change: EventuallyChanged) -> str:
-        claim = self._claims[change.number].removesuffix(".")
+        condition = self._conditions[change.number].removesuffix(".")
         error = f" ({change.error})" if change.error else ""
         return (
-            f"“{claim}” became false again at tick {change.tick}{error}, although there has been "
-            f"no fault or operation since tick {max(self.calm_since(), self.last_operation)}."
+            f"“{condition}” became false again at tick {change.tick}{error}, although there has "
+            "been no fault or operation since tick "
+            f"{max(self.fault_free_since(), self.last_operation)}."
         )
 
     def cases(self, now: int) -> int:
-        return len(self._claims)
+        return len(self._conditions)
 
-    def _judge_true(self, now: int) -> Verdict:
-        if fix := self.context.scenario.capabilities.flawed_claims.get(self.name):
+    def _verdict_if_true(self, now: int) -> Verdict:
+        if fix := self.context.scenario.capabilities.flawed_conditions.get(self.name):
             return unchecked(fix)
         if self._true_since is None and not self.context.have_acted:
             self.looks_again = True
             self.open_until = now
             return unchecked(IDLE)
         since = "from the start" if self._true_since is None else f"since tick {self._true_since}"
-        return holds(len(self._claims), f"{_sentences(self._claims)} That has been true {since}.")
+        return holds(
+            len(self._conditions), f"{_sentences(self._conditions)} That has been true {since}."
+        )
 
 
-def _sentences(claims: Sequence[str]) -> str:
-    return " ".join(claim if claim.endswith((".", "!", "?")) else f"{claim}." for claim in claims)
+def _sentences(conditions: Sequence[str]) -> str:
+    return " ".join(
+        condition if condition.endswith((".", "!", "?")) else f"{condition}."
+        for condition in conditions
+    )

@@ -76,7 +76,7 @@ def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None
     effect = _effect(fault, incident.live)
     if effect.does == "alters":
         return None
-    is_lossy = effect.fate == LOST and effect.probability < 1
+    is_lossy = effect.outcome == LOST and effect.probability < 1
     return Obstacle(incident, now, effect.late[1], effect.probability if is_lossy else 0.0)
 
 

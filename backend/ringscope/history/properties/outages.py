@@ -128,7 +128,7 @@ class Outages:
         """Record a peer's start, crash or departure, or a `FORGET` action. Ignore other events."""
         match event:
             case PeerStarted(peer=peer):
-                self._on_start(peer, self._peers.lives[peer])
+                self._on_start(peer, self._peers.incarnations[peer])
             case PeerFailed() | PeerLeft():
                 self._on_stop(event)
             case ActionApplied(action=Forget()):
@@ -137,32 +137,34 @@ class Outages:
                 pass
         self._was_ever_thinned |= self._is_thinned
 
-    def _on_start(self, peer: int, life: Incarnation) -> None:
-        is_new = life.origin == "new"
+    def _on_start(self, peer: int, incarnation: Incarnation) -> None:
+        is_new = incarnation.origin == "new"
         self._is_thinned |= is_new and len(self._peers.roster) <= self._quorum
         # A peer that has left comes back without a disk, so it has no record of what it did.
         has_rejoined = self._has_terms and is_new and peer in self._known
-        if life.has_lost_disk or (has_rejoined and not life.has_disk):
+        if incarnation.has_lost_disk or (has_rejoined and not incarnation.has_disk):
             self._wiped.add(peer)
-        if self._needs_witnesses and (is_new or life.has_lost_disk):
+        if self._needs_witnesses and (is_new or incarnation.has_lost_disk):
             self._unadmitted.add(peer)
         self._known.add(peer)
 
     def _on_stop(self, event: PeerFailed | PeerLeft) -> None:
         now = event.tick
-        life = self._peers.lives.get(event.peer)
+        incarnation = self._peers.incarnations.get(event.peer)
         running = self._peers.running
-        if life and not life.is_leaving:  # The peer has taken part in hand-overs until now.
+        if (
+            incarnation and not incarnation.is_leaving
+        ):  # The peer has taken part in hand-overs until now.
             running = running | {event.peer}
         self._admit_settled_peers(now, running)
         oldest = self._list_oldest_admitted()
-        is_settled = life is None or self._is_settled(life, now, running)
+        is_settled = incarnation is None or self._is_settled(incarnation, now, running)
         if not is_settled:
             # Fewer peers than a quorum cannot know what a peer that they never met has done.
             has_quorum = len(oldest) >= self._quorum and self._is_settled(oldest[-1], now, running)
             self.has_happened |= not has_quorum
         # A peer that stops during its hand-over cannot prove that it has a forgotten peer's keys.
-        if life and self._has_terms and self._was_ever_thinned:
+        if incarnation and self._has_terms and self._was_ever_thinned:
             self._is_thinned |= event.peer in self._unadmitted or not is_settled
         self._stopped += 1
         self._is_thinned |= isinstance(event, PeerLeft)
@@ -180,12 +182,16 @@ class Outages:
         if self.has_happened or not self._has_witnesses(running):
             return
         for peer in self._unadmitted & running:
-            if self._is_settled(self._peers.lives[peer], now, running):
+            if self._is_settled(self._peers.incarnations[peer], now, running):
                 self._unadmitted.remove(peer)
 
     def _list_oldest_admitted(self) -> list[Incarnation]:
         """Return up to a quorum of the admitted peers that are up, the oldest first."""
-        admitted = (life for peer, life in self._peers.up.items() if peer not in self._unadmitted)
+        admitted = (
+            incarnation
+            for peer, incarnation in self._peers.up.items()
+            if peer not in self._unadmitted
+        )
         return list(islice(admitted, self._quorum))
 
     def _on_stop_in_young_group(self, now: int) -> None:

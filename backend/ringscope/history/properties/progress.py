@@ -126,10 +126,10 @@ class Progress(Property):
             self._changed = event.tick
 
     def can_wait(self) -> bool:
-        has_news = self._is_wait_stale and self._is_in_use
-        return not (has_news or self._timed_out or self._wait or self._short.due is not None)
+        has_update = self._is_wait_stale and self._is_in_use
+        return not (has_update or self._timed_out or self._wait or self._short.due is not None)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         self._outages.follow_founding(now)
         for operation in self._timed_out:
             if self._violation is None and not self._may_time_out(operation, now):
@@ -145,13 +145,13 @@ class Progress(Property):
         if self._is_wait_stale and self._is_in_use:
             self._is_wait_stale, self._wait = False, self._find_wait()
         wait = self._wait
-        self.cures = wait.cures if wait else ()
+        self.suggested_fixes = wait.suggested_fixes if wait else ()
         self._short.update(now)
         due = self._short.due
         self.looks_again = due is not None
         self.open_until = self.context.scenario.ticks if due is None else due - 1
         if wait is None:
-            return self._violation or self._with_needed_timeout(self._judge_sound())
+            return self._violation or self._with_needed_timeout(self._verdict_if_sound())
         text = f"{wait.statement} {wait.advice}"
         verdict = Verdict("open", text, kind="wait", peers=tuple(wait.awaited))
         if broken := self._violation:
@@ -161,10 +161,10 @@ class Progress(Property):
     def cases(self, now: int) -> int:
         return self._answers + self._timeouts
 
-    def _judge_sound(self) -> Verdict:
+    def _verdict_if_sound(self) -> Verdict:
         operations = phrasing.verb(self._timeouts, "operation", "operations")
-        excused = f"{self._timeouts:,} {operations} timed out for a valid reason"
-        timeouts = f", and {excused}" if self._timeouts else ""
+        exempt_note = f"{self._timeouts:,} {operations} timed out for a valid reason"
+        timeouts = f", and {exempt_note}" if self._timeouts else ""
         if not self._answers:
             return unchecked(f"No operation has received an answer{timeouts}.")
         answered = f"{self._answers:,} {phrasing.verb(self._answers, 'was', 'were')} answered"

@@ -208,7 +208,7 @@ class Disturbances:
         """Record that a peer started or stopped, or that a fault began, took effect or ended."""
         self.presence.on_event(event)
         self.incidents.on_event(event)
-        struck = None
+        effect_tick = None
         match event:
             case FaultBegan(fault=LastingFault(may_miss=True)):
                 self.unstruck[event.fault] = self.incidents.faults[-1]
@@ -216,11 +216,11 @@ class Disturbances:
             case FaultEnded() if event.fault in self.unstruck:
                 return
             case FaultBegan():
-                struck = self.incidents.faults[-1]
+                effect_tick = self.incidents.faults[-1]
             case FaultStruck():
-                struck = self.unstruck.pop(event.fault, None)
+                effect_tick = self.unstruck.pop(event.fault, None)
         self.last_disturbance = event.tick
-        if struck and (found := find_obstacle(struck, event.tick)):
+        if effect_tick and (found := find_obstacle(effect_tick, event.tick)):
             self.obstacles.append(found)
 
     def faults_in_force(self, first: int, last: int) -> list[Incident]:
@@ -236,7 +236,7 @@ class Disturbances:
         presence = self.presence
         recovery = self.scenario.capabilities.recovery
         down = sorted(presence.down)
-        if len(down) <= recovery.may_be_down(len(presence.lives)) or not down:
+        if len(down) <= recovery.may_be_down(len(presence.incarnations)) or not down:
             return ""
         text = f"{phrasing.peer_list(down, 6)} {phrasing.verb(len(down), 'is', 'are')} down"
         if recovery.tolerates or not presence.up or self.scenario.capabilities.kind == "C++":
@@ -300,17 +300,18 @@ class Property:
     """Base class of the rules that a run is checked against.
 
     The first line of a subclass's docstring states the rule and is shown to users. The monitor
-    calls `judge` after each tick in which the property has received an event.
+    calls `check` after each tick in which the property has received an event.
 
     Attributes:
         events: The event types that `on_event` receives.
         unit: The noun for the cases that `cases` counts, such as "key".
         needs_sense: Whether the property counts as untested while the node may be answering
             nonsense (see `PropertyContext.answers_are_empty`).
-        open_until: The tick after which `judge` is called again, even without an event. By default
+        open_until: The tick after which `check` is called again, even without an event. By default
             this happens only while a problem is undecided.
         looks_again: Set this to True to get that call whatever the last verdict was.
-        cures: Suggested fixes, if the last verdict says that the store is waiting for peers.
+        suggested_fixes: Suggested fixes, if the last verdict says that the store is waiting for
+            peers.
     """
 
     name: ClassVar[str]
@@ -320,13 +321,13 @@ class Property:
     needs_sense: ClassVar[bool] = False
     open_until = 0
     looks_again = False
-    cures: tuple[Cure, ...] = ()
+    suggested_fixes: tuple[Cure, ...] = ()
 
     def __init_subclass__(cls) -> None:
         cls.name = cls.__name__.lower()
         cls.rule = (cls.__doc__ or "").partition("\n")[0]
-        # An inherited `can_wait` describes the parent's `judge`, so it is reset.
-        if "judge" in vars(cls) and "can_wait" not in vars(cls):
+        # An inherited `can_wait` describes the parent's `check`, so it is reset.
+        if "check" in vars(cls) and "can_wait" not in vars(cls):
             cls.can_wait = Property.can_wait  # type: ignore[method-assign]
 
     def __init__(self, context: PropertyContext) -> None:
@@ -346,14 +347,14 @@ class Property:
     def on_event(self, event: AnyEvent) -> None:
         """Update the property's state with an event of one of the types in `events`."""
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         """Return the verdict after tick `now`."""
         raise NotImplementedError
 
     def can_wait(self) -> bool:
-        """Return whether the call of `judge` for this tick can safely be postponed.
+        """Return whether the call of `check` for this tick can safely be postponed.
 
-        Return True only if `judge` would find no violation and change no state. The monitor uses
+        Return True only if `check` would find no violation and change no state. The monitor uses
         this to save time when only violations and the final verdict matter.
         """
         return False
@@ -375,7 +376,7 @@ class LivenessProperty(Property):
         """Return a verdict that says why the property is false now, or None if it is true."""
         raise NotImplementedError
 
-    def judge_sound(self) -> Verdict:
+    def verdict_if_sound(self) -> Verdict:
         """Return the verdict for the case that `find_problem` has found no problem."""
         raise NotImplementedError
 
@@ -384,11 +385,11 @@ class LivenessProperty(Property):
         context = self.context
         return context.deadline(max(context.last_disturbance, since), context.limits.members)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         problem = self.find_problem(now)
         if problem is None:
             self.since = None
-            return self.judge_sound()
+            return self.verdict_if_sound()
         if self.since is None:
             self.since = now
         self.open_until = self.deadline(self.since)

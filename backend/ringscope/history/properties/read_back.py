@@ -20,7 +20,7 @@ from ringscope.events import (
     PeerLeft,
 )
 from ringscope.history.properties import convergence, store
-from ringscope.history.properties.calm import CalmProperty
+from ringscope.history.properties.calm import FaultFreeProperty
 from ringscope.history.properties.property import PropertyContext, Verdict, holds
 from ringscope.phrasing import were_checked
 
@@ -52,7 +52,7 @@ class _Key:
     lacking: set[int] = field(default_factory=set)
 
 
-class Durability(store.Durability, CalmProperty):
+class Durability(store.Durability, FaultFreeProperty):
     """No acknowledged write is ever lost."""
 
     def __init__(self, context: PropertyContext) -> None:
@@ -60,12 +60,12 @@ class Durability(store.Durability, CalmProperty):
         self._keys: dict[str, _Key] = defaultdict(_Key)
         self._started: dict[int, int] = {}  # by transaction, the tick
         self._last_stop = 0  # The last tick in which a peer crashed or left.
-        self._calm_of_reads = -1  # The start of the fault-free period of `_Key.lacking`.
+        self._reads_fault_free_since = -1  # The start of the fault-free period of `_Key.lacking`.
         self._lost: Verdict | None = None
 
     def on_event(self, event: AnyEvent) -> None:
         super().on_event(event)
-        CalmProperty.on_event(self, event)
+        FaultFreeProperty.on_event(self, event)
         if isinstance(event, PeerFailed | PeerLeft):
             self._last_stop = event.tick
         elif isinstance(event, OperationStarted):
@@ -79,10 +79,10 @@ class Durability(store.Durability, CalmProperty):
     def due_record(self, now: int) -> None:  # type: ignore[override]
         """Return None. Unlike a liveness property, durability has no deadline to report on."""
 
-    def judge(self, now: int) -> Verdict:
-        verdict = super().judge(now)
+    def check(self, now: int) -> Verdict:
+        verdict = super().check(now)
         if self._lost:
-            self.cures = ()
+            self.suggested_fixes = ()
             return self._lost
         written = [key for key in self._keys.values() if key.newest]
         were_all_read = written and all(key.read_at >= self._last_stop for key in written)
@@ -125,8 +125,8 @@ class Durability(store.Durability, CalmProperty):
             self._on_missing(event, key, newest)
 
     def _on_missing(self, event: OperationEnded, key: _Key, newest: _Write) -> None:
-        if self._calm_of_reads != self.calm_since():
-            self._calm_of_reads = self.calm_since()
+        if self._reads_fault_free_since != self.fault_free_since():
+            self._reads_fault_free_since = self.fault_free_since()
             for other in self._keys.values():
                 other.lacking.clear()
         key.lacking.add(event.coordinator)
@@ -134,7 +134,7 @@ class Durability(store.Durability, CalmProperty):
             text = (
                 f"A write to key {event.key} was acknowledged at tick {newest.ended}, but it is "
                 "lost. Every running peer has given a read result that does not show this write, "
-                f"although there has been no fault since tick {self.calm_since()}."
+                f"although there has been no fault since tick {self.fault_free_since()}."
             )
             self._lost = self._lost or Verdict(
                 "violated", text, event.key, "wrong-answer", (event.coordinator,), event.transaction
@@ -167,8 +167,8 @@ class Convergence(convergence.Convergence):
         elif isinstance(event, OperationStarted | OperationEnded):
             self._written[event.key] = event.tick
 
-    def judge(self, now: int) -> Verdict:
-        verdict = super().judge(now)
+    def check(self, now: int) -> Verdict:
+        verdict = super().check(now)
         if self._has_copies or not (self._agreed or self._disagreement):
             return verdict
         text = f"Different peers gave the same answer. {were_checked(len(self._agreed), 'key')}"

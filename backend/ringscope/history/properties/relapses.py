@@ -22,7 +22,7 @@ from ringscope.events import (
 from ringscope.faults.peers import Churn, Skew
 from ringscope.history.incidents import Incident
 from ringscope.history.properties import membership, store
-from ringscope.history.properties.calm import find_calm_start, recovery_ticks
+from ringscope.history.properties.calm import find_fault_free_start, recovery_ticks
 from ringscope.history.properties.obstacles import Obstacle
 from ringscope.history.properties.property import (
     DueRecord,
@@ -101,7 +101,7 @@ class _StaysTrue(LivenessProperty):
 
     def quiet_since(self, problem: Verdict) -> int:
         """Return the last tick in which something, such as a fault, may have caused `problem`."""
-        return find_calm_start(self.context)
+        return find_fault_free_start(self.context)
 
     def peers_of(self, problem: Verdict) -> Collection[int]:
         """Return the peers that must communicate to fix `problem`, or () if that is unknown."""
@@ -113,7 +113,7 @@ class _StaysTrue(LivenessProperty):
         deadline = context.deadline(context.last_disturbance, context.limits.members)
         return DueRecord(now > deadline and not is_blocked)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         if self._relapse:
             return self._relapse
         problem = self.find_problem(now)
@@ -121,7 +121,7 @@ class _StaysTrue(LivenessProperty):
             self.since = None
             if self.is_settled():
                 self._settled_at = now
-            return self.judge_sound()
+            return self.verdict_if_sound()
         subject = problem.kind, problem.key, problem.peers
         # Under a fault, brief errors may follow each other, so each gets its own deadline.
         if self.since is None or (subject != self._subject and self._active_obstacles()):

@@ -70,7 +70,7 @@ class Replicas(LivenessProperty):
         moved = context.deadline(context.last_disturbance, limits.copies)
         return max(moved, context.deadline(min(self._misplaced.values()), limits.write), since)
 
-    def judge_sound(self) -> Verdict:
+    def verdict_if_sound(self) -> Verdict:
         copies = self.context.copies
         keys = len(self._placed)
         if not copies.stored() and (copies.lost() or not keys):
@@ -164,19 +164,19 @@ class Durability(Property):
     def can_wait(self) -> bool:
         return self._writes.are_safe
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         writes = self._writes
-        self.cures = ()
+        self.suggested_fixes = ()
         writes.update(now)
         self.looks_again = bool(writes.in_doubt)
         if writes.in_doubt or writes.on_disks:
             self.open_until = int(min(writes.next_loss - 1, self.context.scenario.ticks))
         if writes.lost:
-            return self._judge_lost(next(iter(writes.lost.values())))
+            return self._verdict_if_lost(next(iter(writes.lost.values())))
         if writes.in_doubt:
-            return self._judge_in_doubt(next(iter(writes.in_doubt.values())))
+            return self._verdict_if_in_doubt(next(iter(writes.in_doubt.values())))
         if writes.on_disks:
-            return self._judge_on_disks(next(iter(writes.on_disks.values())))
+            return self._verdict_if_on_disks(next(iter(writes.on_disks.values())))
         if early := writes.unstored:
             write = f"A write to key {early.key} was acknowledged at tick {early.tick}"
             return unchecked(
@@ -190,7 +190,7 @@ class Durability(Property):
     def cases(self, now: int) -> int:
         return self._writes.count
 
-    def _judge_lost(self, lost: MissingWrite) -> Verdict:
+    def _verdict_if_lost(self, lost: MissingWrite) -> Verdict:
         keys = len(self._writes.lost)
         text = (
             f"{_describe_write(lost)}, but it is lost. No peer has had it since tick {lost.gone}."
@@ -198,7 +198,7 @@ class Durability(Property):
         more = f" In total, {keys:,} keys have lost a write." if keys > 1 else ""
         return Verdict("violated", f"{text}{more}", lost.key, "lost-write")
 
-    def _judge_in_doubt(self, missing: MissingWrite) -> Verdict:
+    def _verdict_if_in_doubt(self, missing: MissingWrite) -> Verdict:
         hope = "a message may still bring it back"
         if self._writes.may_hide:
             hope = "a peer may keep the write outside its store, for example in a log"
@@ -210,16 +210,16 @@ class Durability(Property):
         )
         return Verdict("open", text, missing.key, "missing-write")
 
-    def _judge_on_disks(self, missing: MissingWrite) -> Verdict:
+    def _verdict_if_on_disks(self, missing: MissingWrite) -> Verdict:
         peers = missing.disks
         keys = len(self._writes.on_disks)
-        self.cures = (Cure.of(f"Restart peer {peers[0]}", [f"RESTART {peers[0]} KEEP"]),)
+        self.suggested_fixes = (Cure.of(f"Restart peer {peers[0]}", [f"RESTART {peers[0]} KEEP"]),)
         disks = phrasing.verb(len(peers), "disk", "disks")
         owners = phrasing.peer_list(peers, _MAX_LISTED)
         brief = f"Only the {disks} of crashed {owners} can bring back the "
         brief += f"{_name(missing)}{f' ({keys:,} keys are missing a write)' if keys > 1 else ''}."
         whom = phrasing.verb(len(peers), "that peer", "one of them")
-        advice = f"Restart {whom} with its disk ({self.cures[0].line})."
+        advice = f"Restart {whom} with its disk ({self.suggested_fixes[0].line})."
         text = f"{brief} {advice}"
         return Verdict(
             "open", text, missing.key, "missing-write", peers, brief=brief, advice=advice
@@ -306,7 +306,7 @@ class Consistency(Property):
     def can_wait(self) -> bool:
         return not (self._answered or self._verdict)
 
-    def judge(self, now: int) -> Verdict:
+    def check(self, now: int) -> Verdict:
         for key in self._answered:
             monitor = self._keys[key]
             assert monitor is not None

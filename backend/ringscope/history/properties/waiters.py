@@ -58,7 +58,7 @@ def _tried(bare: Scenario) -> frozenset[str]:
         draws = Draws(workload, 1)
         requests = [draws.draw(tick, None) for tick in ticks]
         trial = bare.with_(ticks=max(ticks, default=0) + gap).with_actions(requests)
-        RunInputs.of(trial).play([SimpleNamespace(handlers={OperationEnded: ends.append})])
+        RunInputs.of(trial).run([SimpleNamespace(handlers={OperationEnded: ends.append})])
     refused = {end.kind for end in ends if end.outcome == "failure"}
     unanswered = {end.kind for end in ends if end.outcome in ("timeout", "lost")}
     return workload.waiting - (refused - unanswered)

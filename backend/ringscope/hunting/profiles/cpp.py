@@ -5,21 +5,21 @@ from collections.abc import Collection, Iterable, Sequence
 from ringscope.actions.action import Action
 from ringscope.hunting import assignment
 from ringscope.hunting.aimed import STORE_CLASSES
-from ringscope.hunting.cpp_requirements import judge_finding
+from ringscope.hunting.cpp_requirements import assess_finding
 from ringscope.hunting.profiles.profile import SearchProfile
 from ringscope.hunting.profiles.python import RELIED_ON
 from ringscope.hunting.values import RandBelow
 from ringscope.scenario import Scenario
-from ringscope.tolerance.excuses.table import CPP_EXCUSES
+from ringscope.tolerance.excuses.table import CPP_EXEMPTIONS
 from ringscope.tolerance.violation import Violation
-from ringscope.why.remarks import Remarks
+from ringscope.why.remarks import ViolationNotes
 
 
 class CppProfile(SearchProfile):
     """The failure search's settings for a student's C++. By default they follow the assignment."""
 
     unfit_classes = (*STORE_CLASSES, "swarm")
-    excuses = CPP_EXCUSES
+    exemptions = CPP_EXEMPTIONS
     # The course's template has no replicas with fewer than three peers, which would be another bug.
     shrinks_group = False
     breaks_on_hyphens = False
@@ -55,13 +55,15 @@ class CppProfile(SearchProfile):
         """Return False if `variant` introduces concurrent operations on the same key."""
         return not assignment.is_contended(variant) or assignment.is_contended(self.scenario)
 
-    def explain(self, seed: int, broken: Violation) -> Remarks:
+    def explain(self, seed: int, broken: Violation) -> ViolationNotes:
         """Explain what the student's functions did, and whether that breaks the assignment."""
-        judged = judge_finding(self.scenario, seed, broken.property, broken.tick, broken.excuse)
+        assessment = assess_finding(
+            self.scenario, seed, broken.property, broken.tick, broken.excuse
+        )
         notes = super().explain(seed, broken)
-        # For a wrong answer, `judge_finding` names the functions itself.
+        # For a wrong answer, `assess_finding` names the functions itself.
         steps = () if broken.property == "consistency" else notes.steps
-        return Remarks(notes.headline, steps, list(judged))
+        return ViolationNotes(notes.headline, steps, list(assessment))
 
     def repeat_advice(self) -> str:
         """Return advice on how to make C++ code deterministic."""

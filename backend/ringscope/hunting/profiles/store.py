@@ -1,7 +1,7 @@
 """Adapt the failure search to the built-in store."""
 
 from ringscope.hunting.profiles.profile import SearchProfile
-from ringscope.tolerance.excuses.table import STORE_EXCUSES
+from ringscope.tolerance.excuses.table import STORE_EXEMPTIONS
 
 
 class StoreProfile(SearchProfile):
@@ -12,7 +12,7 @@ class StoreProfile(SearchProfile):
     """
 
     unfit_classes = ("swarm",)
-    excuses = STORE_EXCUSES
+    exemptions = STORE_EXEMPTIONS
     reports_late_lists = True
     is_unknown_code = False
     runs_in_any_group = True

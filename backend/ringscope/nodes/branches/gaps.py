@@ -130,7 +130,9 @@ def protocol_functions(code: NodeCode) -> Sequence[Function]:
     example because they ran at import.
     """
     probed = probed_code(code)
-    functions = [func for func in probed.functions if (func.file, func.lines[0]) in probed.places]
+    functions = [
+        func for func in probed.functions if (func.file, func.lines[0]) in probed.locations
+    ]
     observer_names = _observer_names(code)
     observers = [func for func in probed.functions if not observer_names.isdisjoint(_names(func))]
     others = [func for func in functions if func not in observers]
@@ -149,8 +151,8 @@ def protocol_functions(code: NodeCode) -> Sequence[Function]:
 def _observer_names(code: NodeCode) -> set[str]:
     """Return the names of the functions and classes that only check or display the node."""
     names = set(_DISPLAY_METHODS)
-    for claim in (*code.invariants, *code.eventualities):
-        names.add(getattr(claim.function, "__name__", ""))
+    for condition in (*code.invariants, *code.eventualities):
+        names.add(getattr(condition.function, "__name__", ""))
     names.update(cls.__name__ for cls in code.model_classes)
     return names
 

@@ -43,19 +43,19 @@ class ProbedCode:
     Attributes:
         functions: All functions that the instrumented files define.
         replacements: Maps each instrumented function to its new code object.
-        places: The file and first line of each function in `replacements`.
+        locations: The file and first line of each function in `replacements`.
     """
 
     def __init__(self, code: NodeCode) -> None:
         self.functions: list[Function] = []
         self.replacements: dict[FunctionType, CodeType] = {}
-        self.places: set[tuple[str, int]] = set()
+        self.locations: set[tuple[str, int]] = set()
         names = Counter[str]()
-        claims = [claim.function for claim in (*code.invariants, *code.eventualities)]
+        conditions = [condition.function for condition in (*code.invariants, *code.eventualities)]
         # Skip invariants and liveness conditions, which run in every tick. Skip lambdas too,
         # because two on the same line cannot be told apart.
         named = (func for func in code.functions if func.__code__.co_name != "<lambda>")
-        files = {func: _file_of(func.__code__, code) for func in named if func not in claims}
+        files = {func: _file_of(func.__code__, code) for func in named if func not in conditions}
         for file, text in sorted(code.texts.items()):
             if originals := [func for func in files if files[func] == file]:
                 with suppress(SyntaxError, RecursionError):
@@ -70,7 +70,7 @@ class ProbedCode:
         for function in originals:
             plain = function.__code__
             self.replacements[function] = _with_recorder(probed[_key(plain)], plain.co_filename)
-            self.places.add((file, plain.co_firstlineno))
+            self.locations.add((file, plain.co_firstlineno))
         self.functions += functions
 
 

@@ -15,7 +15,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from ringscope.nodes.cpp.lines import Place
+from ringscope.nodes.cpp.lines import CodeLocation
 from ringscope.nodes.cpp.statements import (
     Span,
     Statement,
@@ -55,7 +55,7 @@ class OversizedCopy(NamedTuple):
         repair: An edit after which the call copies only the variable's value.
     """
 
-    place: Place
+    location: CodeLocation
     does: str
     repair: Repair
 
@@ -68,7 +68,7 @@ class SuccessRead(NamedTuple):
         repair: An edit after which a READREPLY counts as a success if it has a value.
     """
 
-    place: Place
+    location: CodeLocation
     is_for_read_reply: bool
     repair: Repair
 
@@ -82,11 +82,11 @@ def apply_repairs(texts: Mapping[str, str], repairs: Iterable[Repair]) -> dict[s
     return edited
 
 
-def find_removal_of_free(texts: Mapping[str, str], place: Place) -> Repair | None:
-    """Return an edit that removes the `delete` or `free` at `place`, or None if there is none."""
-    for statement in _walk(texts, [place.file]):
-        if statement.covers(str(place)) and _FREES.fullmatch(statement.code.strip()):
-            return Repair(place.file, statement.span, ";")
+def find_removal_of_free(texts: Mapping[str, str], location: CodeLocation) -> Repair | None:
+    """Return an edit that removes the `delete` or `free` at `location`, if there is one."""
+    for statement in _walk(texts, [location.file]):
+        if statement.covers(str(location)) and _FREES.fullmatch(statement.code.strip()):
+            return Repair(location.file, statement.span, ";")
     return None
 
 
@@ -108,7 +108,7 @@ def find_success_reads(texts: Mapping[str, str], files: Iterable[str]) -> Iterat
             start = statement.span.start
             value = f"({message}type == READREPLY ? !{message}value.empty() : {message}success)"
             yield SuccessRead(
-                Place(statement.file, line, statement.function),
+                CodeLocation(statement.file, line, statement.function),
                 _handles_read_reply(statement),
                 Repair(statement.file, Span(start + found.start(), start + found.end()), value),
             )
@@ -152,8 +152,8 @@ def _examine_copy(statement: Statement, all_code: str) -> Iterator[OversizedCopy
             # The temporary lives until the end of the statement, so its address is valid.
             widened = f"&static_cast<const long long &>({variable} + 0LL)"
             corrected = f"memcpy({target}, {widened}, {length})"
-        place = Place(statement.file, statement.line, statement.function)
-        yield OversizedCopy(place, does, Repair(statement.file, span, corrected))
+        location = CodeLocation(statement.file, statement.line, statement.function)
+        yield OversizedCopy(location, does, Repair(statement.file, span, corrected))
         return
 
 

@@ -19,7 +19,8 @@ class CallReport:
     Attributes:
         step: The function that was called, such as `wire.NODE_LOOP`.
         handled: The message that was handled, if any.
-        place: The index of `handled` in the order of receiving, or -1 if there is no message.
+        receive_index: The index of `handled` in the order of receiving, or -1 if there is no
+            message.
         transaction: The client operation that caused the call or the message, or 0 for none.
         records: The records that follow the `CALL` record.
     """
@@ -27,7 +28,7 @@ class CallReport:
     step: int
     peer: int
     handled: Envelope[CppMessage] | None
-    place: int
+    receive_index: int
     transaction: int
     records: list[wire.Record]
 
@@ -59,17 +60,17 @@ def split_reply(
         if record[0] != wire.CALL:
             call_records.append(record)
             continue
-        _, call_index, place = record
+        _, call_index, receive_index = record
         step, peer, _, _ = calls[call_index]
-        if place >= 0:
-            handled = inboxes[peer][-1 - place]  # `payloads_of` has reversed the inbox.
+        if receive_index >= 0:
+            handled = inboxes[peer][-1 - receive_index]  # `payloads_of` has reversed the inbox.
             _, _, message = handled
             transaction = message.transaction
         else:
             handled = None
             transaction = operations.get(call_index, 0)
         call_records = []
-        reports.append(CallReport(step, peer, handled, place, transaction, call_records))
+        reports.append(CallReport(step, peer, handled, receive_index, transaction, call_records))
     return reports
 
 

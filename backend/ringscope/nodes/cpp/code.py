@@ -13,7 +13,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp.build import Built, build
 from ringscope.nodes.cpp.compiler_errors import BuildError, refuse
 from ringscope.nodes.cpp.layouts import Layout, message_layouts
-from ringscope.nodes.cpp.lines import Lines, Place
+from ringscope.nodes.cpp.lines import CodeLocation, Lines
 from ringscope.nodes.cpp.missing_returns import missing_returns
 from ringscope.nodes.cpp.positions import SolutionPositions
 from ringscope.nodes.cpp.process import ask
@@ -183,7 +183,7 @@ class CppCode(NodeCode):
             self._layouts[channel] = next(found, [])
         return self._layouts[channel]
 
-    def missing_return(self, stack: Sequence[Place]) -> Place | None:
+    def missing_return(self, stack: Sequence[CodeLocation]) -> CodeLocation | None:
         """Find a missing `return` that may have caused a crash with the call stack `stack`.
 
         Returns the end of the method that lacks the `return`, or None if there is no such method.

@@ -11,7 +11,7 @@ from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
 
 _ERROR = lazy_pattern(r"^(.+?):(\d+):(?:\d+:)? (?:fatal )?error: (.*)", re.MULTILINE)
-_PLACE = lazy_pattern(r"([\w+.-]+):(\d+)\b")
+_LOCATION = lazy_pattern(r"([\w+.-]+):(\d+)\b")
 #: Matches an undefined symbol in the output of the Linux and macOS linkers.
 _UNDEFINED = lazy_pattern(
     r"^(.*)undefined (?:reference to [`']|symbol: )([^'\n]+)|^( +)\"(.+)\", referenced from",
@@ -30,7 +30,7 @@ _QUOTED = 300
 _MAX_ERRORS = 20
 
 
-class _Place(NamedTuple):
+class _Location(NamedTuple):
     file: str
     line: int
 
@@ -70,7 +70,7 @@ class BuildError(ScenarioError):
 def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
     """Parse the compiler output `printed` into at most one error per line of student code."""
     files = {basename(path): path for path in sources.modules}
-    found: dict[_Place, Diagnostic] = {}
+    found: dict[_Location, Diagnostic] = {}
     previous_end = 0
     for error in _ERROR.finditer(printed):
         # For an error inside a library template, the student's line is printed before or after it.
@@ -79,7 +79,7 @@ def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
         previous_end = error.end()
         required = "\n".join(re.findall(r".*required from here", before)[-1:])
         near = required + after + ("" if found else before)
-        if where := _place(error[0], files) or _place(near, files):
+        if where := _find_location(error[0], files) or _find_location(near, files):
             message = error[3]
             text = _quote(message) + _advice(message, after)
             found.setdefault(where, _error_at(where, text, sources))
@@ -153,7 +153,7 @@ def _split_glue_output(printed: str) -> tuple[str, str]:
     return (printed[: found.start()], printed[found.start() :]) if found else (printed, "")
 
 
-def _error_at(where: _Place, text: str, sources: NodeSources) -> Diagnostic:
+def _error_at(where: _Location, text: str, sources: NodeSources) -> Diagnostic:
     file, line = where
     source = "".join(sources.modules[file].split("\n")[line - 1 : line])
     quoted = f", in `{_quote(source)}`" if source.strip() else ""
@@ -177,7 +177,7 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> BuildError
     else:
         return BuildError(f"{name} cannot be built: {_quote(printed)}")
     files = {basename(path): path for path in sources.modules}
-    where = _place(near, files) or _find_mention(symbol, sources)
+    where = _find_location(near, files) or _find_mention(symbol, sources)
     text = f"{_quote(symbol)} {mistake}"
     if where is None:
         return BuildError(f"{name}: {text}")
@@ -206,17 +206,17 @@ def refuse(name: str, reason: str) -> BuildError:
     return error
 
 
-def _place(text: str, files: Mapping[str, str]) -> _Place | None:
+def _find_location(text: str, files: Mapping[str, str]) -> _Location | None:
     """Return the first `file:line` in `text` whose file name is a key of `files`, or None."""
-    for file, line in _PLACE.findall(text):
+    for file, line in _LOCATION.findall(text):
         if file in files:
-            return _Place(files[file], int(line))
+            return _Location(files[file], int(line))
     return None
 
 
 def _find_mention(
     symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]"
-) -> _Place | None:
+) -> _Location | None:
     """Return the first location in `sources` that mentions the C++ `symbol`, or None.
 
     `use` is the regular expression to search for, with `{}` for the name without its class. Files
@@ -228,7 +228,7 @@ def _find_mention(
     ):
         text = sources.modules[path]
         if found := re.search(use.format(re.escape(word)), text):
-            return _Place(path, text.count("\n", 0, found.start()) + 1)
+            return _Location(path, text.count("\n", 0, found.start()) + 1)
     return None
 
 

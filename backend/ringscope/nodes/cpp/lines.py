@@ -26,7 +26,7 @@ _QUOTED = 160
 ADVANCES_INVALID_ITERATOR = "advances an invalid iterator"
 
 
-class Place(NamedTuple):
+class CodeLocation(NamedTuple):
     """A location in the student's code. `function` is the name without its class."""
 
     file: str
@@ -51,17 +51,17 @@ class Lines:
             for path in sources.modules
             if not FRAMEWORK.fullmatch(basename(path).partition(".")[0])
         }
-        self._known: dict[int, Place | None] = {}
+        self._known: dict[int, CodeLocation | None] = {}
         self._advancing: set[int] = set()
 
-    def of(self, stack: bytes) -> list[Place]:
+    def of(self, stack: bytes) -> list[CodeLocation]:
         """Return the locations in `stack` that are in the student's own code, innermost first.
 
         The result is empty if `addr2line` (or `atos` on macOS) is not installed.
         """
         addresses = array("I", stack)
         self._look_up(addresses)
-        return [place for address in addresses if (place := self._known[address])]
+        return [location for address in addresses if (location := self._known[address])]
 
     def is_advancing_iterator(self, stack: bytes) -> bool:
         """Return whether the student's innermost line in `stack` is advancing an iterator."""
@@ -72,20 +72,20 @@ class Lines:
 
     def origin(self, stack: bytes) -> str:
         """Format a stack like `updateRing → stabilize, MP2Node.cpp:41`, or "" if unknown."""
-        if not (places := self.of(stack)):
+        if not (locations := self.of(stack)):
             return ""
-        functions = dict.fromkeys(caller.function for caller in reversed(places))
-        return f"{' → '.join(functions)}, {places[0]}"
+        functions = dict.fromkeys(caller.function for caller in reversed(locations))
+        return f"{' → '.join(functions)}, {locations[0]}"
 
-    def own(self, file: str, line: int) -> Place | None:
-        """Return a `Place` for `file` and `line`, or None if it is not the student's code."""
+    def own(self, file: str, line: int) -> CodeLocation | None:
+        """Return the location of `file` and `line`, or None if it is not the student's code."""
         path = self._student_files.get(basename(file))
         is_there = path is not None and 0 < line <= self._texts[path].count("\n") + 1
-        return Place(path, line, "") if path and is_there else None
+        return CodeLocation(path, line, "") if path and is_there else None
 
-    def quote(self, place: Place) -> str:
-        """Return the source line at `place` in backticks, shortened for use in a message."""
-        text = self._texts[place.file].split("\n")[place.line - 1]
+    def quote(self, location: CodeLocation) -> str:
+        """Return the source line at `location` in backticks, shortened for use in a message."""
+        text = self._texts[location.file].split("\n")[location.line - 1]
         return f"`{blank_unprintable(' '.join(text.split())[:_QUOTED])}`"
 
     def text(self, file: str, line: int) -> str:
@@ -93,12 +93,12 @@ class Lines:
         texts = (text for path, text in self._texts.items() if basename(path) == basename(file))
         return "".join(next(texts, "").split("\n")[line - 1 : line])
 
-    def before(self, place: Place) -> str:
-        """Return the source of the enclosing method, up to and including the line `place`."""
-        text = "\n".join(self._texts[place.file].split("\n")[: place.line])
-        return text[max(0, text.rfind(f"::{place.function}")) :]
+    def before(self, location: CodeLocation) -> str:
+        """Return the source of the enclosing method, up to and including the line `location`."""
+        text = "\n".join(self._texts[location.file].split("\n")[: location.line])
+        return text[max(0, text.rfind(f"::{location.function}")) :]
 
-    def endless_loop(self, samples: Sequence[bytes]) -> Place | None:
+    def endless_loop(self, samples: Sequence[bytes]) -> CodeLocation | None:
         """Return the first line of the loop in which the student's code is stuck.
 
         `samples` has call stacks taken while the code was stuck, and the innermost loop around all
@@ -106,12 +106,12 @@ class Lines:
         None.
         """
         self._look_up(array("I", b"".join(samples)))
-        stacks = [places[::-1] for places in map(self.of, samples) if places]
-        found: Place | None = None
+        stacks = [locations[::-1] for locations in map(self.of, samples) if locations]
+        found: CodeLocation | None = None
         for level in zip(*stacks, strict=False):
-            places: Sequence[Place] = level
-            first = min(places)
-            last = max(places)
+            locations: Sequence[CodeLocation] = level
+            first = min(locations)
+            last = max(locations)
             if (first.file, first.function) != (last.file, last.function):
                 break
             if line := loop_around(self._texts[first.file], first.line, last.line):
@@ -125,28 +125,28 @@ class Lines:
         new = list(dict.fromkeys(unknown))
         if not new:
             return
-        found = dict[int, Place | None].fromkeys(new)
+        found = dict[int, CodeLocation | None].fromkeys(new)
         with suppress(OSError):
             # A return address points after its call, so it may belong to the next line.
             answers = _symbols(self._program(), [address - 1 for address in new])
             for address, (function, where) in zip(new, answers, strict=False):
                 if _ADVANCES.fullmatch(function):
                     self._advancing.add(address)
-                found[address] = self._find_place(function, where)
+                found[address] = self._find_location(function, where)
         self._known |= found
 
-    def _find_place(self, function: str, where: str) -> Place | None:
+    def _find_location(self, function: str, where: str) -> CodeLocation | None:
         """Convert a result of `_symbols`. Return None if the student did not write that code."""
         file, _, line = where.partition(" (")[0].rpartition(":")
-        place = self.own(file, int(line)) if line.isdecimal() else None
-        if place is None:
+        location = self.own(file, int(line)) if line.isdecimal() else None
+        if location is None:
             return None
         # Skip compiler-generated methods, whose location is the first line of their class.
-        if _HEAD_OF_CLASS.fullmatch(without_comments(self.text(file, place.line))):
+        if _HEAD_OF_CLASS.fullmatch(without_comments(self.text(file, location.line))):
             return None
         qualified_name = re.sub(r"[(\[<].*", "", function)
         name = qualified_name.rpartition("::")[2].rpartition(" ")[2]
-        return place._replace(function=name)
+        return location._replace(function=name)
 
 
 def _symbols(program: Path, addresses: Sequence[int]) -> Iterator[tuple[str, str]]:

@@ -5,11 +5,11 @@ import signal
 
 #: These signals come from outside, and are never caused by a bug in the program.
 _FROM_OUTSIDE = ("SIGKILL", "SIGTERM", "SIGHUP", "SIGINT")
-NO_ROOM = "the disk was full"
+DISK_FULL = "the disk was full"
 KILLED = "it was killed from outside, which can happen when memory is low"
 #: For each reason, a pattern that matches the error messages of compilers, make and shells.
 _SYMPTOMS = {
-    NO_ROOM: "No space left on device|Disk quota exceeded|Disc quota exceeded",
+    DISK_FULL: "No space left on device|Disk quota exceeded|Disc quota exceeded",
     KILLED: r"(Killed|Terminated) signal terminated|(\]|command:|error:) (Killed|Terminated)\b",
     "it could not start a process": "Cannot fork|Resource temporarily unavailable",
     "the machine had too many open files or an input/output error": (

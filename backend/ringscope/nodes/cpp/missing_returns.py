@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
-from ringscope.nodes.cpp.lines import Place
+from ringscope.nodes.cpp.lines import CodeLocation
 from ringscope.nodes.cpp.text import methods, without_comments
 
 #: Matches return types that are strings, pointers, references or templates. A missing number causes
@@ -17,8 +17,8 @@ _OBJECT = re.compile(r"string|[*&<]")
 
 
 def missing_returns(
-    texts: Mapping[str, str], warnings: Sequence[Diagnostic], stack: Sequence[Place]
-) -> Iterator[Place]:
+    texts: Mapping[str, str], warnings: Sequence[Diagnostic], stack: Sequence[CodeLocation]
+) -> Iterator[CodeLocation]:
     """Yield the last line of each method whose missing `return` may have caused a crash.
 
     `stack` is the call stack of the crash, and `warnings` come from the compiler. A method
@@ -31,7 +31,7 @@ def missing_returns(
             returned, name, _ = _method_at(texts[warning.file], warning.line)
             is_running = any(frame.function == name for frame in stack)
             if _OBJECT.search(returned) and f"{name}(" in callers and not is_running:
-                yield Place(warning.file, warning.line, name)
+                yield CodeLocation(warning.file, warning.line, name)
 
 
 def is_used(texts: Mapping[str, str], warning: Diagnostic) -> bool:

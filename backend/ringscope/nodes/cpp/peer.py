@@ -230,8 +230,8 @@ class CppPeer(StoreWatcher):
                 f"has {size:,} bytes, but the course's network accepts at most "
                 f"{wire.MAX_PAYLOAD:,} bytes"
             )
-        places = self._host.code.lines.of(stack)
-        where = f" sent at {places[0]}" if places else ""
+        locations = self._host.code.lines.of(stack)
+        where = f" sent at {locations[0]}" if locations else ""
         self._emit(NodeSaid(self.now, self._peer, f"The message{where} is lost: it {why}."))
 
     def _task(self) -> str:
@@ -245,22 +245,22 @@ class CppPeer(StoreWatcher):
 
     def _on_crashed(self, reason: bytes, stacks: Sequence[bytes]) -> None:
         lines = self._host.code.lines
-        places = lines.of(stacks[-1]) if stacks else []
+        locations = lines.of(stacks[-1]) if stacks else []
         if reason:
-            place = places[0] if places else None
+            location = locations[0] if locations else None
             problem = text_of(reason)
             if stacks and lines.is_advancing_iterator(stacks[-1]):
                 problem = ADVANCES_INVALID_ITERATOR
         else:
-            place = lines.endless_loop(stacks)
+            location = lines.endless_loop(stacks)
             problem = "never ends, or takes far too long"
-        file, line, function = place or (self._host.code.name, 0, wire.FUNCTIONS[self.step])
-        subject = lines.quote(place) if place else function
+        file, line, function = location or (self._host.code.name, 0, wire.FUNCTIONS[self.step])
+        subject = lines.quote(location) if location else function
         error = f"{subject} {problem}"
         self.end_line()
-        outer = dropwhile(lambda frame: frame.function != function, places)
+        outer = dropwhile(lambda frame: frame.function != function, locations)
         callers = [Caller(*frame) for frame in dict.fromkeys(outer)][1:]
-        if reason and (end := self._host.code.missing_return(places)):
+        if reason and (end := self._host.code.missing_return(locations)):
             error += f". The cause may be that {end.function} can end without `return` ({end})"
         where = self.now, self._peer, file, line, function
         self._host.on_error(NodeFailed(*where, self._task(), error, callers, is_endless=not reason))

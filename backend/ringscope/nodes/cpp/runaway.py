@@ -11,7 +11,7 @@ from ringscope.emulnet.message import Envelope
 from ringscope.events import Caller, NodeFailed, RunLimit
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import UNNAMED, CppCode
-from ringscope.nodes.cpp.lines import Place
+from ringscope.nodes.cpp.lines import CodeLocation
 from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.runaway import LINE_BYTES, Allowance, ExcessOutput, dominant_stack
 
@@ -52,11 +52,11 @@ class RunawayWatch:
         kinds = [record[0] for record in records]
         sent = self._sent
         logged = self._logged
-        sent.room -= kinds.count(wire.SENT) + kinds.count(wire.REFUSED)
-        logged.room -= kinds.count(wire.MEMBER)
+        sent.remaining -= kinds.count(wire.SENT) + kinds.count(wire.REFUSED)
+        logged.remaining -= kinds.count(wire.MEMBER)
         if wire.TEXT in kinds or wire.RESULT in kinds:
             texts = (record[-2] for record in records if record[0] in (wire.TEXT, wire.RESULT))
-            logged.room -= sum(1 + len(text) // LINE_BYTES for text in texts)
+            logged.remaining -= sum(1 + len(text) // LINE_BYTES for text in texts)
         last = records[-1]
         exceeded = last[1] if last[0] == wire.STOPPED else None
         if exceeded in (wire.NO_TIME, wire.NO_MEMORY):
@@ -67,7 +67,7 @@ class RunawayWatch:
             (logged, _LOGS, wire.LOG_FULL, ""),
         ):
             is_full = exceeded == full_code
-            if not is_full and allowance.room >= 0:
+            if not is_full and allowance.remaining >= 0:
                 continue
             allowance.deeds += self._deeds(now, calls, inboxes, records, counted)
             if is_full and allowance.deeds:
@@ -86,7 +86,7 @@ class RunawayWatch:
     ) -> Iterator[ExcessOutput]:
         """Yield the records whose kind is in `counted`, each with the call that produced it."""
         code = self._code
-        places = cache(lambda stack: _callers(code.lines.of(stack)))
+        locations = cache(lambda stack: _callers(code.lines.of(stack)))
         peer = 0
         call_id = (0, 0, 0)
         handled = ""
@@ -104,7 +104,7 @@ class RunawayWatch:
                 if record[0] == wire.SENT:
                     channel, payload = record[2:4]
                     kind = _named(CppMessage(code, channel, payload, b"", 0))
-                yield ExcessOutput(peer, kind, places(record[-1]), call_id, handled)
+                yield ExcessOutput(peer, kind, locations(record[-1]), call_id, handled)
 
     def _exhausted(
         self, now: int, call: wire.Call, exceeded: int, megabytes: int, stacks: Sequence[bytes]
@@ -112,11 +112,11 @@ class RunawayWatch:
         lines = self._code.lines
         lines.of(b"".join(stacks))  # Look up all addresses with one call of the external tool.
         samples = [_callers(lines.of(stack)) for stack in stacks]
-        places = dominant_stack(samples)
-        count = sum(sample[len(sample) - len(places) :] == places for sample in samples)
-        first = places[0] if places else Caller(self._code.name, 0, wire.FUNCTIONS[call[0]])
-        where = Place(first.file, first.line, first.function)
-        line = lines.quote(where) if places else where.function
+        locations = dominant_stack(samples)
+        count = sum(sample[len(sample) - len(locations) :] == locations for sample in samples)
+        first = locations[0] if locations else Caller(self._code.name, 0, wire.FUNCTIONS[call[0]])
+        where = CodeLocation(first.file, first.line, first.function)
+        line = lines.quote(where) if locations else where.function
         has_taken_memory = exceeded == wire.NO_MEMORY or megabytes >= _HIGH_MEMORY_MB
         limit: RunLimit = "memory" if has_taken_memory else "time"
         if exceeded == wire.NO_MEMORY:
@@ -131,7 +131,7 @@ class RunawayWatch:
                 f"which line was running. In {count:,} of the last {len(stacks):,} checks, it was "
                 f"{line}. On a faster machine, the run may continue for more ticks."
             )
-        return NodeFailed(now, call[1], *where, "", text, places[1:], limit=limit)
+        return NodeFailed(now, call[1], *where, "", text, locations[1:], limit=limit)
 
 
 _NETWORK_FULL = (
@@ -144,5 +144,5 @@ def _named(message: CppMessage) -> str:
     return "" if (kind := message.kind) in UNNAMED else kind
 
 
-def _callers(places: Sequence[Place]) -> tuple[Caller, ...]:
-    return tuple(Caller(*frame) for frame in dict.fromkeys(places))
+def _callers(locations: Sequence[CodeLocation]) -> tuple[Caller, ...]:
+    return tuple(Caller(*frame) for frame in dict.fromkeys(locations))

@@ -68,7 +68,7 @@ class Statement:
     parameters: tuple[str, ...] = ()
 
     @property
-    def place(self) -> str:
+    def location(self) -> str:
         """The location as `file:line`."""
         return f"{self.file}:{self.line}"
 
@@ -77,10 +77,10 @@ class Statement:
         """The body of the function that contains this statement."""
         return self.parent.body if self.parent else self
 
-    def covers(self, place: str) -> bool:
-        """Return whether the `file:line` in `place` is one of the lines of `code`."""
+    def covers(self, location: str) -> bool:
+        """Return whether the `file:line` in `location` is one of the lines of `code`."""
         lines = range(self.line, self.line + self.code.count("\n") + 1)
-        return any(place == f"{self.file}:{line}" for line in lines)
+        return any(location == f"{self.file}:{line}" for line in lines)
 
     def arguments_of(self, function: str) -> list[str]:
         """Return the arguments of this statement's first call of `function`, or [] if none."""

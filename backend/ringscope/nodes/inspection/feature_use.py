@@ -90,7 +90,7 @@ def features_of(
     def observe(keeps: bool) -> set[str]:
         trial = _Trial(members, operations, keeps)
         with silence(), suppress(Exception):  # A real run will report the error.
-            trial.play(cls)
+            trial.run(cls)
         return trial.uses
 
     seen = observe(keeps)
@@ -127,7 +127,7 @@ class _Trial:
         self.now = self.calls = self._errors = 0
         self.sent: list[_Message] = []
 
-    def play(self, cls: type[Node]) -> None:
+    def run(self, cls: type[Node]) -> None:
         watched = {name: self._watched(name) for name in ("members", "disk")}
         overrides = {name: prop for name, prop in watched.items() if name not in self.members}
         subclass = type(cls)(cls.__name__, (cls,), overrides)  # type: ignore[misc]

@@ -24,7 +24,12 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.operations import OperationKind
 from ringscope.events import Caller
 from ringscope.nodes.assumptions import assumptions_of
-from ringscope.nodes.claims import Claims, claims_of, find_ignored_conditions, recovery_of
+from ringscope.nodes.claims import (
+    NodeConditions,
+    conditions_of,
+    find_ignored_conditions,
+    recovery_of,
+)
 from ringscope.nodes.constants import NodeConstants
 from ringscope.nodes.inspection.feature_use import FeatureUse, features_of
 from ringscope.nodes.inspection.mentions import Mentions
@@ -142,15 +147,15 @@ class NodeCode:
         # In a notebook or a script, a function beside the class may belong to another class.
         module = sys.modules.get(cls.__module__) if sources else None
         module_globals = vars(module) if module else {}
-        claims = claims_of(
+        conditions = conditions_of(
             cls, self.members, self._mentions, module_globals, self._source_of(self.members)
         )
-        self.invariants = claims.invariants
-        self.eventualities = claims.eventualities
-        self.flawed_claims = claims.flawed
-        self.liveness_forms = claims.forms
+        self.invariants = conditions.invariants
+        self.eventualities = conditions.eventualities
+        self.flawed_conditions = conditions.flawed
+        self.liveness_forms = conditions.forms
         self.ignored_conditions = find_ignored_conditions(self.members, self._mentions)
-        notes += self._notes_on_claims(claims)
+        notes += self._notes_on_conditions(conditions)
         self.recovery = recovery_of(self.name, self.members, notes)
         self.notes = notes
         is_used = self._mentions.has_name
@@ -190,11 +195,11 @@ class NodeCode:
                 report(method.__code__, never_runs(f"the workload's {name}"))
         self.waiting = workload.waiting
         workload.check_judge(self._source_of(workload.members))
-        if workload.judge_cure:
-            notes.append(f"{workload.name}: {_as_clause(workload.judge_cure)}")
+        if workload.judge_fix:
+            notes.append(f"{workload.name}: {_as_clause(workload.judge_fix)}")
 
-    def _notes_on_claims(self, claims: Claims) -> Iterator[str]:
-        for helper in claims.helpers:
+    def _notes_on_conditions(self, conditions: NodeConditions) -> Iterator[str]:
+        for helper in conditions.helpers:
             yield (
                 f"{self.name}: Ringscope does not check the condition {helper}, because other "
                 "code in the class calls this function; move the code that both need into a "
@@ -205,7 +210,7 @@ class NodeCode:
                 f"{self.name}: the function {name} is not checked; if it is a condition, rename "
                 f"it to invariant_{name} or eventually_{name}"
             )
-        for advice in claims.flawed.values():
+        for advice in conditions.flawed.values():
             yield f"{self.name}: {_as_clause(advice)}"
 
     def _adopt_layout(self, variables: Mapping[str, Any], notes: list[str]) -> None:

@@ -48,9 +48,9 @@ class ProgramCode(NodeCode):
         files: The same as `sources`, but never None.
         size: The number of peers in the default group.
         pace: The results of the trial run.
-        judges_lists: Whether the member list was identified reliably enough to be checked.
-        unjudged: A message that explains why the member lists are not checked, and how to fix that.
-            It is "" if they are checked, or if the class does not need that check.
+        checks_lists: Whether the member list was identified reliably enough to be checked.
+        why_lists_unchecked: A message that explains why the member lists are not checked, and how
+            to fix that. It is "" if they are checked, or if the class does not need that check.
     """
 
     language = "program"
@@ -99,8 +99,10 @@ class ProgramCode(NodeCode):
             uses_ring=False,
             uses_disk=bool(declared.get("uses_disk")),
         )
-        self.judges_lists = has_lists and self._is_member_list_certain()
-        self.unjudged = "" if self.judges_lists else self._why_unjudged(declared)
+        self.checks_lists = has_lists and self._is_member_list_certain()
+        self.why_lists_unchecked = (
+            "" if self.checks_lists else self._explain_unchecked_lists(declared)
+        )
         if not any(type(value) is Assumptions for value in declared.values()):
             self.assumptions = self._default_assumptions()
         if self.recovery.ticks is None:
@@ -265,7 +267,7 @@ class ProgramCode(NodeCode):
             key = [op.key] if workload.has_keys else []
             yield op.kind, [*key, *workload.arguments(op.kind, op.words)]
 
-    def _why_unjudged(self, declared: dict[str, Any]) -> str:
+    def _explain_unchecked_lists(self, declared: dict[str, Any]) -> str:
         pace = self.pace
         how = (
             "set member_list to the name of the list's variable, or return the key "
@@ -305,8 +307,8 @@ class ProgramCode(NodeCode):
                 "a peer's host, address or port; check the setting member_list, or return the "
                 'key "members" from the method view()'
             )
-        if self.unjudged:
-            yield f"{name}: {self.unjudged[0].lower()}{self.unjudged[1:-1]}"
+        if self.why_lists_unchecked:
+            yield f"{name}: {self.why_lists_unchecked[0].lower()}{self.why_lists_unchecked[1:-1]}"
         elif pace.needs_kill:
             assumed = replace(self.assumptions, power_cuts=False)
             yield (
@@ -315,7 +317,7 @@ class ProgramCode(NodeCode):
                 "detect killed processes, use KILL to crash peers, and write assumes = "
                 f"{assumed!r}"
             )
-        elif self.judges_lists and pace.settled and not (pace.detected or self.detects_within):
+        elif self.checks_lists and pace.settled and not (pace.detected or self.detects_within):
             yield (
                 f"{name}: in a trial run, a crashed peer stayed in the member list; specify how "
                 "many seconds the program may take to remove a crashed peer, as in "

@@ -21,7 +21,7 @@ from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.programs.guest.journal import FORMAT
 from ringscope.nodes.programs.settings import Settings
 from ringscope.nodes.programs.tape import TapeFile
-from ringscope.parallel.start import _package_folders
+from ringscope.parallel.start import package_folders
 from ringscope.system import missing_posix
 
 GUEST = Path(__file__).with_name("guest")
@@ -117,7 +117,7 @@ class Machine:
             scripts = [join(self.folder, script) for script in self._settings.scripts]
             arguments = theirs.fileno(), str(self._root), PATIENCE, self._roots, scripts
             # Our packages may not fit another Python.
-            folders = _package_folders() if self._settings.python == sys.executable else []
+            folders = package_folders() if self._settings.python == sys.executable else []
             init = str(GUEST / "__init__.py")
             start = _START.format(init=init, folders=folders, arguments=arguments)
             # On macOS, a forked process must not ask the system for proxies.

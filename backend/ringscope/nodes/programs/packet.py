@@ -29,15 +29,15 @@ def kind_of(raw: RawPacket) -> str:
 class Packet(NodeMessage):
     """A UDP or TCP packet of a program, as a message on the simulated network.
 
-    `raw` is the packet as the peers see it. `place` is the "file:line" that sent it, or "".
+    `raw` is the packet as the peers see it. `location` is the "file:line" that sent it, or "".
     """
 
-    __slots__ = ("place", "raw")
+    __slots__ = ("location", "raw")
 
-    def __init__(self, raw: RawPacket, place: str, transaction: int) -> None:
+    def __init__(self, raw: RawPacket, location: str, transaction: int) -> None:
         super().__init__(kind_of(raw), (), transaction, raw[3])
         self.raw = raw
-        self.place = place
+        self.location = location
 
     def fields(self) -> dict[str, Any]:
         """Return the packet's source port, destination port and data."""
@@ -53,8 +53,8 @@ class Packet(NodeMessage):
 
     def _text(self, content: str) -> str:
         parts = [content] if content else []
-        if self.place:
-            parts.append(f"sent by {self.place}")
+        if self.location:
+            parts.append(f"sent by {self.location}")
         return f"{self.kind}({', '.join(parts)})"
 
     def _data(self, max_bytes: int) -> str:

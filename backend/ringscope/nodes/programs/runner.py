@@ -31,7 +31,7 @@ class ProgramRunner(NodeRunner):
     def __init__(self, host: Any, peer: int) -> None:
         super().__init__(host, peer)
         self._program = cast(ProgramCode, host.code)
-        self._life = cast(Incarnation | None, None)
+        self._incarnation = cast(Incarnation | None, None)
         self._environment = host
         self.files = dict[str, Any]()
         self._asked: list[tuple[int, str, list[Any]]] = []
@@ -47,7 +47,7 @@ class ProgramRunner(NodeRunner):
     @property
     def disk(self) -> dict[str, Any]:
         """The files that the program has written, by path. A deleted file maps to None."""
-        return dict(self._life.disk()) if self._life else self.files
+        return dict(self._incarnation.disk()) if self._incarnation else self.files
 
     @property
     def is_idle(self) -> bool:
@@ -61,7 +61,7 @@ class ProgramRunner(NodeRunner):
 
     def state_for_hash(self) -> object:
         """Return a digest that identifies the peer's state, or None before its first turn."""
-        return self._life and self._life.digest.hex()
+        return self._incarnation and self._incarnation.digest.hex()
 
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
         """Give the program the files that it had when the peer last crashed."""
@@ -85,8 +85,8 @@ class ProgramRunner(NodeRunner):
 
     def close(self) -> None:
         """Stop the peer's operating system process."""
-        if self._life:
-            self._life.close()
+        if self._incarnation:
+            self._incarnation.close()
 
     def _request(self, name: str, transaction: int = 0, arguments: tuple[Any, ...] = ()) -> None:
         self._asked.append((transaction, name, list(arguments[1:])))
@@ -97,15 +97,15 @@ class ProgramRunner(NodeRunner):
         pace = self._program.pace
         self._now = now
         self.node.now = host.clock(self._peer)
-        if self._life is None:
+        if self._incarnation is None:
             variable = "" if pace.member_list == "view" else pace.member_list
             born = self._peer, len(host.peers), host.seed, now
             birth = StartParameters(*born, pace.tick_ms, variable, self.files)
-            self._life = host.make_incarnation(self._program, birth)
+            self._incarnation = host.make_incarnation(self._program, birth)
         asked = self._asked
         self._asked = []
         packets = [(source, packet.raw) for source, _, packet in inbox]
-        wake, steps = self._life.turn(now, self.node.now - now, packets, asked)
+        wake, steps = self._incarnation.turn(now, self.node.now - now, packets, asked)
         for step in steps:
             cause, number, _, _ = step
             self._take_step(step, inbox[number] if cause == "packet" else None, asked)
@@ -137,9 +137,9 @@ class ProgramRunner(NodeRunner):
         self._latest.transaction = transaction if transaction in host.clients.recent else 0
         for record in records:
             match record:
-                case "sent", target, raw, place if target in host.peers:
-                    # After a kill, `place` is only the line that opened the connection.
-                    line = "" if self._is_killed else place
+                case "sent", target, raw, location if target in host.peers:
+                    # After a kill, `location` is only the line that opened the connection.
+                    line = "" if self._is_killed else location
                     sent.append((self._peer, target, Packet(raw, line, self._latest.transaction)))
                     host.post(sent[-1])
                     host.bytes_sent += len(raw[3])
@@ -155,18 +155,18 @@ class ProgramRunner(NodeRunner):
                         vars(self.node)["suspects"] = suspects
                 case "answer", client, is_done, value:
                     self.answer(client, "success" if is_done else "failure", value)
-                case "unknown", client, place, error if host.reports_prints:
-                    self._print(f"Operation {client} ended with an error at {place}: {error}\n")
-                case "observed", kind, place, sentence:
-                    self._observe(kind, place, sentence)
-                case "error", place, thread, error, goes_on:
-                    self._report_error(place, thread, error, goes_on=goes_on)
+                case "unknown", client, location, error if host.reports_prints:
+                    self._print(f"Operation {client} ended with an error at {location}: {error}\n")
+                case "observed", kind, location, sentence:
+                    self._observe(kind, location, sentence)
+                case "error", location, thread, error, goes_on:
+                    self._report_error(location, thread, error, goes_on=goes_on)
                 case ("ended",):
                     self._on_end()
         return sent
 
-    def _report_error(self, place: str, thread: str, error: str, *, goes_on: bool) -> None:
-        file, _, line = place.rpartition(":")
+    def _report_error(self, location: str, thread: str, error: str, *, goes_on: bool) -> None:
+        file, _, line = location.rpartition(":")
         where = file or self._program.name, int(line or 0)
         failed = NodeFailed(self._now, self._peer, *where, thread, "", error, peer_goes_on=goes_on)
         self._environment.emit(failed)
@@ -186,10 +186,10 @@ class ProgramRunner(NodeRunner):
         self._shown = set(shown)
         self.is_running = True
 
-    def _observe(self, kind: str, place: str, sentence: str) -> None:
+    def _observe(self, kind: str, location: str, sentence: str) -> None:
         if self._environment.is_watched:
-            text = f"{place}: {sentence}" if place else sentence
-            self._environment.emit(NodeSaid(self._now, self._peer, text, kind, place))
+            text = f"{location}: {sentence}" if location else sentence
+            self._environment.emit(NodeSaid(self._now, self._peer, text, kind, location))
 
     def _print(self, text: str) -> None:
         *lines, rest = (self._line + without_addresses(text)).split("\n")

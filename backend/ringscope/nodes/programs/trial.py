@@ -113,12 +113,12 @@ def _measure(
 
     given = version.settings.tick_ms
     with new_trial(given or USUAL_TICK) as trial:
-        pace = trial.play(kills)
+        pace = trial.run(kills)
         trial.repeat()
     has_job = version.operations or pace.member_list
     if given is None and has_job and not _goes_well(pace):
         with new_trial(SHORT_TICK) as quicker:
-            quicker_pace = quicker.play(kills, gives_up=True)
+            quicker_pace = quicker.run(kills, gives_up=True)
             if _goes_well(quicker_pace):
                 return quicker_pace
     trial.check_operations()
@@ -191,7 +191,7 @@ class _Trial:
     def _ticks(self, seconds: float) -> int:
         return ceil(seconds * 1000 / self._tick_ms)
 
-    def play(self, kills: bool, gives_up: bool = False) -> Pace:
+    def run(self, kills: bool, gives_up: bool = False) -> Pace:
         """Start the peers and crash one. Return how long start-up and detecting the crash took.
 
         Args:

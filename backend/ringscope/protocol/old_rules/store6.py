@@ -142,7 +142,7 @@ class Coordinator6(Coordinator8):
 
     def state_for_hash(self) -> object:
         # These are the fields of rules 6, under the names that stored hashes were computed with.
-        names = "request", "quorum", "started", "told", "held", "goal", "writes"
+        names = "request", "quorum", "started", "told", "held", "proposal", "writes"
         pending = self.pending.items()
         return self.due, {
             number: dict(zip(names, astuple(operation), strict=False))

@@ -79,8 +79,8 @@ class PendingOperation(msgspec.Struct, gc=False):
     #: The copy of each replica that has replied in this round, or None if it has no copy.
     held: dict[int, Copy | None] = msgspec.field(default_factory=dict)
     #: The proposal: the copy that the write round sends. It is None during the query round.
-    goal: Copy | None = None
-    #: Whether `goal` is the client's write, rather than a write-back or a repair.
+    proposal: Copy | None = None
+    #: Whether `proposal` is the client's write, rather than a write-back or a repair.
     writes: bool = False
     #: The last reply that was counted from each replica, possibly in an earlier round.
     replies: dict[int, Reply] = msgspec.field(default_factory=dict)
@@ -92,7 +92,7 @@ class PendingOperation(msgspec.Struct, gc=False):
     @property
     def version(self) -> Version:
         """The version that the messages of the current round carry."""
-        return self.goal.version if self.goal else self.request.version
+        return self.proposal.version if self.proposal else self.request.version
 
     def newest(self) -> Copy | None:
         """Return the newest copy reported in this round, or None if no replica reported one.
@@ -166,7 +166,9 @@ class PendingOperation(msgspec.Struct, gc=False):
 
         A replica refuses if the rewrite has become unnecessary, or would time out.
         """
-        return self.goal is None and any(self.replies[peer].declines_repair for peer in self.held)
+        return self.proposal is None and any(
+            self.replies[peer].declines_repair for peer in self.held
+        )
 
     @property
     def accepted(self) -> int:
@@ -234,7 +236,7 @@ class Coordinator:
         operation = self.pending.get(reply.transaction)
         if operation is None or source not in operation.request.replicas:
             return None
-        proposal = operation.goal
+        proposal = operation.proposal
         asked = operation.request.version
         if proposal is None:
             fits_round = reply.asked == asked or self._declines_query(reply, asked)
@@ -284,7 +286,7 @@ class Coordinator:
         The replica may be expecting a newer write that never comes, because its coordinator
         crashed. If that blocked our write round, we go on to rewrite the value with a new version.
         """
-        proposal = operation.goal
+        proposal = operation.proposal
         copy = reply.copy
         is_blocked = proposal is not None and (copy is None or copy.version <= proposal.version)
         if is_blocked:
@@ -340,11 +342,11 @@ class Coordinator:
         Returns the result if the operation has ended, else None.
         """
         request = operation.request
-        is_query = operation.goal is None
+        is_query = operation.proposal is None
         if operation.writes and not is_query:
             return self._end(operation, "success", request.value)
         kind = OPERATIONS[request.kind]
-        newest = operation.goal or operation.newest()
+        newest = operation.proposal or operation.newest()
         current = newest.value if newest else None
         is_allowed = kind.allows(current, request.operands)
         if is_query and kind.writes and is_allowed:
@@ -438,7 +440,7 @@ class Coordinator:
         replicas, the requests go to those.
         """
         for operation in self.pending.values():
-            if operation.goal is None and len(operation.held) >= operation.quorum:
+            if operation.proposal is None and len(operation.held) >= operation.quorum:
                 self._continue_query(operation, now)
             insists = self._should_insist(operation)
             if now - operation.last_sent < RESEND_TICKS and not insists:
@@ -463,7 +465,7 @@ class Coordinator:
         request = operation.request
         replies = operation.replies
         return (
-            operation.goal is None
+            operation.proposal is None
             and (request.repairs or OPERATIONS[request.kind].writes)
             and not (request.insists or operation.is_declined)
             and any(replies[peer].promise for peer in operation.held)
@@ -499,7 +501,7 @@ class Coordinator:
         version = self._next_version(operation, known, now)
         operation.request = replace(operation.request, version=version, insists=False)
         operation.last_sent = now
-        operation.goal = None
+        operation.proposal = None
         operation.held = {}
         self._send_round(operation)
 
@@ -532,7 +534,7 @@ class Coordinator:
     def _write(self, operation: PendingOperation, proposal: Copy, now: int) -> None:
         """Start the write round, which sends `proposal` to the replicas."""
         operation.last_sent = now
-        operation.goal = proposal
+        operation.proposal = proposal
         held = operation.held
         operation.held = {}
         operation.voters = {}
@@ -547,7 +549,7 @@ class Coordinator:
     def _send_round(self, operation: PendingOperation) -> None:
         """Send the message of the current round to all replicas that have not replied to it."""
         request = operation.request
-        proposal = operation.goal
+        proposal = operation.proposal
         message: StoreMessage = request if proposal is None else operation.write_request(proposal)
         for replica in request.replicas:
             if replica not in operation.held:

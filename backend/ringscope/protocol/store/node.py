@@ -485,8 +485,8 @@ class KeyValueNode:
         """Report the end of an operation, and pass its write on to the catch-up."""
         operation = ended.operation
         request = operation.request
-        if operation.goal:
-            self._catch_up.add(operation, operation.goal)
+        if operation.proposal:
+            self._catch_up.add(operation, operation.proposal)
         if request.settles:
             return
         self._emit(

@@ -79,7 +79,7 @@ class Capabilities(NamedTuple):
         eventualities: The liveness conditions that the author has declared, each as a sentence.
         detects_within: Two deadlines in ticks for removing a crashed peer: from at least one member
             list, and from all lists. It is None if the author has declared none.
-        flawed_claims: Maps the name of a property that cannot be checked to a suggested fix.
+        flawed_conditions: Maps the name of a property that cannot be checked to a suggested fix.
         recovery: When the liveness conditions must hold, and when clients must get answers.
         assumptions: The assumptions about faults that the author has declared.
             `Scenario.assumptions` has those that apply to a run.
@@ -89,8 +89,8 @@ class Capabilities(NamedTuple):
         fixed_settings: (setting, value) pairs for settings that must have exactly that value.
         store_delay: The number of ticks from the start of the last peer until the peers accept
             operations, or None if they do so at once.
-        needs_calm: Whether liveness is required only in fault-free periods, because nothing is
-            known about the peers' protocol.
+        needs_fault_free_period: Whether liveness is required only in fault-free periods, because
+            nothing is known about the peers' protocol.
         may_block: Whether an operation may have to wait, for example for a lock. This is assumed
             for any workload that a user has written.
         waiting: The kinds of operations that the workload's model may refuse, and that the peers
@@ -140,7 +140,7 @@ class Capabilities(NamedTuple):
     messages: Sequence[str] | None = None
     eventualities: Sequence[str] = ()
     detects_within: tuple[int, int] | None = None
-    flawed_claims: Mapping[str, str] = {}
+    flawed_conditions: Mapping[str, str] = {}
     recovery: Recovery = Recovery()
     assumptions: Assumptions = Assumptions()
     workload: "DeclaredWorkload | None" = None
@@ -148,7 +148,7 @@ class Capabilities(NamedTuple):
     positions: Positions = OWN_POSITIONS
     fixed_settings: Sequence[tuple[str, int]] = ()
     store_delay: int | None = None
-    needs_calm: bool = False
+    needs_fault_free_period: bool = False
     may_block: bool = False
     waiting: frozenset[str] = frozenset()
     reads_clock: bool = True

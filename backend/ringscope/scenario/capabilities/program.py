@@ -25,12 +25,12 @@ def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
     offered = python_capabilities(code, membership, rules)
     program = cast("ProgramCode", code)
     unchecked = ["convergence"]
-    if not program.judges_lists:
+    if not program.checks_lists:
         unchecked += _MEMBERSHIP_PROPERTIES
     if program.pace.settled is None:
         unchecked.append("progress")
     implied = [name for name in offered.properties or () if name not in unchecked]
-    fixes = {"completeness": program.unjudged} if program.unjudged else {}
+    fixes = {"completeness": program.why_lists_unchecked} if program.why_lists_unchecked else {}
     # `KEEP` always has an effect, because it keeps the program's files.
     unread = {word: text for word, text in offered.unread.items() if word != "KEEP"}
     if unread.get("T_CLEANUP"):
@@ -54,7 +54,7 @@ def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
         words=words,
         properties=[*implied, *fixes] if code.cls.properties is None else offered.properties,
         detects_within=program.detects_within,
-        flawed_claims={**offered.flawed_claims, **fixes},
+        flawed_conditions={**offered.flawed_conditions, **fixes},
         has_message_sizes=rules >= FAITHFUL_SYSTEM,
         messages=None,
         default_settings=program.defaults,

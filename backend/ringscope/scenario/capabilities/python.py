@@ -77,7 +77,7 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
         can_be_copied=False,  # A copied set may iterate in a different order.
         messages=messages,
         eventualities=[text for text, _ in code.eventualities],
-        flawed_claims=code.flawed_claims,
+        flawed_conditions=code.flawed_conditions,
         liveness_forms=code.liveness_forms,
         recovery=code.recovery._replace(is_strict=rules >= STRICT_RECOVERY),
         assumptions=code.assumptions,
@@ -85,7 +85,7 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
         gossip=gossip,
         positions=code.positions,
         default_settings=_ring_defaults(code, unread),
-        needs_calm=True,
+        needs_fault_free_period=True,
         may_block=may_block,
         waiting=code.waiting,
         reads_clock=_may_read_clock(code),

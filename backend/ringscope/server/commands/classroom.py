@@ -93,7 +93,7 @@ class SharedLesson(msgspec.Struct, frozen=True):
 @rest("POST /api/shared-lessons", status=201, location="/api/lessons/{code}")
 def share_lesson(server: Services, text: LessonText, name: LessonName = "lesson") -> SharedLesson:
     """Validate a lesson file and store it, so that it can be opened with a short URL."""
-    lesson = msgspec.json.decode(server.lessons.play(text, name, server.caller), type=Lesson)
+    lesson = msgspec.json.decode(server.lessons.run(text, name, server.caller), type=Lesson)
     node, _ = find_node_and_rules(lesson.conf, NEWEST_RULES)
     return SharedLesson(server.storage.lessons.save(name, text, server.limits.lessons, node), name)
 

@@ -122,7 +122,7 @@ def read_standing(
     server.files.refresh(may_build=False)
     if "@" not in node:
         check_served_node(server, node)
-    return server.standings.of(node, trusted=server.caller.trusted)
+    return server.current_grades.of(node, trusted=server.caller.trusted)
 
 
 @rest("GET /api/exercises")

@@ -199,7 +199,7 @@ def read_lesson(
         if shared := server.storage.lessons.find(name):
             caller = server.caller._replace(trusted=True)
             node = server.storage.lessons.find_node(name)
-            return server.lessons.play(*shared, caller, is_stored=True, node=node)
+            return server.lessons.run(*shared, caller, is_stored=True, node=node)
         known = ", ".join(lesson_files())
         raise not_found(
             f"there is no lesson {name[:64]!r}; the lessons are {known}", "unknown-lesson"
@@ -216,7 +216,7 @@ def play_lesson(
     server: Services, text: LessonText, name: LessonName = "lesson"
 ) -> Annotated[bytes, Lesson]:
     """Run the scenario of a lesson file and return the finished lesson, without storing it."""
-    return server.lessons.play(text, name, server.caller)
+    return server.lessons.run(text, name, server.caller)
 
 
 @rest("POST /api/lessons/edit", open_to="guests")
@@ -248,7 +248,7 @@ def edit_lesson(
             f"a lesson can have at most {MAX_LESSON_BYTES} characters; shorten it", "invalid-lesson"
         )
     by_scenes = not isinstance(file, str)
-    encoded = server.lessons.play(
+    encoded = server.lessons.run(
         text, name, server.caller, by_scenes, is_stored=is_stored, node=node
     )
     lesson = msgspec.json.decode(encoded, type=Lesson)

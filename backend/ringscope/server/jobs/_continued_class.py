@@ -184,7 +184,7 @@ def _join_corrections(
     # A script sends the same table again, after staff have changed or undone a row on the page.
     replaced = set(map(identify, earlier.declined)) - set(map(identify, known.corrections))
     memory = recall(earlier.sheet) if earlier.sheet else GradingMemory()
-    fresh = [row for row in entered if identify(row) not in replaced or memory.is_news(row)]
+    fresh = [row for row in entered if identify(row) not in replaced or memory.is_new_result(row)]
     rows: list[Correction] = []
     for row in known.corrections:
         repeats = [new for new in fresh if identify(new) == identify(row)]

@@ -11,7 +11,7 @@ from threading import Lock
 
 from msgspec.structs import replace
 
-from ringscope.grader import Confirmation, Standing, confirm_standing
+from ringscope.grader import Confirmation, Standing, confirm_current_grade
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import find_node
 from ringscope.server.access import refuse_code
@@ -39,7 +39,7 @@ def confirm_node(
         folder: The path from which the solution was loaded.
         live: The provisional grade from Ringscope's own driver.
     """
-    yield from confirm_standing(live, find_node(node), membership, Path(folder))
+    yield from confirm_current_grade(live, find_node(node), membership, Path(folder))
 
 
 class Confirmations:
@@ -83,21 +83,21 @@ class Confirmations:
         def is_wanted() -> bool:
             return not self._files.is_loading(code.name) and self._files.find_folder(code) == saved
 
-        def publish(standing: Standing | None) -> None:
+        def publish(current_grade: Standing | None) -> None:
             if (known := self._latest.get(code.name)) is None or known[0] is not saved:
                 return
-            if standing is None:
+            if current_grade is None:
                 del self._latest[code.name]
             else:
-                self._latest[code.name] = saved, standing
+                self._latest[code.name] = saved, current_grade
 
         steps = confirm_node(code.reference, membership, str(saved.path), live)
         try:
             with self._one_at_a_time:
                 if not is_wanted():
                     raise ClientDisconnectedError
-                for standing in self._workers.results(steps, wanted=is_wanted):
-                    publish(standing)
+                for current_grade in self._workers.results(steps, wanted=is_wanted):
+                    publish(current_grade)
         except ClientDisconnectedError:
             publish(None)
         except ProblemError as error:

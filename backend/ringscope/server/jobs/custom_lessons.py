@@ -37,7 +37,7 @@ def invalid_lesson(error: LessonError, by_scenes: bool = False) -> ProblemError:
 
 
 @task("inquiries")
-def play_lesson(
+def run_lesson(
     context: TaskContext,
     text: str,
     name: str,
@@ -83,7 +83,7 @@ class CustomLessons:
         self._limits = limits
         self._entry = lru_cache(_MAX_CACHED)(_new_entry)
 
-    def play(
+    def run(
         self,
         text: str,
         name: str,
@@ -112,7 +112,7 @@ class CustomLessons:
             entry = self._entry(text, name, nodes, "stored", node)
         with entry.computing:
             if not entry.lesson:
-                task = play_lesson(
+                task = run_lesson(
                     text, name, caller.trusted, self._limits, by_scenes, is_stored, node
                 )
                 [entry.lesson] = self._workers.results(task, wanted=caller.is_connected)

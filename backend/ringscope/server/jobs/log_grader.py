@@ -339,7 +339,7 @@ def _log_set_grade(
         [log.listed for log in logs],
         page,
         graded.missing,
-        dict(graded.to_mend.items()),
+        dict(graded.defects_to_fix.items()),
         needs_scenario=needs_scenario,
         maximum=graded.maximum,
         files=graded.files,

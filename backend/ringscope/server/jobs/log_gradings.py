@@ -220,7 +220,7 @@ class LogGradings:
         caller = caller or Caller()
         graded = self._mark_omitted(graded, caller)
         origin = ClassOrigin.of(names, caller.key)
-        limits = self._limits.log_gradings, self._limits.log_room
+        limits = self._limits.log_gradings, self._limits.log_capacity
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
         self._storage.save(
             graded, logs, *limits, owner, origin, can_add_class=can_add_class, kept=kept

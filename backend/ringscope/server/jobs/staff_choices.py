@@ -217,7 +217,7 @@ def _with_final_grades(grading: LogGrading, sheet: MarkSheet, book: GradeBook | 
     return replace(
         grading,
         sets=list(_list_final(grading, book)),
-        remarks=_list_remarks(grading, sheet, book),
+        remarks=_list_staff_notes(grading, sheet, book),
         corrected_work=_list_corrected_work(sheet),
         problems=problems,
         tables=["excel.csv", *(f"{table.form}.csv" for table in exports if not table.problem)],
@@ -235,12 +235,12 @@ def _describe_other_uploads(grading: LogGrading) -> Iterator[str]:
         yield describe_changed_grades(changes, "an earlier upload of this class")
 
 
-def _list_remarks(grading: LogGrading, sheet: MarkSheet, book: GradeBook | None) -> list[str]:
+def _list_staff_notes(grading: LogGrading, sheet: MarkSheet, book: GradeBook | None) -> list[str]:
     routine = describe_improved_grades(grading.changed_grades)
     if book:
-        return replace(book, notes=grading.notes, routine=routine).remarks
+        return replace(book, notes=grading.notes, routine=routine).staff_notes
     if not sheet.inventory.is_notable:
-        routine = [*sheet.inventory.remarks, *routine]
+        routine = [*sheet.inventory.staff_notes, *routine]
     return sheet.list_notes(grading.notes, routine)
 
 

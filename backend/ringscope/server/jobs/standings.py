@@ -9,7 +9,7 @@ from http import HTTPStatus
 from msgspec.structs import replace
 
 from ringscope.course._subject import describe_subjects
-from ringscope.grader import Standing, is_for_the_course, standing_of
+from ringscope.grader import Standing, current_grade_of, is_for_the_course
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import find_node
 from ringscope.phrasing import escape_unprintable
@@ -28,12 +28,12 @@ def grade_node(context: TaskContext, node: str, membership: str | None) -> Itera
     `node` is the node's reference, in the form `name@digest`.
     """
     try:
-        yield standing_of(find_node(node), membership)
+        yield current_grade_of(find_node(node), membership)
     except ScenarioError as error:
         raise invalid(str(error)) from None
 
 
-class Standings:
+class CurrentGrades:
     """Grades the code files given to `ringscope serve`, for the dashboard and the terminal.
 
     Each saved version of a file is graded once, and concurrent callers share the result.
@@ -88,8 +88,8 @@ class Standings:
                 self._timed_out[code.reference] = Standing.without_runs(code, reason)
         return self._timed_out[code.reference]
 
-    def tell(self, say: Callable[[str], object]) -> None:
-        """Call `say` with the grade of each node whose code has changed since the last call.
+    def report(self, output: Callable[[str], object]) -> None:
+        """Call `output` with the grade of each node whose code has changed since the last call.
 
         A C++ grade is provisional at first, so a later call reports its final result. Nodes that
         were only found in a folder, and not named on the command line, are skipped.
@@ -112,27 +112,27 @@ class Standings:
                     continue
                 lines = [f"{file.source} could not be graded. {error.problem.detail}"]
             if lines:
-                say("\n".join(["", *map(escape_unprintable, lines)]))
+                output("\n".join(["", *map(escape_unprintable, lines)]))
 
-    def _describe(self, file: str, standing: Standing, earlier: Standing | None) -> list[str]:
-        """Return the lines that report `standing`, the grade of the code in `file`.
+    def _describe(self, file: str, current_grade: Standing, earlier: Standing | None) -> list[str]:
+        """Return the lines that report `current_grade`, the grade of the code in `file`.
 
         A C++ grade is provisional until the course's own test program has run, and is remembered
         until then. `earlier` is such a grade that was already printed, and is not repeated.
         """
-        confirmation = standing.confirmation
+        confirmation = current_grade.confirmation
         if confirmation and confirmation.state == "pending":
-            self._provisional[file] = earlier or standing
-            return [] if earlier else list(standing.lines())
+            self._provisional[file] = earlier or current_grade
+            return [] if earlier else list(current_grade.lines())
         is_known = earlier and (
             list(earlier.lines())
-            == list(replace(standing, confirmation=earlier.confirmation).lines())
+            == list(replace(current_grade, confirmation=earlier.confirmation).lines())
         )
-        lines = [] if is_known else list(standing.lines())
+        lines = [] if is_known else list(current_grade.lines())
         if confirmation and confirmation.summary:
             word = {"passed": "Passed", "failed": "Failed"}.get(confirmation.state, "Not confirmed")
             verdict = "" if confirmation.summary.startswith(word) else f"{word}. "
             lines += *confirmation.notes, verdict + confirmation.summary
-            if standing.subject:
-                lines[-1] += f" {describe_subjects([standing.subject])}"
+            if current_grade.subject:
+                lines[-1] += f" {describe_subjects([current_grade.subject])}"
         return lines

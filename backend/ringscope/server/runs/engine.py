@@ -29,7 +29,7 @@ class _LiveEngine(RunEngine):
         super().__init__(inputs, run)
         self.report_prints()
         self.frames = FrameBuilder(run, self.cluster, self.history_builder)
-        self.experiments = self.judge._tolerance._experiments
+        self.experiments = self.checker._tolerance._experiments
         self._last_answer = ToleranceReport(
             "unchecked", "Not decided yet", "your fault is being checked.", is_recovering=True
         )
@@ -45,7 +45,7 @@ class _LiveEngine(RunEngine):
         except NotReadyError:
             return replace(
                 self._grade_checks(tick, injected),
-                tolerance=self._last_answer if self.judge.has_added_fault(tick) else None,
+                tolerance=self._last_answer if self.checker.has_added_fault(tick) else None,
                 audit_progress=round(self.experiments.progress, 2),
             )
         if grade.tolerance and tick == self.cluster.tick:

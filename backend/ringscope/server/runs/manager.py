@@ -275,7 +275,7 @@ class RunManager:
 
         Raises `ProblemError` if the run is finished or broken, or if too many runs are advancing.
         """
-        self._sessions.make_room_to_advance(session)
+        self._sessions.free_capacity_to_advance(session)
         session.resume()
 
     def step(self, session: Session, ticks: int = 1) -> None:
@@ -283,7 +283,7 @@ class RunManager:
 
         Raises `ProblemError` if the run is finished or broken, or if too many runs are advancing.
         """
-        self._sessions.make_room_to_advance(session)
+        self._sessions.free_capacity_to_advance(session)
         session.step(ticks)
 
     def act(self, session: Session, line: str | list[str]) -> None:
@@ -291,7 +291,7 @@ class RunManager:
         if (stored := session.stored).owner:
             actions = self._limits.parse_actions(stored.inputs, line, session.tick)
             inputs = reduce(RunInputs.with_action, actions, stored.inputs)
-            self._make_room_for_guest(replace(stored, inputs=inputs))
+            self._free_capacity_for_guest(replace(stored, inputs=inputs))
         session.act(line, self._limits)
 
     def delete(self, run: str) -> None:
@@ -363,7 +363,7 @@ class RunManager:
         """Compute a new run up to its tick, store it, and add its session to the pool."""
         session = self._open(stored, stored.parent)
         try:
-            self._make_room_in_storage(stored)
+            self._free_storage_capacity(stored)
             self._storage.add_run(stored)
         except ProblemError:
             session.close()
@@ -409,19 +409,19 @@ class RunManager:
         grade = self._storage.grade(run.id) if run.state == "finished" else None
         return grade if grade and is_from_earlier_release(grade) else None
 
-    def _make_room_in_storage(self, new: StoredRun) -> None:
+    def _free_storage_capacity(self, new: StoredRun) -> None:
         """Delete idle runs until `new` fits within the limit of stored runs, or none is left.
 
         The client with the most runs loses its oldest run first. The parent of `new` is kept. Runs
         of guests are counted separately, so they never displace a run started with the token.
         """
         if new.owner:
-            self._make_room_for_guest(new)
+            self._free_capacity_for_guest(new)
         runs = self._storage.index.list_owned(by_guests=bool(new.owner))
         for old in self._choose_evicted(runs, self._limits.stored_runs - 1, lambda _: 1, new):
             self.delete(old.id)
 
-    def _make_room_for_guest(self, run: StoredRun) -> None:
+    def _free_capacity_for_guest(self, run: StoredRun) -> None:
         """Delete idle runs of guests until `run` fits within the limits on their bytes.
 
         Raises `ProblemError`, and deletes nothing, if too few runs are idle.

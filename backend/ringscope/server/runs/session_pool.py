@@ -104,7 +104,7 @@ class SessionPool:
 
     # --- capacity --------------------------------------------------------------------------------
 
-    def make_room_to_advance(self, session: Session) -> None:
+    def free_capacity_to_advance(self, session: Session) -> None:
         """Make sure that `session` can start advancing without exceeding the limit on running runs.
 
         If the limit is reached, an unwatched run is paused. Raises `ProblemError` if every
@@ -135,14 +135,14 @@ class SessionPool:
         are unloaded if necessary. Raises `ProblemError` if that does not free enough capacity.
         """
         if large:
-            self._make_room_for_large()
+            self._free_capacity_for_large()
         self._opening += large
         try:
             yield
         finally:
             self._opening -= large
 
-    def _make_room_for_large(self) -> None:
+    def _free_capacity_for_large(self) -> None:
         large = [session for session in self._sessions.values() if session.large]
         unneeded = [session for session in large if not self._is_needed(session)]
         excess = len(large) + self._opening + 1 - self._limits.large

@@ -56,7 +56,7 @@ def measure(
 ) -> Iterator[dict[str, float | None]]:
     """Run the first `until` ticks, and yield one dict of statistics for comparing runs."""
     measures = [kind(inputs.scenario) for kind in COMPARED]
-    inputs.play(measures, until, yield_now=context.yield_now)
+    inputs.run(measures, until, yield_now=context.yield_now)
     yield {name: value for meter in measures for name, value in meter.result().items()}
 
 

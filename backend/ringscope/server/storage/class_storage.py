@@ -112,8 +112,8 @@ class ClassStorage:
         query = f"SELECT count(*), total(size) FROM {_CLASSES} WHERE (owner != '') = ?"
         [(count, size)] = self._database.rows(query, bool(owner))
         if owner:
-            return bool(size < limits.guest_class_room and count < limits.guest_classes)
-        return bool(size < limits.class_room)
+            return bool(size < limits.guest_class_capacity and count < limits.guest_classes)
+        return bool(size < limits.class_capacity)
 
 
 def no_class_capacity() -> ProblemError:

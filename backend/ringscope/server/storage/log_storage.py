@@ -109,7 +109,7 @@ class LogStorage:
         grading: GradedUpload,
         logs: Sequence[ArchivedLog],
         max_gradings: int,
-        room: int,
+        capacity: int,
         owner: str = "",
         origin: ClassOrigin | None = None,
         *,
@@ -119,11 +119,11 @@ class LogStorage:
         """Store a grading with its logs, and delete the oldest gradings if a limit is exceeded.
 
         Guests' gradings and other gradings are counted separately. The new grading is kept even if
-        it is larger than `room`. Classes are neither counted nor deleted.
+        it is larger than `capacity`. Classes are neither counted nor deleted.
 
         Args:
             max_gradings: The maximum number of gradings to keep.
-            room: Their maximum total size in bytes.
+            capacity: Their maximum total size in bytes.
             owner: The hashed key of the guest who uploaded it, or "" if it is not from a guest.
             can_add_class: If it is false, a class is refused with a `ProblemError`.
             kept: What a class keeps for its next upload.
@@ -147,7 +147,7 @@ class LogStorage:
                     grading.id, grading.summary, origin or ClassOrigin(uploader=owner)
                 )
             else:
-                self._make_room(max_gradings, room, bool(owner))
+                self._free_capacity(max_gradings, capacity, bool(owner))
 
     def _add_files(self, grading: str, logs: Sequence[ArchivedLog], kept: KeptBook | None) -> None:
         write = self._database.write
@@ -199,7 +199,7 @@ class LogStorage:
         book = "SELECT total(length(files)) FROM class_books WHERE id = ?"
         return int(self._database.value(query, grading) + self._database.value(book, grading))
 
-    def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
+    def _free_capacity(self, max_gradings: int, capacity: int, of_guests: bool) -> None:
         same_group = (
             "FROM log_gradings INDEXED BY sizes_of_gradings "
             "WHERE (owner != '') = ? AND id NOT IN (SELECT id FROM classes)"
@@ -207,7 +207,7 @@ class LogStorage:
         sizes = self._database.rows(
             f"SELECT number, size {same_group} ORDER BY number DESC", of_guests
         )
-        left = room
+        left = capacity
         for position, (number, size) in enumerate(sizes):
             left -= size
             if position >= max_gradings or (left < 0 and position > 0):

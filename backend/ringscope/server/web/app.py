@@ -48,7 +48,7 @@ def serve(
     public_url: str | None = None,
     embed_from: Sequence[str] = (),
     instance: Path | None = None,
-    play: str | None = None,
+    demo: str | None = None,
     files: Sequence[Path] = (),
     node_folders: Sequence[Path] = (),
     exit_with_parent: bool = False,
@@ -74,7 +74,7 @@ def serve(
         public_url: The URL of the server behind a reverse proxy, or None without a proxy.
         embed_from: The origins that may show the dashboard in an iframe. "*" allows all.
         instance: The folder for the server's data. None means `./instance`.
-        play: The name of a shipped scenario to start. If an unmodified, paused run of that scenario
+        demo: The name of a shipped scenario to start. If an unmodified, paused run of that scenario
             exists, it is resumed instead.
         files: Node and scenario files to serve. The first scenario is started, or the first node if
             there is no scenario.
@@ -128,12 +128,12 @@ def serve(
     _warn_about_access(public, token, port)
     with node_output, closing(services):
         _compile(services)
-        path = _start_first_run(services, play, files)
+        path = _start_first_run(services, demo, files)
         for line in _list_greeting_lines(services, _local_url(host, port), public, path):
             print_to_stdout(line)
         if files and log_format == "text" and not exit_with_parent:
             print_to_stderr = partial(print, file=sys.stderr, flush=True)
-            services.runtime.spawn(partial(services.tell_standings, print_to_stderr))
+            services.runtime.spawn(partial(services.report_current_grades, print_to_stderr))
         gc.set_threshold(*gc.get_threshold()[:2], _PARTIAL_COLLECTIONS)
         server.start(app, config.limits.connections)
         if exit_with_parent:
@@ -211,16 +211,16 @@ def _compile(server: "Services") -> None:
         _warn(notice)
 
 
-def _start_first_run(server: "Services", play: str | None, files: Sequence[Path]) -> str:
+def _start_first_run(server: "Services", demo: str | None, files: Sequence[Path]) -> str:
     """Start the runs that the user has asked for, and return the path of the page to open."""
     from ringscope.server.problems import ProblemError
 
     path = ""
-    if play:
+    if demo:
         try:
-            path = _start_shipped_scenario(server, play)
+            path = _start_shipped_scenario(server, demo)
         except ProblemError as error:  # The stored data can be served without this run.
-            _warn(f"{play} was not started. {error}")
+            _warn(f"{demo} was not started. {error}")
     if files:
         path = _start_first_file(server, files)
     return path

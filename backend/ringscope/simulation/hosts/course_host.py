@@ -69,15 +69,17 @@ class CourseHost(Host[NodeT]):
         return self._defers_crashes
 
     def own_membership_turns(
-        self, now: int, network: CourseNet, resting: PeerMask | None, trace: bool
+        self, now: int, network: CourseNet, paused_or_slowed: PeerMask | None, trace: bool
     ) -> TickResults:
         """Deliver this tick's membership messages, run the peers' turns, and send their output."""
         is_up = self.group.state != DOWN
-        arrival, arriving = network.deliver_gossip(now, self._not_fetching(now, resting))
+        arrival, arriving = network.deliver_gossip(now, self._not_fetching(now, paused_or_slowed))
         if trace and arrival:
             for event in hold_events(now, "membership", arrival):
                 self.emit(event)
-        awake = (is_up if resting is None else is_up & ~resting).nonzero()[0].tolist()
+        awake = (
+            (is_up if paused_or_slowed is None else is_up & ~paused_or_slowed).nonzero()[0].tolist()
+        )
         inboxes: dict[int, list[Any]] = {index + 1: [] for index in awake}
         network.fetching = list(inboxes) if self._has_course_buffer else ()
         for envelope in network.as_fetched(arriving):
@@ -88,14 +90,18 @@ class CourseHost(Host[NodeT]):
         received = sum(map(len, inboxes.values()))
         return TickResults([[queue.sent, received, queue.lost]], {})
 
-    def _not_fetching(self, now: int, resting: PeerMask | None) -> PeerMask | None:
+    def _not_fetching(self, now: int, paused_or_slowed: PeerMask | None) -> PeerMask | None:
         """Return a mask of the peers whose messages wait in the network in this tick, or None.
 
-        These are the `resting` (paused or slowed) peers. From version 10 of the simulation rules,
+        These are the `paused_or_slowed` peers. From version 10 of the simulation rules,
         peers that start in this tick or later are included too.
         """
         if not self._start_ticks or now > self._start_ticks[-1]:
-            return resting
-        mask = np.zeros(len(self.group.state), np.bool_) if resting is None else resting.copy()
+            return paused_or_slowed
+        mask = (
+            np.zeros(len(self.group.state), np.bool_)
+            if paused_or_slowed is None
+            else paused_or_slowed.copy()
+        )
         mask[bisect_left(self._start_ticks, now) : len(self._start_ticks)] = True
         return mask

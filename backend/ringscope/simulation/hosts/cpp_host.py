@@ -60,7 +60,8 @@ class CppCall(NamedTuple):
         records: The raw records that the C++ driver reported for the call.
         sent: The messages that the call sent.
         events: The events that the call caused.
-        place: The index of `handled` in the order of receiving, or -1 if there is no message.
+        receive_index: The index of `handled` in the order of receiving, or -1 if there is no
+            message.
     """
 
     tick: int
@@ -71,7 +72,7 @@ class CppCall(NamedTuple):
     records: list[wire.Record]
     sent: list[Envelope[CppMessage]]
     events: list[AnyEvent]
-    place: int = -1
+    receive_index: int = -1
 
 
 class _Settings(NamedTuple):
@@ -121,7 +122,7 @@ class CppHost(CourseHost[CppPeer]):
         conf: The configuration text that the student's `Params` class reads.
         watched: The ticks in which calls of the student's functions are reported to `watcher`.
         watcher: Called with a `CppCall` for each such call.
-        tells_variables: Whether these reports include the peer's variables and ring.
+        reports_variables: Whether these reports include the peer's variables and ring.
         splits_mp1: Whether each membership message gets its own report, even if it has no effect.
     """
 
@@ -146,7 +147,7 @@ class CppHost(CourseHost[CppPeer]):
         self.conf = _course_conf(scenario)
         self.watched: Container[int] = ()
         self.watcher: Callable[[CppCall], object] = lambda call: None
-        self.tells_variables = False
+        self.reports_variables = False
         self.splits_mp1 = True
 
         self._process: Process | None = None  # The first request starts it.
@@ -415,7 +416,7 @@ class CppHost(CourseHost[CppPeer]):
             is_for_store = last_step > wire.UPDATE_RING
             if is_for_store or self.splits_mp1:
                 options |= wire.TELLS_ALL
-            if self.tells_variables:
+            if self.reports_variables:
                 options |= wire.TELLS_VARIABLES
         return options
 
@@ -497,7 +498,7 @@ def _new_watched_call(now: int, report: CallReport) -> CppCall:
         records=report.records,
         sent=[],
         events=[],
-        place=report.place,
+        receive_index=report.receive_index,
     )
 
 

@@ -1,6 +1,6 @@
 """Check the invariants and liveness conditions of a user's node after each tick.
 
-A `Claim` is either of the two. Liveness conditions are called *eventualities* in the code.
+A `NodeCondition` is either of the two. Liveness conditions are called *eventualities* in the code.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -9,7 +9,7 @@ from inspect import isgenerator
 import numpy as np
 
 from ringscope.events import EventuallyChanged, InvariantViolated
-from ringscope.nodes.claims import Claim
+from ringscope.nodes.claims import NodeCondition
 from ringscope.nodes.crash_copy import copy_at_crash
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.node import Node
@@ -19,7 +19,7 @@ from ringscope.nodes.values import describe, describe_error, shorten
 _TRUTH_VALUES = bool, np.bool_
 
 
-class ClaimChecker:
+class ConditionChecker:
     """Checks a node's invariants and liveness conditions during one run.
 
     The object is truthy while there is anything left to check. An invariant is dropped after its
@@ -36,10 +36,10 @@ class ClaimChecker:
         self._invariants = list(code.invariants)  # The invariants that have held so far.
         #: Whether each liveness condition was true after the last tick, or None before its first
         #: check.
-        self._eventualities: dict[Claim, bool | None] = dict.fromkeys(code.eventualities)
-        claims = code.invariants + code.eventualities
-        self._with_extras = {claim for claim in claims if claim.extras((), ())}
-        self._see_crashes = any(claim.sees_crashes for claim in claims)
+        self._eventualities: dict[NodeCondition, bool | None] = dict.fromkeys(code.eventualities)
+        conditions = code.invariants + code.eventualities
+        self._with_extras = {condition for condition in conditions if condition.extras((), ())}
+        self._see_crashes = any(condition.sees_crashes for condition in conditions)
         self.crashed: list[Node] = []
         self.has_exempted_pause = False
 
@@ -69,30 +69,34 @@ class ClaimChecker:
         """
         events: list[InvariantViolated | EventuallyChanged] = []
         nodes = [runner.node for runner in running]
-        for claim in self._invariants:
-            if not (nodes or claim.sees_crashes):
+        for condition in self._invariants:
+            if not (nodes or condition.sees_crashes):
                 continue
-            error = self._refute(claim, nodes, paused, is_invariant=True)
+            error = self._refute(condition, nodes, paused, is_invariant=True)
             if error is None:
                 continue
-            if self._is_due_to_pause(now, claim, running, paused):
+            if self._is_due_to_pause(now, condition, running, paused):
                 self.has_exempted_pause = True
             else:
-                self._invariants = [other for other in self._invariants if other is not claim]
-                events.append(InvariantViolated(now, claim.text, error))
+                self._invariants = [other for other in self._invariants if other is not condition]
+                events.append(InvariantViolated(now, condition.text, error))
         if nodes:
-            for number, (claim, was_true) in enumerate(self._eventualities.items()):
-                error = self._refute(claim, nodes, paused, is_invariant=False)
+            for number, (condition, was_true) in enumerate(self._eventualities.items()):
+                error = self._refute(condition, nodes, paused, is_invariant=False)
                 is_true = error is None
                 if is_true != was_true:
-                    self._eventualities[claim] = is_true
+                    self._eventualities[condition] = is_true
                     events.append(EventuallyChanged(now, number, is_true, error or ""))
         for runner in running:
             runner.forget_reads()
         return events
 
     def _is_due_to_pause(
-        self, now: int, claim: Claim, running: Sequence[NodeRunner], paused: Collection[int]
+        self,
+        now: int,
+        condition: NodeCondition,
+        running: Sequence[NodeRunner],
+        paused: Collection[int],
     ) -> bool:
         """Return whether a violated invariant should be ignored because paused peers cause it.
 
@@ -100,24 +104,24 @@ class ClaimChecker:
         checked again without the paused peers that have an overdue timer. An invariant that takes a
         `paused` argument is never ignored.
         """
-        if not paused or claim.sees_pauses:
+        if not paused or condition.sees_pauses:
             return False
         awake = [runner.node for runner in without_overdue(now, running, paused)]
-        return not awake or self._refute(claim, awake, paused, is_invariant=True) is None
+        return not awake or self._refute(condition, awake, paused, is_invariant=True) is None
 
     def _refute(
         self,
-        claim: Claim,
+        condition: NodeCondition,
         nodes: list[Node],
         paused: Collection[int],
         is_invariant: bool,
     ) -> str | None:
-        has_extras = self._with_extras and claim in self._with_extras
-        extras = claim.extras(paused, self.crashed) if has_extras else None
-        return refute(self._code, claim, nodes.copy(), extras, is_invariant)
+        has_extras = self._with_extras and condition in self._with_extras
+        extras = condition.extras(paused, self.crashed) if has_extras else None
+        return refute(self._code, condition, nodes.copy(), extras, is_invariant)
 
 
-class WatchedClaims(ClaimChecker):
+class WatchedConditionChecker(ConditionChecker):
     """Checks invariants and liveness conditions, and detects if one of them modifies a node.
 
     It is too slow for normal runs.
@@ -126,22 +130,26 @@ class WatchedClaims(ClaimChecker):
         culprit: The first condition that modified a node, and that node's peer number, or None.
     """
 
-    culprit: tuple[Claim, int] | None = None
+    culprit: tuple[NodeCondition, int] | None = None
 
     def check(
         self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> list[InvariantViolated | EventuallyChanged]:
-        """Do the same as `ClaimChecker.check`, and set `culprit` if a check modifies a node."""
+        """Do the same as `ConditionChecker.check`, and set `culprit` if a check modifies a node."""
         self._before = {} if self.culprit else {runner: runner.fingerprint() for runner in running}
         return super().check(now, running, paused)
 
     def _refute(
-        self, claim: Claim, nodes: list[Node], paused: Collection[int], is_invariant: bool
+        self,
+        condition: NodeCondition,
+        nodes: list[Node],
+        paused: Collection[int],
+        is_invariant: bool,
     ) -> str | None:
-        error = super()._refute(claim, nodes, paused, is_invariant)
+        error = super()._refute(condition, nodes, paused, is_invariant)
         for runner, before in self._before.items():
             if not self.culprit and runner.fingerprint() != before:
-                self.culprit = claim, runner.node.id
+                self.culprit = condition, runner.node.id
         return error
 
 
@@ -156,23 +164,23 @@ def without_overdue(
 
 def refute(
     code: NodeCode,
-    claim: Claim,
+    condition: NodeCondition,
     nodes: list[Node],
     extras: Mapping[str, object] | None,
     is_invariant: bool,
 ) -> str | None:
-    """Evaluate the invariant or liveness condition `claim`, and return None if it holds.
+    """Evaluate an invariant or a liveness condition, and return None if it holds.
 
     Returns "" if it is false. Returns a message with file and line if the user's function raises an
     exception or returns an unsuitable value. `extras` are keyword arguments for that function.
     """
     try:
-        function = claim.function
+        function = condition.function
         result = function(nodes, **extras) if extras else function(nodes)
         # None normally passes, but a liveness condition such as `if elected: return True` means
         # false by it.
         if result is None:
-            return None if is_invariant or claim.only_asserts else ""
+            return None if is_invariant or condition.only_asserts else ""
         if isinstance(result, _TRUTH_VALUES):
             return None if result else ""
         # A liveness condition may return the node that satisfies it. From an invariant, a node is
@@ -185,7 +193,7 @@ def refute(
         # either leaders or errors.
         raise TypeError(f"the function returned {_name(result)}; return True or False")
     except (Exception, SystemExit) as error:
-        file, line = code.locate(error, claim.function)
+        file, line = code.locate(error, condition.function)
         return f"{file}:{line}: {describe_error(error)}"
 
 

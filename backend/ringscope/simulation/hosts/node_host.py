@@ -33,7 +33,7 @@ from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import features_under
 from ringscope.scenario.with_node import limit_scale
 from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports, get_lists_class
-from ringscope.simulation.hosts.node_claims import ClaimChecker
+from ringscope.simulation.hosts.node_claims import ConditionChecker
 from ringscope.simulation.hosts.node_lists import NodeLists, known_ring
 
 
@@ -59,7 +59,7 @@ class NodeHost(LocalHost[NodeRunner]):
         self.seed = seed
         self.peers = range(1, scenario.peers + 1)
         self.node_class = _with_constants(code.cls, scenario.changed_constants)
-        self.post, self.emit, self.clock, self._resting, self.crash_points = ports
+        self.post, self.emit, self.clock, self._paused_or_slowed, self.crash_points = ports
         if code.layout:
             self._wrap_ports_for_layout(code.layout, ports)
         self.features = features_under(code, scenario.rules)
@@ -68,7 +68,7 @@ class NodeHost(LocalHost[NodeRunner]):
             scenario.operation_timeout, self.emit, code.waiting, scenario.workload
         )
         self.make_runner: Callable[[NodeHost, int], NodeRunner] = NodeRunner
-        self.claims = ClaimChecker(code)
+        self.condition_checker = ConditionChecker(code)
         self._vacuity = VacuityTracker(code, set()) if code.invariants else None
         scale = limit_scale(code, scenario)
         self.allowance = Allowance("messages", scale) if scale else None
@@ -125,7 +125,7 @@ class NodeHost(LocalHost[NodeRunner]):
         super().save_disk(peer)
         runner = self.nodes[peer - 1]
         if runner.is_running:
-            self.claims.on_crash(runner.node)
+            self.condition_checker.on_crash(runner.node)
         if self.disks[peer] and "_look_" in self.code.members:
             self._crashed[peer] = runner
 
@@ -202,7 +202,7 @@ class NodeHost(LocalHost[NodeRunner]):
 
     def has_exempted_pause(self) -> bool:
         """Return whether a violation of an invariant was ignored because a peer was paused."""
-        return self.claims.has_exempted_pause
+        return self.condition_checker.has_exempted_pause
 
     def taken_branches(self) -> Mapping[int, set[int]]:
         """Return the branches of the user's code that each peer ran since `record_handlers`."""
@@ -225,12 +225,12 @@ class NodeHost(LocalHost[NodeRunner]):
         """
         if self.clients.recent:
             self.clients.expire(now)
-        claims = self.claims
-        if claims:
+        condition_checker = self.condition_checker
+        if condition_checker:
             running = [runner for runner in self.nodes if runner.is_running]
-            if running or claims.crashed:
-                paused = self._resting(now)
-                for event in claims.check(now, running, paused):
+            if running or condition_checker.crashed:
+                paused = self._paused_or_slowed(now)
+                for event in condition_checker.check(now, running, paused):
                     self.emit(event)
                 if self._vacuity and (self.is_watched or self._records_exercised):
                     self._check_vacuity(now, self._vacuity, running, paused)
@@ -241,7 +241,7 @@ class NodeHost(LocalHost[NodeRunner]):
     def _check_vacuity(
         self, now: int, tracker: VacuityTracker, running: list[NodeRunner], paused: Collection[int]
     ) -> None:
-        if tracker.check(running, paused, self.claims.crashed) and self.is_watched:
+        if tracker.check(running, paused, self.condition_checker.crashed) and self.is_watched:
             self.emit(InvariantsUnchanged(now, tuple(tracker.unchanged)))
         if not tracker.unchanged:
             self._vacuity = None
@@ -266,7 +266,7 @@ class NodeHost(LocalHost[NodeRunner]):
         self.interruptions[peer] = where
         self.failures.peers.append(peer)
         if remains is not None:
-            self.claims.on_crash(remains)
+            self.condition_checker.on_crash(remains)
 
     def on_error(self, error: NodeFailed, is_endless: bool = False) -> None:
         """Report an exception in a node's code. The peer crashes at the end of the tick."""

@@ -7,17 +7,17 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.events import BytesSent
 from ringscope.faults.fault import Fault
 from ringscope.faults.peers import Kill
-from ringscope.nodes.claims import Claim
+from ringscope.nodes.claims import NodeCondition
 from ringscope.nodes.node import Node
 from ringscope.nodes.programs.life import Incarnation
 from ringscope.nodes.programs.runner import ProgramRunner
 from ringscope.scenario import Scenario
 from ringscope.simulation.hosts.host import Inbox, Ports
-from ringscope.simulation.hosts.node_claims import ClaimChecker
+from ringscope.simulation.hosts.node_claims import ConditionChecker
 from ringscope.simulation.hosts.node_host import NodeHost
 
 
-class _ViewClaims(ClaimChecker):
+class _ViewConditionChecker(ConditionChecker):
     """Checks the invariants of a socket program, and rejects an invariant that is itself broken.
 
     If an invariant raises `AttributeError` or `NameError`, the bug is in the invariant and not in
@@ -25,11 +25,15 @@ class _ViewClaims(ClaimChecker):
     """
 
     def _refute(
-        self, claim: Claim, nodes: list[Node], paused: Collection[int], is_invariant: bool
+        self,
+        condition: NodeCondition,
+        nodes: list[Node],
+        paused: Collection[int],
+        is_invariant: bool,
     ) -> str | None:
-        if (error := super()._refute(claim, nodes, paused, is_invariant)) and is_invariant:
+        if (error := super()._refute(condition, nodes, paused, is_invariant)) and is_invariant:
             try:
-                claim.function(list(nodes), **claim.extras(paused, self.crashed))
+                condition.function(list(nodes), **condition.extras(paused, self.crashed))
             except AttributeError, NameError:
                 raise ScenarioError(
                     f"{error}; this error is in your Program class, not in the program itself"
@@ -52,7 +56,7 @@ class ProgramHost(NodeHost):
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
         super().__init__(scenario, seed, ports)
         self.make_runner = ProgramRunner
-        self.claims = _ViewClaims(self.code)
+        self.condition_checker = _ViewConditionChecker(self.code)
         self._last_tick = scenario.ticks - 1
         self.exited_peers: dict[int, ProgramRunner] = {}
         self._fault: Fault | None = None

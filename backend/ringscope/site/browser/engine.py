@@ -38,7 +38,11 @@ _log = logging.getLogger(__name__)
 #: These limits differ from a server's, because the whole database is loaded into memory at each
 #: visit, and Python is slower in a browser.
 _LIMITS = ServerLimits(
-    peers=1000, stored_runs=200, log_room=64_000_000, class_room=128_000_000, check_seconds=300.0
+    peers=1000,
+    stored_runs=200,
+    log_capacity=64_000_000,
+    class_capacity=128_000_000,
+    check_seconds=300.0,
 )
 _EVENTS = EVENTS | {
     function.__name__: Command(function, "anyone")

@@ -74,8 +74,8 @@ class _Release10State(ConditionState):
         super().on_event(event)
         self._durability.on_event(event)
 
-    def standing(self, name: str) -> PropertyStatus | None:
-        current = super().standing(name)
+    def status(self, name: str) -> PropertyStatus | None:
+        current = super().status(name)
         if name != "durability" or current is None:
             return current
         if self._durability.is_violated:
@@ -93,8 +93,8 @@ class _Release9State(_Release10State):
     Those releases reported "holds" even for a property that the run had not tested.
     """
 
-    def standing(self, name: str) -> PropertyStatus | None:
-        status = super().standing(name)
+    def status(self, name: str) -> PropertyStatus | None:
+        status = super().status(name)
         return "holds" if status == "open" and self._is_unchecked(name) else status
 
 

@@ -96,8 +96,8 @@ def build_story(
     """
     scenario = rerun.scenario
     is_explained = scenario.peers <= _MAX_EXPLAINED_PEERS
-    judged = (monitor or scenario) if is_explained else None
-    run = StoryFacts(scenario.placement, judged, scenario)
+    property_source = (monitor or scenario) if is_explained else None
+    run = StoryFacts(scenario.placement, property_source, scenario)
     tracer = _Tracer(rerun)
 
     def lesson(scenes: Sequence[Scene]) -> Lesson:
@@ -123,18 +123,20 @@ def build_story(
     wrong = _describe_wrong_answers(scenario, run, answers)
     t_fail = 0 if scenario.membership == "NODE" else scenario.t_fail
     candidates = _narratable_operations(StoryContext(run, t_fail, wrong))
-    claims = find_violations(rerun, run)
+    violations = find_violations(rerun, run)
 
     def make_scenes() -> list[Scene]:
         # A context remembers which topics were mentioned, so each attempt needs a new one.
         story = StoryContext(run, t_fail, wrong)
-        return with_suggestion(story, _make_scenes(story, opening, tracer.trace, claims=claims))
+        return with_suggestion(
+            story, _make_scenes(story, opening, tracer.trace, violations=violations)
+        )
 
     scenes = tracer.make_traced_scenes(make_scenes, candidates)
     scenes = with_grade(scenes, checks_of(scenario, log, run.tick), "run")
     yield lesson(scenes)
-    if is_explained and (claims or any(map(_ends_badly, scenes))):
-        yield lesson(_with_reasons(rerun, scenes, claims))
+    if is_explained and (violations or any(map(_ends_badly, scenes))):
+        yield lesson(_with_reasons(rerun, scenes, violations))
 
 
 class _Tracer:
@@ -205,11 +207,11 @@ def _narratable_operations(story: StoryContext) -> list[OperationView]:
 
 
 def _with_reasons(
-    rerun: Rerun, scenes: Sequence[Scene], claims: Mapping[str, "ExplainedViolation"]
+    rerun: Rerun, scenes: Sequence[Scene], violations: Mapping[str, "ExplainedViolation"]
 ) -> list[Scene]:
     """Return `scenes` with the causes of violations and of bad outcomes added to their notes."""
     explained = list(scenes)
-    for index, roots in violation_causes(scenes, claims).items():
+    for index, roots in violation_causes(scenes, violations).items():
         notes = [scenes[index].note, *_describe_root_causes(roots)]
         explained[index] = scenes[index]._replace(note=" ".join(notes).strip())
     transactions = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
@@ -244,7 +246,7 @@ def _make_scenes(
     trace: TraceOperation,
     failure: str = "The request is refused.",
     checks: Sequence[Check] = (),
-    claims: Mapping[str, "ExplainedViolation"] | None = None,
+    violations: Mapping[str, "ExplainedViolation"] | None = None,
 ) -> list[Scene]:
     builder = WorkloadScenes if story.run.offered.workload else ClientScenes
     clients = builder(story, trace, failure)
@@ -253,7 +255,7 @@ def _make_scenes(
         *node_scenes(story),
         *with_wrong_scenes(story, clients.scenes(), checks),
     ]
-    scenes = with_counterexamples(scenes, claims or {})
+    scenes = with_counterexamples(scenes, violations or {})
     scenes.sort(key=lambda scene: scene.order)
     scenes.append(closing_scene(story))
     if first is not None:
@@ -285,7 +287,7 @@ def _drop_least_important(scenes: Sequence[Scene]) -> list[Scene]:
     """Drop scenes until `_MAX_SCENES` is met. Among scenes of equal weight, the latest go first."""
     kept = [scene for scene in scenes if scene.weight != OMITTED]
     for weight, limit in _MAX_SCENES.items():
-        counted = sum(not scene.is_said for scene in kept)
+        counted = sum(not scene.is_narration for scene in kept)
         excess = max(0, counted - limit)
         latest_first = [i for i in reversed(range(len(kept))) if kept[i].weight == weight]
         dropped = set(latest_first[:excess])

@@ -23,7 +23,7 @@ _LEAD_IN_TICKS = 2
 _MAX_QUOTED = 2
 
 
-def said_scenes(story: StoryContext) -> Iterator[Scene]:
+def narration_scenes(story: StoryContext) -> Iterator[Scene]:
     """Yield up to 12 captions that quote the sentences that users' nodes passed to `Node.say`.
 
     New sentences are preferred to repeated ones. Sentences that differ only in their numbers count
@@ -32,10 +32,10 @@ def said_scenes(story: StoryContext) -> Iterator[Scene]:
     changes = [change.tick for change in story.run.changes]
     # The key is the sentence's form and the number of group changes before it (its *period*).
     groups: dict[tuple[str, int], list[NodeSaid]] = {}
-    for said in story.run.nodes.said:
-        group = groups.setdefault((_form(said), bisect_right(changes, said.tick)), [])
-        if not group or said.tick - group[0].tick < _TOGETHER_TICKS:
-            group.append(said)
+    for narration in story.run.nodes.narrations:
+        group = groups.setdefault((_form(narration), bisect_right(changes, narration.tick)), [])
+        if not group or narration.tick - group[0].tick < _TOGETHER_TICKS:
+            group.append(narration)
     first_periods: dict[str, int] = {}
     for form, period in groups:
         first_periods.setdefault(form, period)
@@ -61,22 +61,22 @@ def said_scenes(story: StoryContext) -> Iterator[Scene]:
         )
 
 
-def _form(said: NodeSaid) -> str:
-    return re.sub(r"\d+", "#", said.text)
+def _form(narration: NodeSaid) -> str:
+    return re.sub(r"\d+", "#", narration.text)
 
 
 def _scene(group: Sequence[NodeSaid], notes: Sequence[str]) -> Scene:
     by_text: dict[str, set[int]] = defaultdict(set)
-    for said in group:
-        by_text[said.text].add(said.peer)
+    for narration in group:
+        by_text[narration.text].add(narration.peer)
     title, *others = (
         _escape_markup(quote(sorted(peers), f"“{text}”")) for text, peers in by_text.items()
     )
     note = " ".join([*notes, *others[:_MAX_QUOTED]])
     since = max(0, group[0].tick + 1 - _LEAD_IN_TICKS)
     time = group[-1].tick + 1
-    speakers = highlight_peers(sorted({said.peer for said in group}))
-    return Scene(since, time, title, note, MAJOR, "", speakers, is_said=True)
+    speakers = highlight_peers(sorted({narration.peer for narration in group}))
+    return Scene(since, time, title, note, MAJOR, "", speakers, is_narration=True)
 
 
 def _escape_markup(text: str) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from ringscope.history.node_states import StateChange
 from ringscope.phrasing import capitalize, count, join_words, name_peers, verb
 from ringscope.teaching.story.facts import GroupChange, StoryFacts
-from ringscope.teaching.story.narration_scenes import said_scenes
+from ringscope.teaching.story.narration_scenes import narration_scenes
 from ringscope.teaching.story.scene import MAJOR, MINOR, Scene, StoryContext, highlight_peers
 
 #: The number of state change scenes that are always kept, and the maximum number.
@@ -22,8 +22,8 @@ def node_scenes(story: StoryContext) -> Iterator[Scene]:
     A node reports a sentence by calling `Node.say`. If none does, state changes are shown instead.
     """
     run = story.run
-    yield from said_scenes(story)
-    if not run.nodes.said:
+    yield from narration_scenes(story)
+    if not run.nodes.narrations:
         groups = _group_changes(run.nodes.changes())
         for number, group in enumerate(groups[:_MAX_CHANGES]):
             yield _state_change_scene(run, group, MAJOR if number < _MAIN_CHANGES else MINOR)

@@ -46,7 +46,7 @@ class Scene(NamedTuple):
         suggest: Actions, such as `HEAL`, that the viewer can try from here.
         values: The copies of the highlighted key, as (peer, value) pairs.
         violates: The name of the property whose violation the scene shows, or "".
-        is_said: Whether the title is a sentence that a node reported with `Node.say`.
+        is_narration: Whether the title is a sentence that a node reported with `Node.say`.
         states: The new attribute values that the scene shows, such as `role = leader`.
     """
 
@@ -65,7 +65,7 @@ class Scene(NamedTuple):
     suggest: tuple[str, ...] = ()
     values: tuple[tuple[int, str], ...] = ()
     violates: str = ""
-    is_said: bool = False
+    is_narration: bool = False
     states: tuple[str, ...] = ()
 
     @property
@@ -75,7 +75,7 @@ class Scene(NamedTuple):
         The time is `tick`, or `since` if the scene has a `chapter` heading and no operations. At
         equal times, nodes' own sentences come first, then operations, and new headings last.
         """
-        if self.is_said:
+        if self.is_narration:
             return self.tick, -1
         if self.operations:
             return self.tick, 0

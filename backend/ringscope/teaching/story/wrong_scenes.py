@@ -73,11 +73,11 @@ def _describe_miscounted_quorum(operation: OperationView) -> str:
     }
     has_quorum = len(agreeing) >= operation.quorum
     replicas = count(len(agreeing), "replica")
-    said = f"{replicas} reported success, but the client was told that the request"
+    clause = f"{replicas} reported success, but the client was told that the request"
     if operation.outcome == "failure" and has_quorum:
-        return f"{capitalize(said)} failed."
+        return f"{capitalize(clause)} failed."
     if operation.outcome == "success" and operation.answers and not has_quorum:
-        return f"Only {said} succeeded." if agreeing else f"{capitalize(said)} succeeded."
+        return f"Only {clause} succeeded." if agreeing else f"{capitalize(clause)} succeeded."
     return ""
 
 
@@ -153,7 +153,7 @@ def _violation_scenes(story: StoryContext) -> Iterator[Scene]:
     note = f"The property says: {monitor.rule_of(first.name)}"
     if first.name == "eventually":
         title = f"Something has gone wrong. {first.text}"
-    elif story.run.offered.needs_calm:
+    elif story.run.offered.needs_fault_free_period:
         note += f" {first.text}"
     time = min(first.tick, story.run.tick - 1)
     shown = (("key", first.key),) if first.key else ()

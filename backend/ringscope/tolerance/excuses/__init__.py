@@ -4,5 +4,5 @@ For example, no store can return a key while all its replicas are down. Exemptio
 most cover one key or some peers, and end when their cause is over. They are evaluated only after a
 violation, from the recorded events of the run (`Evidence`).
 
-Start with `table`, which lists every `Excuse`. The other modules compute when each one applies.
+Start with `table`, which lists every `Exemption`. The other modules compute when each one applies.
 """

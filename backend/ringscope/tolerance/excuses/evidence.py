@@ -138,7 +138,7 @@ class Group:
 
         Peers that restart then wait to join, because an absent peer might still be in the group.
         """
-        return not self.members and len(self.presence.running) < len(self.presence.lives)
+        return not self.members and len(self.presence.running) < len(self.presence.incarnations)
 
     @property
     def is_deserted(self) -> bool:
@@ -172,7 +172,7 @@ class Group:
 
     def were_separated(self, first: int, second: int) -> bool:
         """Return whether a fault has separated two peers at any time since both last started."""
-        since = max(self.presence.lives[peer].started for peer in (first, second))
+        since = max(self.presence.incarnations[peer].started for peer in (first, second))
         obstacles = self._faults.obstacles
         return any(fault.cleared > since and fault.is_between(first, second) for fault in obstacles)
 
@@ -184,7 +184,7 @@ class Group:
         """
         if observer in self._outsiders or peer not in self.members:
             return False
-        is_settled = self.presence.lives[peer].started < now - self._scenario.t_cleanup
+        is_settled = self.presence.incarnations[peer].started < now - self._scenario.t_cleanup
         return is_settled or self.were_separated(observer, peer)
 
     def on_event(self, event: AnyEvent) -> None:

@@ -281,13 +281,13 @@ class SecondQuorum(KeyRisk):
         knows the key. The result is False if `peer` itself is such a member.
         """
         group = self.group
-        lives = self.group.presence.lives
+        incarnations = self.group.presence.incarnations
         side = {peer} | (group.listed_by(peer) & group.presence.running)
         strangers = {
             member
             for member in side
-            if (lives[member].origin == "new" or lives[member].has_lost_disk)
-            and lives[member].started >= lives[holder].started
+            if (incarnations[member].origin == "new" or incarnations[member].has_lost_disk)
+            and incarnations[member].started >= incarnations[holder].started
         }
         return peer not in strangers and len(side - strangers) < self._quorum <= len(side)
 
@@ -349,7 +349,9 @@ class GivenUp(KeyRisk):
         match event:
             case PeerFailed() | PeerLeft() if not presence.up:
                 recent = event.tick - self.scenario.t_fail
-                stops = {peer: presence.lives[peer].stopped or 0 for peer in presence.crashed}
+                stops = {
+                    peer: presence.incarnations[peer].stopped or 0 for peer in presence.crashed
+                }
                 self._awaited |= {peer for peer, tick in stops.items() if tick >= recent}
                 if self.since is not None and self.since >= max(recent, self._answered + 1):
                     self.forget()  # The holders were just the first to crash in a full outage.

@@ -74,7 +74,7 @@ class Turnover(KeyRisk):
 
     def observe(self, event: AnyEvent) -> None:
         """Update the member lists, and the record of peers that left or returned, from `event`."""
-        lives = self.group.presence.lives
+        incarnations = self.group.presence.incarnations
         moved = self.moved
         match event:
             case MembersJoined():
@@ -84,8 +84,8 @@ class Turnover(KeyRisk):
                 for observer, member in zip(event.observers, event.members, strict=True):
                     self._lists[observer].discard(member)
                     # A returned peer may restart its heartbeat at 0, and so appear silent.
-                    if member in lives and lives[member].origin != "first":
-                        moved.setdefault(member, lives[member].started)
+                    if member in incarnations and incarnations[member].origin != "first":
+                        moved.setdefault(member, incarnations[member].started)
             case PeerFailed() | PeerLeft():
                 self._lists.pop(event.peer, None)
             case OperationStarted():  # A returned coordinator may have an outdated ring.
@@ -96,7 +96,7 @@ class Turnover(KeyRisk):
         match event:
             case PeerLeaving():
                 self.moved.setdefault(event.peer, event.tick)
-            case PeerStarted() if lives[event.peer].origin != "first":
+            case PeerStarted() if incarnations[event.peer].origin != "first":
                 self.moved.setdefault(event.peer, event.tick)
 
     def has_cause(self) -> bool:

@@ -35,7 +35,7 @@ class Silences:
     def __init__(self, run: Evidence) -> None:
         self._run = run
         self._patience = recovery_ticks(run.scenario)
-        self._peers = list(run.disturbances.presence.lives)
+        self._peers = list(run.disturbances.presence.incarnations)
         self._has_own_lists = run.scenario.membership == "NODE"
         self._assumed = run.scenario.assumptions if self._has_own_lists else Assumptions()
         self._stops: list[int] = []
@@ -134,7 +134,7 @@ class Silences:
 
 
 def _may_lose(fault: Fault | None) -> bool:
-    return fault is not None and bool(effect_of(fault).fate)
+    return fault is not None and bool(effect_of(fault).outcome)
 
 
 def _has_tight_timing(scenario: Scenario) -> bool:

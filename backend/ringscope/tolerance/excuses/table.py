@@ -1,6 +1,6 @@
 """The table of exemptions: situations in which the peers are not blamed for a violation.
 
-`excuses_of` names the exemptions that apply to each kind of peer.
+`exemptions_of` names the exemptions that apply to each kind of peer.
 """
 
 from collections.abc import Callable, Collection
@@ -39,7 +39,7 @@ LOST_STATE = "lost-newest"
 Since: TypeAlias = Callable[[Evidence, Violation], int | None]
 
 
-class Excuse(NamedTuple):
+class Exemption(NamedTuple):
     """An exemption: a situation in which the peers are not blamed for violating `properties`.
 
     Attributes:
@@ -178,82 +178,82 @@ def _replicas_disagree(run: Evidence, broken: Violation) -> int | None:
     return min((tick for tick in ticks if tick is not None), default=None)
 
 
-EXCUSES = {excuse.name: excuse for excuse in (
-    Excuse(
+EXEMPTIONS = {exemption.name: exemption for exemption in (
+    Exemption(
         "split", STORE_PROPERTIES, "live peers had removed each other",
         "Live peers had removed each other since tick {since}.",
         partial(_risk, key_risks.Split), is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "lost-replicas", STORE_PROPERTIES, "all replicas that had the key had crashed",
         "All replicas that had {key} had crashed by tick {since}.",
         partial(_risk, key_risks.GivenUp), is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "second-quorum", STORE_PROPERTIES,
         "a surviving peer was cut off from the key's other peers, and used a new peer instead",
         "From tick {since} on, a surviving peer was cut off from the peers that held {key}. It "
         "continued to work with a new peer instead.",
         _second_quorum, is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "all-leaving", STORE_PROPERTIES, "the last members had left",
         "At tick {since}, the leaving peers did not know any member that stayed in the group.",
         partial(_risk, key_risks.Deserted), is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "quorum-gap", ["consistency"], "the quorums did not overlap and had seen different copies",
         "The quorums do not overlap, and the replicas of {key} could differ from tick {since} on.",
         _quorum_gap, is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         LOST_STATE, STORE_PROPERTIES, "too many peers had lost their state",
         "By tick {since}, too many peers had lost their state. The node does not have to "
         "tolerate so many losses.",
         _lost_state, is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "lost-holders", ["consistency"], "all peers that had the key had crashed",
         "All peers that had {key} had crashed by tick {since}.",
         partial(_risk, key_risks.LastHolderCrashed), is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "active-fault", RECOVERING_PROPERTIES, "a fault interfered until the end of the run",
         "A fault interfered from tick {since} until the end of the run.",
         _active_fault, is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "no-member", RECOVERING_PROPERTIES, "no member was left",
         "The group had no members left, and some peers never came back.",
         _no_member,
     ),
-    Excuse(
+    Exemption(
         "silence", ["accuracy"], "a fault had kept a live peer's messages from reaching others",
         "No peer can distinguish a silent peer from a crashed peer.",
         partial(_removal, Silences.by_fault),
     ),
-    Excuse(
+    Exemption(
         "not-promised", ["accuracy"], "heartbeats may have been late because of randomness",
         "From tick {since} on, heartbeats may have been late because of randomness.",
         partial(_removal, Silences.by_chance),
     ),
-    Excuse(
+    Exemption(
         "missed-write", ["replicas"], "a replica may have missed a write",
         "The assignment does not require you to repair a write that a replica has missed.",
         lambda run, broken: _limits(run, broken).missed_write(broken.key), is_of_key=True,
     ),
-    Excuse(
+    Exemption(
         "replicas-disagree", ["progress"], "the replicas of an operation may have disagreed",
         "The assignment lets an operation fail if its replicas disagree.",
         _replicas_disagree,
     ),
-    Excuse(
+    Exemption(
         "removed-for-good", [*RECOVERING_PROPERTIES, "progress"],
         "a fault had made peers remove a live peer",
         "The assignment does not require you to add a live peer again after it was removed.",
         _removed_for_good,
     ),
-    Excuse(
+    Exemption(
         "left-or-returned", [*RECOVERING_PROPERTIES, "progress"], "a peer had left or come back",
         "The assignment does not require you to handle a peer that leaves or comes back.",
         _left_or_returned, is_of_key=True,
@@ -266,82 +266,84 @@ HOLDERS_OF_KEY = "lost-holders of key"
 STATE_OF_KEY = "lost-newest of key"
 WRITE_OF_KEY = "missed-write of key"
 SPLIT_OF_KEY = "split of key"
-_ALL_EXCUSES = EXCUSES | {
-    SPLIT_OF_KEY: EXCUSES["split"]._replace(since=_holders.find_split),
-    WRITE_OF_KEY: EXCUSES["missed-write"]._replace(
+_ALL_EXEMPTIONS = EXEMPTIONS | {
+    SPLIT_OF_KEY: EXEMPTIONS["split"]._replace(since=_holders.find_split),
+    WRITE_OF_KEY: EXEMPTIONS["missed-write"]._replace(
         properties=STORE_PROPERTIES, since=_holders.find_missed_write
     ),
-    HOLDERS_OF_KEY: EXCUSES["lost-holders"]._replace(
+    HOLDERS_OF_KEY: EXEMPTIONS["lost-holders"]._replace(
         properties=STORE_PROPERTIES, since=_holders.find_loss_of_holders
     ),
-    STATE_OF_KEY: EXCUSES[LOST_STATE]._replace(since=_holders.find_loss_of_state),
+    STATE_OF_KEY: EXEMPTIONS[LOST_STATE]._replace(since=_holders.find_loss_of_state),
 }
 
-STORE_EXCUSES = (
+STORE_EXEMPTIONS = (
     "active-fault", "no-member", "silence", "not-promised", "split", "lost-replicas",
     "second-quorum", "all-leaving", "quorum-gap",
 )  # fmt: skip
 #: Without versions, the newest copy is usually overwritten by an older one, not lost in a crash.
-CPP_EXCUSES = (
+CPP_EXEMPTIONS = (
     "missed-write", "removed-for-good", "replicas-disagree", "left-or-returned", "active-fault",
     "no-member", "silence", "not-promised", "lost-holders",
 )  # fmt: skip
 #: `no-member` and `not-promised` concern only the member lists that Ringscope keeps for a node.
-_PYTHON_EXCUSES = ("no-member", "silence", "not-promised", LOST_STATE)
+_PYTHON_EXEMPTIONS = ("no-member", "silence", "not-promised", LOST_STATE)
 
 
-def excuses_of(scenario: Scenario) -> tuple[str, ...]:
+def exemptions_of(scenario: Scenario) -> tuple[str, ...]:
     """Return the names of the exemptions for the peers of `scenario`, in the order to try them."""
     capabilities = scenario.capabilities
     if capabilities.kind == "store":
-        return STORE_EXCUSES
+        return STORE_EXEMPTIONS
     if capabilities.kind == "C++":
-        return CPP_EXCUSES
+        return CPP_EXEMPTIONS
     # Under older rules, the properties expect correct member lists even across a cut, so a fault
     # that is still active needs an exemption.
     is_strict = capabilities.recovery.is_strict
-    return _PYTHON_EXCUSES if is_strict else ("active-fault", *_PYTHON_EXCUSES)
+    return _PYTHON_EXEMPTIONS if is_strict else ("active-fault", *_PYTHON_EXEMPTIONS)
 
 
-def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Violation:
+def with_exemption(broken: Violation, run: Evidence, names: Collection[str]) -> Violation:
     """Return the violation `broken`, with a reason attached if the peers are not to blame for it.
 
-    `names` are the keys of `EXCUSES` to try, in order. If none applies, `broken` is unchanged.
+    `names` are the keys of `EXEMPTIONS` to try, in order. If none applies, `broken` is unchanged.
     """
     if broken.kind == "wrong-answer" and broken.transaction in run.invented_reads:
         return broken
-    for excuse in (_ALL_EXCUSES[name] for name in names):
-        if broken.property not in excuse.properties:
+    for exemption in (_ALL_EXEMPTIONS[name] for name in names):
+        if broken.property not in exemption.properties:
             continue
-        since = excuse.since(run, broken)
+        since = exemption.since(run, broken)
         if since is not None:
             key = f"key {broken.key}" if broken.key else "the data"
-            sentence = excuse.sentence.format(key=key, since=since)
-            return replace(broken, excuse=sentence, excuse_name=excuse.name)
+            sentence = exemption.sentence.format(key=key, since=since)
+            return replace(broken, excuse=sentence, excuse_name=exemption.name)
     return broken
 
 
-def unexcused_removals(
+def non_exempt_removals(
     event: MembersRemoved, run: Evidence, names: Collection[str]
 ) -> MembersRemoved:
     """Return a copy of `event` with only those removals of members that are not exempt.
 
     `names` are the names of the exemptions to apply.
     """
-    excuses = [_ALL_EXCUSES[name] for name in names if "accuracy" in _ALL_EXCUSES[name].properties]
+    exemptions = [
+        _ALL_EXEMPTIONS[name] for name in names if "accuracy" in _ALL_EXEMPTIONS[name].properties
+    ]
     observers = []
     members = []
     for observer, member in zip(event.observers, event.members, strict=True):
         removal = Violation("accuracy", event.tick, "", peers=(int(observer), int(member)))
-        if all(excuse.since(run, removal) is None for excuse in excuses):
+        if all(exemption.since(run, removal) is None for exemption in exemptions):
             observers.append(int(observer))
             members.append(int(member))
     return MembersRemoved(event.tick, observers, members)
 
 
-#: The exemption for a run that violates the node's assumptions. It is not in `EXCUSES`, because the
-#: properties apply it themselves by giving no verdict.
+#: The exemption for a run that violates the node's assumptions. It is not in `EXEMPTIONS`, because
+#: the properties apply it themselves by giving no verdict.
 OUTSIDE = "outside"
 #: Maps the name of each exemption to its clause in the summary of a search.
-REASONS = {name: excuse.reason for name, excuse in EXCUSES.items()}
+REASONS = {name: exemption.reason for name, exemption in EXEMPTIONS.items()}
 REASONS[OUTSIDE] = "the lines written in the scenario broke the node's assumptions"

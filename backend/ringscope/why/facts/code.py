@@ -65,12 +65,13 @@ class StateChange(msgspec.Struct, frozen=True):
 
 
 def _change_clauses(
-    changes: Sequence[StateChange], is_restart: bool, said: LongValues
+    changes: Sequence[StateChange], is_restart: bool, long_values: LongValues
 ) -> Iterator[str]:
     """Describe changes to a node's variables in phrases such as `set term to 3`.
 
-    Variables that changed in the same way share a phrase if their values are long to print. `said`
-    shortens repeated values to "the same". With `is_restart`, verbs such as "lost" are used.
+    Variables that changed in the same way share a phrase if their values are long to print.
+    `long_values` shortens repeated values to "the same". With `is_restart`, verbs such as "lost"
+    are used.
     """
     alike: dict[object, list[StateChange]] = defaultdict(list)
     for change in changes:
@@ -84,10 +85,10 @@ def _change_clauses(
         else:
             form = forms[change.how]
         # A stored value is put in quotes, so it cannot be replaced by "the same".
-        new = change.new if change.how == "stored" else said.value(change.new)
+        new = change.new if change.how == "stored" else long_values.value(change.new)
         it = "each" if more else "it"
         yield form.format(
-            place=place, entry=change.entry, old=said.value(change.old), new=new, it=it
+            place=place, entry=change.entry, old=long_values.value(change.old), new=new, it=it
         )
 
 
@@ -125,12 +126,13 @@ class Sending(msgspec.Struct, frozen=True):
     targets: tuple[int, ...]
     fields: Fields = ()
 
-    def clause(self, said: LongValues) -> str:
+    def clause(self, long_values: LongValues) -> str:
         """Return the message and its receivers in words, such as `vote(term=3) to peer 2`.
 
-        `said` remembers earlier values, so that a lengthy one is printed as "the same" next time.
+        `long_values` remembers earlier values, so that a lengthy one is printed as "the same" next
+        time.
         """
-        content = said.call(self.name, self.fields) if self.fields else self.content
+        content = long_values.call(self.name, self.fields) if self.fields else self.content
         return f"{content} to {peer_set(self.targets)}"
 
 
@@ -185,14 +187,15 @@ class Trigger(msgspec.Struct, frozen=True):
         """Words for what caused the handler call, such as `handled vote(term=3) from peer 2`."""
         return self.clause_in(LongValues())
 
-    def clause_in(self, said: LongValues) -> str:
+    def clause_in(self, long_values: LongValues) -> str:
         """Describe the trigger, as in `handled vote(term=3) from peer 2`, for a longer sentence.
 
-        Long values are recorded in `said`, so that the rest of the sentence does not repeat them.
+        Long values are recorded in `long_values`, so that the rest of the sentence does not repeat
+        them.
         """
         if self.is_restart:
             return f"ran {self.handler} after the restart"
-        call = said.call(self.name, self.fields) if self.fields else ""
+        call = long_values.call(self.name, self.fields) if self.fields else ""
         if not self.sender:
             return f"ran {call or self.handler}"
         copy = "a second copy of " if self.is_copy else ""
@@ -229,29 +232,29 @@ class HandlerRan(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        said = LongValues()
-        cause = self._cause_clause(said)
-        effects = join_words(self._effect_clauses(said)) or self._no_effect_clause()
+        long_values = LongValues()
+        cause = self._cause_clause(long_values)
+        effects = join_words(self._effect_clauses(long_values)) or self._no_effect_clause()
         text = f"{self.who} {cause}: {effects}."
         return f"{text} {self.unusual.text}" if self.unusual else text
 
-    def _cause_clause(self, said: LongValues) -> str:
-        clause = self.trigger.clause_in(said)
+    def _cause_clause(self, long_values: LongValues) -> str:
+        clause = self.trigger.clause_in(long_values)
         sent = self.trigger.sent
         if sent is not None:
             clause += f" (sent at tick {sent}, {pluralize(self.tick - sent, 'tick')} earlier)"
         if self.kept:
-            values = [f"{name} = {said.value(value)}" for name, value in self.kept]
+            values = [f"{name} = {long_values.value(value)}" for name, value in self.kept]
             clause += f", with {join_words(values)}"
         return clause
 
-    def _effect_clauses(self, said: LongValues) -> list[str]:
-        clauses = list(_change_clauses(self.changes, self.trigger.is_restart, said))
+    def _effect_clauses(self, long_values: LongValues) -> list[str]:
+        clauses = list(_change_clauses(self.changes, self.trigger.is_restart, long_values))
         if len(clauses) > NAMED:
             clauses[NAMED - 1 :] = [f"made {len(clauses) - NAMED + 1} more changes"]
         clauses += [answer.clause for answer in self.answers]
         if self.sendings:
-            sent = [sending.clause(said) for sending in self.sendings]
+            sent = [sending.clause(long_values) for sending in self.sendings]
             clauses.append(f"sent {join_words(sent, NAMED // 2)}")
         if self.timers:
             clauses.append(f"set a timer for {join_words(self.timers)}")

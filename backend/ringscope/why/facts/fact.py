@@ -65,7 +65,10 @@ class Fates(msgspec.Struct, frozen=True):
         were = {1: "the message was", 2: "both messages were"}
         text = f"{were.get(total, f'all {total} messages were')} {next(iter(self.counts))}"
         if len(self.counts) > 1:
-            parts = [f"{n} {verb(n, 'was', 'were')} {fate}" for fate, n in self.counts.items()]
+            parts = [
+                f"{n} {verb(n, 'was', 'were')} {delivery_outcome}"
+                for delivery_outcome, n in self.counts.items()
+            ]
             text = f"of {total} messages, {join_words(parts)}"
         return text + in_brackets(self.lines)
 

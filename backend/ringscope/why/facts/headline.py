@@ -60,7 +60,7 @@ class Headline(NamedTuple):
     """Builds the one-sentence summary of an explanation from its statements (`Fact` objects).
 
     Attributes:
-        said: The statements of the explanation's opening text, and then of its closing notes.
+        facts: The statements of the explanation's opening text, and then of its closing notes.
         roots: The statements about the root causes, such as a crash.
         steps: The statements of the whole timeline, in order.
         injected: The actions that the user added during the run, by scenario line.
@@ -68,7 +68,7 @@ class Headline(NamedTuple):
         takes_all: Whether the problem needs all root causes together.
     """
 
-    said: Sequence[Fact]
+    facts: Sequence[Fact]
     roots: Sequence[Fact]
     steps: Sequence[Fact]
     injected: Mapping[str, object]
@@ -81,7 +81,7 @@ class Headline(NamedTuple):
 
         If `self.said[0]` cannot be worded as an effect, the headline is simply its text.
         """
-        first = self.said[0]
+        first = self.facts[0]
         effect = self._effect(first.detail if isinstance(first, OperationBehind) else first)
         if not effect:
             return first.text
@@ -99,7 +99,7 @@ class Headline(NamedTuple):
         return f"{capitalize(effect)}."
 
     def _find(self, kind: type[_Fact]) -> _Fact | None:
-        return next((fact for fact in (*self.said, *self.steps) if isinstance(fact, kind)), None)
+        return next((fact for fact in (*self.facts, *self.steps) if isinstance(fact, kind)), None)
 
     # --- the cause -------------------------------------------------------------------------------
 
@@ -248,8 +248,8 @@ class Headline(NamedTuple):
             case ListState():
                 return self._listing(fact)
             case DetectionJudged() | MemberDetected() | MemberSilent():
-                judged = self._find(DetectionJudged)
-                return self._detection(is_wrong=bool(judged and judged.down is None))
+                detection = self._find(DetectionJudged)
+                return self._detection(is_wrong=bool(detection and detection.down is None))
         return self._outcome(fact)
 
     def _listing(self, fact: ListState) -> str:
@@ -269,7 +269,7 @@ class Headline(NamedTuple):
 
         Returns "" if there is none. `is_wrong` adds the word "wrongly".
         """
-        found = [fact for fact in (*self.steps, *self.said) if isinstance(fact, MemberDetected)]
+        found = [fact for fact in (*self.steps, *self.facts) if isinstance(fact, MemberDetected)]
         if not found:
             return ""
         last = found[-1]

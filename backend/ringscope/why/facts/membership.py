@@ -17,13 +17,13 @@ _PAST = {"suspect": "suspected", "remove": "removed"}
 _LIMITS = {"suspect": "T_fail", "remove": "T_cleanup"}
 
 
-def _when_and_where(trigger: str, place: str) -> str:
+def _when_and_where(trigger: str, location: str) -> str:
     """Return a sentence ending such as `, when it handled ping from peer 2, in node.py:7`.
 
-    `trigger` says what the peer was doing, and `place` is a code location. Either may be empty.
+    `trigger` says what the peer was doing, and `location` is a code location. Either may be empty.
     """
-    place = place.removeprefix(f"{trigger.removeprefix('ran ')}, ")
-    return (f", when it {trigger}" if trigger else "") + (f", in {place}" if place else "")
+    location = location.removeprefix(f"{trigger.removeprefix('ran ')}, ")
+    return (f", when it {trigger}" if trigger else "") + (f", in {location}" if location else "")
 
 
 class LastHeartbeat(Fact, frozen=True):
@@ -64,13 +64,13 @@ class NoHeartbeat(Fact, frozen=True):
         observer = f"peer {self.observer}"
         member = f"peer {self.member}"
         newer = f"newer heartbeat of {member}"
-        fates = self.fates.clause if self.fates else ""
+        delivery_outcomes = self.fates.clause if self.fates else ""
         shun = (
             f"peers with a {newer} suspected {observer} or did not have it in their member "
             f"lists. So these peers sent no gossip to {observer}"
         )
         text = {
-            "hindered": f"no {newer} reached {observer}: {fates}",
+            "hindered": f"no {newer} reached {observer}: {delivery_outcomes}",
             "stopped": f"{member} did not increase its heartbeat",
             "unlisted": (
                 f"{member} did not have {observer} in its member list, so it sent no heartbeat to "
@@ -78,7 +78,7 @@ class NoHeartbeat(Fact, frozen=True):
             ),
             "far": (
                 f"some peers could have forwarded a {newer} to {observer}, but no such heartbeat "
-                f"reached them: {fates}"
+                f"reached them: {delivery_outcomes}"
             ),
             "all-shun": f"all {shun}",
             "most-shun": f"most {shun}",

@@ -231,12 +231,12 @@ class MessagesMissed(Fact, frozen=True):
         whose = f" of operation {self.transaction}" if self.transaction else ""
         if self.meanwhile:
             whose += " sent during that time"
-        fate = self.fate + in_brackets(self.lines)
+        delivery_outcome = self.fate + in_brackets(self.lines)
         if self.fate == "down":
             had = "{} at tick {}".format(*self.down) if self.down else "not started"
-            fate = f"not received, because the receiver had {had}"
+            delivery_outcome = f"not received, because the receiver had {had}"
         route = f"from {peer_set(self.sources)} to {peer_set(self.peers)}"
         return (
             f"{pluralize(self.count, 'message')}{whose} {route} ({join_words(self.names, NAMED)}) "
-            f"{verb(self.count, 'was', 'were')} {fate}."
+            f"{verb(self.count, 'was', 'were')} {delivery_outcome}."
         )

@@ -54,12 +54,12 @@ class Timeline:
         is_detail = bool(self.selection.essential) and not is_essential
         suspect = next((candidate for candidate in self.suspects if candidate in alike), None)
         fact = self._detailed_fact(call, suspect)
-        place = ""
+        location = ""
         if suspect and not is_detail and not self._is_harmless(suspect):
             fact = replace(fact, unusual=unusual(suspect))
             if fact.unusual:
-                place = place_of(suspect)
-        step = group_step(alike, fact, place)
+                location = location_of(suspect)
+        step = group_step(alike, fact, location)
         if is_essential:
             return replace(step, importance="essential")
         # Too little is known about the data flow of a program to rule a step out.
@@ -126,7 +126,7 @@ def _with_timers(fact: HandlerRan, call: HandlerCall) -> HandlerRan:
 # --- the line to point to -------------------------------------------------------------------------
 
 
-def place_of(call: HandlerCall, name: str = "") -> str:
+def location_of(call: HandlerCall, name: str = "") -> str:
     """Return the code location where a call changed the variable `name`: `handler, file:line`.
 
     Without a name, prefer a line that removed data, then one that changed or sent something. If no

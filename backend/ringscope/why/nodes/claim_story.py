@@ -31,7 +31,7 @@ _STUCK = 2
 _MISSING = 2
 
 
-def claim_steps(
+def condition_steps(
     rerun: Rerun,
     found: Counterexample,
     roots: Collection[Incident],
@@ -158,8 +158,8 @@ def _holders(flow: DataFlow, found: Counterexample) -> Iterator[_Holder]:
 
 def _writes_to(label: str, writes: Sequence[Write], changes: Sequence[ValueChange]) -> list[Write]:
     """Return those `writes` of one peer that changed the value which is displayed as `label`."""
-    place = re.sub(r"\[\d+:\]$", "", label)
-    if direct := [write for write in writes if write.overlaps(place)]:
+    variable = re.sub(r"\[\d+:\]$", "", label)
+    if direct := [write for write in writes if write.overlaps(variable)]:
         return direct
     # The value is computed by a property, so only the ticks in which it changed are known.
     found = []

@@ -1,6 +1,6 @@
 """Find a small set of peers and values that makes a user's condition false.
 
-A condition (a `Claim`) is an invariant or a liveness condition. It is arbitrary code, so we can
+A `NodeCondition` is an invariant or a liveness condition. It is arbitrary code, so we can
 only observe it:
 
 1. It is called with proxies instead of nodes, which record the attributes that it reads.
@@ -21,7 +21,7 @@ from types import MethodType
 from typing import Any, NamedTuple, TypeAlias, cast
 
 from ringscope.nodes.attributes import attributes_of
-from ringscope.nodes.claims import Claim
+from ringscope.nodes.claims import NodeCondition
 from ringscope.nodes.inspection.own_code import is_own
 from ringscope.nodes.node import Node
 from ringscope.nodes.values import SHOWN_CHARACTERS, describe, shorten
@@ -113,13 +113,15 @@ class Counterexample(NamedTuple):
         return sorted(last, key=lambda change: (change.tick, change.peer))
 
 
-def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -> Counterexample:
-    """Return the peers and values for which the condition `claim` is false after `tick`.
+def find_counterexample(
+    rerun: Rerun, condition: NodeCondition, tick: int, was_true: bool
+) -> Counterexample:
+    """Return the peers and values for which `condition` is false after `tick`.
 
     Set `was_true` for an invariant, which was still true after the previous tick. Then the result
     is narrowed down to the peers and keys that turn it false.
     """
-    after = _Scene(claim, _cluster_after(rerun, tick), tick, was_true)
+    after = _Scene(condition, _cluster_after(rerun, tick), tick, was_true)
     peers = list(after.nodes)
     kept = None
     error = after.refute(peers, kept)
@@ -128,7 +130,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
         names = after.all_attributes()
     else:
         if was_true and tick > 0:
-            before = _Scene(claim, _cluster_after(rerun, tick - 1), tick - 1, was_true)
+            before = _Scene(condition, _cluster_after(rerun, tick - 1), tick - 1, was_true)
             peers, kept = _narrow(before, after, error)
         elif not was_true:
             peers = _find_unsatisfied(after)
@@ -151,18 +153,22 @@ class _Scene:
         read: The node attributes that the condition read when `refute` last tested it, by name.
     """
 
-    def __init__(self, claim: Claim, cluster: Cluster, tick: int, is_invariant: bool) -> None:
+    def __init__(
+        self, condition: NodeCondition, cluster: Cluster, tick: int, is_invariant: bool
+    ) -> None:
         host = _host(cluster)
-        self._claim = claim
+        self._condition = condition
         self._code = host.code
         self._is_invariant = is_invariant
-        paused = self._paused = cluster.active_faults.resting_peers(tick)
+        paused = self._paused = cluster.active_faults.paused_or_slowed_peers(tick)
         running = [runner for runner in host.nodes if runner.is_running]
-        if is_invariant and not claim.sees_pauses:
+        if is_invariant and not condition.sees_pauses:
             running = without_overdue(tick, running, paused)
         self.nodes = {runner.node.id: runner.node for runner in running}
-        if claim.sees_crashes:
-            self.nodes |= {-number: node for number, node in enumerate(host.claims.crashed, 1)}
+        if condition.sees_crashes:
+            self.nodes |= {
+                -number: node for number, node in enumerate(host.condition_checker.crashed, 1)
+            }
         self.read: dict[str, list[object]] = {}
 
     def refute_directly(self) -> str | None:
@@ -194,8 +200,8 @@ class _Scene:
 
     def _evaluate(self, nodes: Mapping[int, Any]) -> str | None:
         running = [node for peer, node in nodes.items() if peer > 0]
-        extras = self._claim.extras(self._paused, (nodes[peer] for peer in nodes if peer < 0))
-        return refute(self._code, self._claim, running, extras, self._is_invariant)
+        extras = self._condition.extras(self._paused, (nodes[peer] for peer in nodes if peer < 0))
+        return refute(self._code, self._condition, running, extras, self._is_invariant)
 
 
 class _NodeProxy:
@@ -349,12 +355,12 @@ class _View:
                 if _Field(field) in kept:
                     yield from self._entries(f"{name}.{field}", item, depth - 1)
         elif kept is not None and isinstance(value, set | frozenset):
-            places = [f"{describe(element)} in {name}" for element in value if element in kept]
-            for place in sorted(places):
-                self.sets[place] = name
-                yield place, ""
+            names = [f"{describe(element)} in {name}" for element in value if element in kept]
+            for variable in sorted(names):
+                self.sets[variable] = name
+                yield variable, ""
         else:
-            yield name, shorten(describe(value, room=SHOWN_CHARACTERS))
+            yield name, shorten(describe(value, max_length=SHOWN_CHARACTERS))
 
 
 _MISSING = object()
@@ -374,7 +380,10 @@ def _first_difference(lists: Sequence[Any]) -> int:
     """
     if len(lists) < 2 or not all(isinstance(items, list | tuple) for items in lists):
         return 0
-    if all(len(describe(items, room=SHOWN_CHARACTERS)) <= SHOWN_CHARACTERS // 2 for items in lists):
+    if all(
+        len(describe(items, max_length=SHOWN_CHARACTERS)) <= SHOWN_CHARACTERS // 2
+        for items in lists
+    ):
         return 0
     for index, column in enumerate(zip(*lists, strict=False)):
         if len(set(map(describe, column))) > 1:
@@ -392,13 +401,13 @@ def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iter
     for tick in replace(rerun, cache=RerunCache()).ticks(last + 1):
         host = _host(tick.cluster)
         # If a peer crashes inside a handler, its last change is visible only in the crashed node.
-        for node in host.claims.crashed[crashes:]:
+        for node in host.condition_checker.crashed[crashes:]:
             if node.id in peers:
                 old = last_values.get(node.id)
                 new = view.values(node)
                 if new != (old or {}):
                     yield ValueChange(tick.number, node.id, old, new, view.sets)
-        crashes = len(host.claims.crashed)
+        crashes = len(host.condition_checker.crashed)
         runners = host.nodes
         for peer in peers:
             if peer <= len(runners) and runners[peer - 1].is_running:
@@ -422,6 +431,6 @@ def _cluster_after(rerun: Rerun, tick: int) -> Cluster:
     The user's conditions are skipped in that last tick, because they may modify what they read.
     """
     with replace(rerun, cache=RerunCache()).cluster_at(tick) as cluster:
-        _host(cluster).claims.forget()
+        _host(cluster).condition_checker.forget()
         cluster.step()
         return cluster

@@ -60,7 +60,7 @@ class HandlerCall:
         cancelled: The handlers whose timers the call cancelled.
         setter: The call that set the timer which triggered this call.
         lines: The executed lines, if lines were recorded.
-        places: For C++, the location of the line that added or removed a member, by member.
+        locations: For C++, the location of the line that added or removed a member, by member.
         number: The position of the call among all recorded calls, from 1.
         is_handler: False for a standalone program, where a "call" is a short run of its threads.
         is_routine: Whether such a run did nothing but send or receive TCP acknowledgements.
@@ -85,7 +85,7 @@ class HandlerCall:
     cancelled: list[str] = field(default_factory=list)
     setter: "HandlerCall | None" = None
     lines: list[CodeLine] = field(default_factory=list)
-    places: Mapping[int, str] = field(default_factory=dict)
+    locations: Mapping[int, str] = field(default_factory=dict)
     number: int = 0
     is_routine: bool = False
     is_handler: bool = True
@@ -197,8 +197,10 @@ class HandlerTracker:
                         StateChange("removed", "members", old=str(m)) for m in event.members
                     ]
             logged = logged_members(call.records) if call.peer in self.detailed else ()
-            places = {member: host.code.lines.origin(stack) for member, _, stack in logged}
-            self.record(HandlerCall(*call[:5], changes, call.events, places=places), call.sent)
+            locations = {member: host.code.lines.origin(stack) for member, _, stack in logged}
+            self.record(
+                HandlerCall(*call[:5], changes, call.events, locations=locations), call.sent
+            )
 
         host.watched = self.watched
         host.watcher = watch
@@ -221,7 +223,7 @@ class HandlerTracker:
         host: Any = cluster.hosting
         host.make_runner = partial(WatchedProgram, watch, self.watched, cluster.events)
 
-    def play(self, rerun: Rerun, until: int) -> Cluster:
+    def run(self, rerun: Rerun, until: int) -> Cluster:
         """Compute and record the ticks before `until`, and return the cluster after them."""
         return deque(self.ticks(rerun, until), maxlen=1)[0].cluster
 

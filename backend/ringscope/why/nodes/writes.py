@@ -29,15 +29,15 @@ class Write(NamedTuple):
 
     def overlaps(self, label: str) -> bool:
         """Return whether the write changed a displayed entry, such as `log[3]` or `2 in votes`."""
-        place = self.name
-        if place not in label and label not in place:
+        variable = self.name
+        if variable not in label and label not in variable:
             return False
         for kind, key in self.path:
-            if kind == "element" and label.endswith(f" in {place}"):
-                return label == f"{describe(key)} in {place}"
-            place += f".{key}" if kind == "field" else f"[{describe(key)}]"
-        return _is_within(place, label) or any(
-            _is_within(inner, place) for inner in (label, label.rpartition(" in ")[2])
+            if kind == "element" and label.endswith(f" in {variable}"):
+                return label == f"{describe(key)} in {variable}"
+            variable += f".{key}" if kind == "field" else f"[{describe(key)}]"
+        return _is_within(variable, label) or any(
+            _is_within(inner, variable) for inner in (label, label.rpartition(" in ")[2])
         )
 
 

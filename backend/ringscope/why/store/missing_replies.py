@@ -163,7 +163,7 @@ def _hindered_step(
             tuple(replicas),
             kind,
             is_late,
-            traced.incidents.fates(sent, traced.last_tick),
+            traced.incidents.delivery_outcomes(sent, traced.last_tick),
         )
         yield new_step(fact, "missing", sent)
 

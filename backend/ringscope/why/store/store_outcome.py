@@ -149,9 +149,9 @@ class StoreOutcome(ExplainedOutcome):
         """For a wrong answer, add a note if the coordinator did not list any peer with the data."""
         return list(self._missed.unlisted_holders()) if self._missed else []
 
-    def cures(self) -> list[AnyFact]:
+    def suggested_fixes(self) -> list[AnyFact]:
         """Return suggested fixes for a timeout, including how to end a wait for crashed peers."""
-        return [*super().cures(), *self._wait()]
+        return [*super().suggested_fixes(), *self._wait()]
 
     def _wait(self) -> Iterator[StoreWaits]:
         last = self._traced.rounds[-1]

@@ -84,14 +84,14 @@ def _tests(branch: Branch) -> list[str]:
 def with_sentence(cause: Cause, sentence: str, faulty: Statement | None = None) -> Cause:
     """Add `sentence` to the advice, and put the `faulty` statement, if any, in its heading."""
     cause = replace(cause, finding=f"{cause.finding} {sentence}")
-    return replace(cause, place=faulty.place, function=faulty.function) if faulty else cause
+    return replace(cause, place=faulty.location, function=faulty.function) if faulty else cause
 
 
 def cite(statement: Statement, code: Instrumented) -> str:
     """Return the quoted text of `statement`, without nested statements, and its location."""
     start = statement.span.start
     text = code.text_of(statement, Span(start, start + len(statement.code)))
-    return f"{quote(text)} ({statement.place})"
+    return f"{quote(text)} ({statement.location})"
 
 
 def describe(branch: Branch, code: Instrumented) -> str:
@@ -103,7 +103,7 @@ def describe(branch: Branch, code: Instrumented) -> str:
             return f"the loop {cite(statement, code)} runs zero times{_describe_values(branch)}"
         return _describe_condition(branch, code)
     keyword = re.split(r"\W", jump.code)[0]
-    taken = f"the `{keyword}` at {jump.place} is executed"
+    taken = f"the `{keyword}` at {jump.location} is executed"
     return taken if jump is statement else f"{_describe_condition(branch, code)}, so {taken}"
 
 
@@ -111,7 +111,7 @@ def _describe_condition(branch: Branch, code: Instrumented) -> str:
     statement = branch.statement
     text = code.text_of(statement, statement.condition) if statement.condition else statement.code
     outcome = "true" if branch.outcome else "false"
-    return f"{quote(text)} ({statement.place}) is {outcome}{_describe_values(branch)}"
+    return f"{quote(text)} ({statement.location}) is {outcome}{_describe_values(branch)}"
 
 
 def _describe_values(branch: Branch) -> str:

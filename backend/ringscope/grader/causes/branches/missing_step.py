@@ -105,7 +105,7 @@ class _StepCode:
         if len(uncalled) != 1:
             return None
         [body] = uncalled
-        sentence = f"{body.function} ({body.place}) {self.step.does}, but nothing calls it."
+        sentence = f"{body.function} ({body.location}) {self.step.does}, but nothing calls it."
         function = "" if cause.function == body.function else cause.function
         return with_sentence(replace(cause, reasons=(), function=function), sentence)
 
@@ -183,7 +183,7 @@ class _TracedStep:
         if dispatch is None:
             return None
         sentence = (
-            f"The code at {target.place} {self._step.does}, but "
+            f"The code at {target.location} {self._step.does}, but "
             f"{cite(dispatch.statement, self._code)} does not select it for this operation."
         )
         return with_sentence(cause, sentence)
@@ -213,7 +213,7 @@ class _TracedStep:
             return explained
         if is_faulty:
             faulty = _find_break(branch) or guard
-            return replace(cause, place=faulty.place, function=faulty.function, reasons=())
+            return replace(cause, place=faulty.location, function=faulty.function, reasons=())
         tested = self._trace.evaluations[guard]
         if self._step.is_timeout and tested and tested[-1].tick < self._step.ticks[-1]:
             sentence = f"In these ticks, the condition is last tested at tick {tested[-1].tick}."
@@ -292,9 +292,9 @@ def _explain_absent_code(cause: Cause, code: Instrumented, step: MissingStep) ->
     return with_sentence(cause, f"Ringscope found no code that {step.does}.")
 
 
-def _guarded_at(place: str, code: Instrumented) -> list[Statement]:
-    """Return the statements under the `if` at `place`, which may store a whole entry at once."""
-    guards = (s for s in code.statements if s.kind == "if" and s.covers(place))
+def _guarded_at(location: str, code: Instrumented) -> list[Statement]:
+    """Return the statements under the `if` at `location`, which may store a whole entry at once."""
+    guards = (s for s in code.statements if s.kind == "if" and s.covers(location))
     return [inner for guard in guards for inner in guard.walk() if inner.kind == "simple"]
 
 
@@ -413,9 +413,11 @@ def _describe_blockers(blockers: Sequence[_Blocker], code: Instrumented, step: M
     when = f"At tick {start}" if start == end else f"From tick {start} to {end}"
     first, *others = blockers
     text = (
-        f"{when}, the code at {first.skipped.place} does not run on peer {step.peer}"
+        f"{when}, the code at {first.skipped.location} does not run on peer {step.peer}"
         f"{' for this key' if step.key else ''}, because {describe(first.branch, code)}."
     )
     for branch, skipped in others:
-        text += f" The code at {skipped.place} is also skipped, because {describe(branch, code)}."
+        text += (
+            f" The code at {skipped.location} is also skipped, because {describe(branch, code)}."
+        )
     return text

@@ -58,11 +58,11 @@ class MissingStep(NamedTuple):
 
 
 class WrongStep(NamedTuple):
-    """A statement at `place` (`file:line`) that wrongly ran on `peer` during `ticks`."""
+    """A statement at `location` (`file:line`) that wrongly ran on `peer` during `ticks`."""
 
     peer: int
     ticks: range
-    place: str
+    location: str
 
 
 #: Maps a defect's id to the `pattern`, `task` and `does` of a step that was due in the cause's

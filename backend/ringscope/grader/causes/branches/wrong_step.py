@@ -37,7 +37,7 @@ def explain_wrong_step(cause: Cause, live: LiveRun, code: Instrumented, step: Wr
     turns = (turn for turn in live.turns[step.peer] if turn.tick in step.ticks)
     logged = [record for turn in turns for record in turn.logged]
     record = _find_quoted_record(cause, logged)
-    calls = _find_log_calls(code, live.logger(record) if record else step.place)
+    calls = _find_log_calls(code, live.logger(record) if record else step.location)
     trace = record_trace(live, code, step.peer, step.ticks) if calls else None
     if trace is None:
         return cause
@@ -56,11 +56,11 @@ def _find_quoted_record(cause: Cause, logged: Sequence[Record]) -> Record | None
     return next((record for record in logged if record.line.number == cause.line.line), None)
 
 
-def _find_log_calls(code: Instrumented, place: str) -> list[Statement]:
+def _find_log_calls(code: Instrumented, location: str) -> list[Statement]:
     return [
         statement
         for statement in code.statements
-        if statement.covers(place) and re.search(r"\blog[A-Z]", statement.code)
+        if statement.covers(location) and re.search(r"\blog[A-Z]", statement.code)
     ]
 
 
@@ -163,7 +163,7 @@ class _LogCall:
             return self._cause
         expected = self._live.log.test.upper()
         is_faulty = _KIND.findall(case.code) == [expected] and kind != expected
-        sentence = f"The call at {self._statement.place} belongs to {cite(case, self._code)}."
+        sentence = f"The call at {self._statement.location} belongs to {cite(case, self._code)}."
         if not is_faulty:
             sentence += " Check where the tested type is set."
         return with_sentence(self._cause, sentence, self._statement if is_faulty else None)
@@ -226,7 +226,7 @@ class _LogCall:
 
     def _with_guard(self, guard: Branch, *, is_faulty: bool, note: str = _MAY_BE_CORRECT) -> Cause:
         sentence = (
-            f"At tick {self._cause.tick}, the code at {self._statement.place} runs because "
+            f"At tick {self._cause.tick}, the code at {self._statement.location} runs because "
             f"{describe(guard, self._code)}."
         )
         if is_faulty:
@@ -245,7 +245,7 @@ class _LogCall:
             start = origin.statement.span.start + origin.statement.code.rfind(origin.expression)
             text = self._code.text_of(origin.statement, Span(start, start + len(origin.expression)))
             sentence = (
-                f"{subject} comes from {conditions.quote(text)} ({origin.statement.place}). "
+                f"{subject} comes from {conditions.quote(text)} ({origin.statement.location}). "
                 "Check the code that provides this value."
             )
         return with_sentence(self._cause, sentence, origin.statement if is_faulty else None)

@@ -38,7 +38,7 @@ def _ticks_until_certain(trace: OperationTrace, cause: LossCause) -> int:
         return 0
     if defect == defects.LATE_REPLIES:
         return _RESULT_WAIT_TICKS  # A slow replica may still be in time.
-    if defect.link == "counted" and not trace.results:
+    if defect.step == "counted" and not trace.results:
         # A coordinator may wait for its timeout, unless all replicas have reported success.
         has_all_replies = len(trace.reached) == len(trace.requests) and trace.should_succeed
         return ANSWER_DUE if has_all_replies else _RESULT_WAIT_TICKS

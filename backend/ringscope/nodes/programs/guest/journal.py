@@ -92,7 +92,7 @@ def frames(frame: FrameType | None) -> Iterator[FrameType]:
         frame = frame.f_back
 
 
-def place(frame: FrameType | None = None) -> str:
+def user_location(frame: FrameType | None = None) -> str:
     """Return `file:line` of the innermost call in the user's code, or "" if there is none."""
     frame = frame or sys._getframe(1)
     # Check the globals first. Reading `f_code` is slow, because it calls the audit hook.
@@ -109,7 +109,7 @@ def observe(kind: str, sentence: str, where: str | None = None) -> None:
     A peer reports only one note for each `kind` and location. `where` is the location as
     `file:line`, and defaults to the current line of the user's code.
     """
-    where = place() if where is None else where
+    where = user_location() if where is None else where
     if (kind, where) not in _noted:
         _noted.add((kind, where))
         RECORDS.append(("observed", kind, where, sentence))
@@ -166,7 +166,7 @@ def refuse(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
     # The template process is preloading a library. Each peer will import it again later.
     if PIPE.fd < 0:
         raise UnsupportedError(describe_limit(action, fix))
-    give_up(describe_limit(action, fix), place())
+    give_up(describe_limit(action, fix), user_location())
 
 
 def unsupported(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:

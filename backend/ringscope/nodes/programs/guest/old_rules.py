@@ -39,7 +39,7 @@ _CONSTANT_RESULTS: dict[Function, object] = {
     Socket._check_after_wait: None,
     network.Network.misses: False,
     # TCP has no limits, and forgets a connection that has ended.
-    Stream.room: sys.maxsize,
+    Stream.free_capacity: sys.maxsize,
     Stream._can_receive: True,
     Stream.is_backlog_full: False,
     Stream.has_finished: False,
@@ -151,11 +151,11 @@ def _recv(self: Socket, size: int, flags: int = 0) -> bytes:
 
 @_overrides(Socket.recvfrom_into)
 def _recvfrom_into(self: Socket, buffer: Any, nbytes: int = 0, flags: int = 0) -> Any:
-    room = memoryview(buffer).cast("B")
-    if room.readonly or not nbytes > len(room):
+    view = memoryview(buffer).cast("B")
+    if view.readonly or not nbytes > len(view):
         return _TODAY[Socket.recvfrom_into](self, buffer, nbytes, flags)
-    data, sender = Socket.recvfrom(self, nbytes, flags) if room else (b"", None)
-    room[: len(data)] = data
+    data, sender = Socket.recvfrom(self, nbytes, flags) if view else (b"", None)
+    view[: len(data)] = data
     return len(data), sender
 
 

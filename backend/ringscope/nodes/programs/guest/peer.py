@@ -20,10 +20,10 @@ from greenlet import getcurrent
 
 from . import tcp
 from .adapter import Program, RefusedError, hide_ringscope
-from .errors import check_unread, describe, give_up_if_unsupported, place_of
+from .errors import check_unread, describe, give_up_if_unsupported, location_of
 from .guard import GUARD
 from .inspection import MemberLists, event_loop, plain
-from .journal import OWN_FILES, PIPE, RECORDS, give_up, observe, place
+from .journal import OWN_FILES, PIPE, RECORDS, give_up, observe, user_location
 from .loops import COMPILER
 from .network import NETWORK, Packet
 from .system import CHANCE, EPOCH, HELPER
@@ -125,7 +125,7 @@ class Peer:
             adapter.prepare()
         except Exception as error:
             give_up_if_unsupported(error)
-            where = place_of(error) or setup["file"]
+            where = location_of(error) or setup["file"]
             give_up(
                 f"{describe(error)}; this error is in your Program class, not in the program "
                 "itself",
@@ -192,14 +192,14 @@ class Peer:
     def _on_error(self, error: BaseException, thread: str) -> None:
         """Report an uncaught exception in `thread`. The other threads keep running."""
         give_up_if_unsupported(error)
-        where = place_of(error)
+        where = location_of(error)
         text = describe(error)
         if where.rpartition(":")[0] == self._setup["file"]:
             give_up(
                 f"{text}; this error is in your Program class, not in the program itself", where
             )
         # The call of a thread's function or of a callback may fail before any of its lines runs.
-        where = where or place() or getattr(getcurrent(), "started_at", "")
+        where = where or user_location() or getattr(getcurrent(), "started_at", "")
         print(f"Exception in thread {thread}, at {where}: {text}", file=sys.stderr)
         # It is normal for a thread that serves one connection to die when the connection breaks.
         is_cut_off = isinstance(error, ConnectionError | TimeoutError) and thread != "main"
@@ -228,7 +228,7 @@ class Peer:
             RECORDS.append(("answer", client, False, None))
         except Exception as error:  # The outcome of the operation is unknown.
             give_up_if_unsupported(error)
-            RECORDS.append(("unknown", client, place_of(error), describe(error)))
+            RECORDS.append(("unknown", client, location_of(error), describe(error)))
 
     def _await_start(self) -> None:
         wait(lambda: self._has_begun)
@@ -262,7 +262,7 @@ class Peer:
         # Let the program run after each packet, as if it were fast enough to keep up.
         for number, (peer, packet) in enumerate(packets):
             _receive(peer, packet)
-            scheduler.news += 1
+            scheduler.updates += 1
             self._step("packet", number, min(until, scheduler.now + gap))
         for client, name, arguments in requests:
             _spawn(partial(self._serve, client, name, arguments) if client else self._leave, name)
@@ -338,13 +338,15 @@ class Peer:
             self._report("view", plain(view))
             self._has_view = True
         except Exception as error:  # `view` often fails while the program starts or leaves.
-            self._report("no view", f"{place_of(error) or self._setup['file']}: {describe(error)}")
+            self._report(
+                "no view", f"{location_of(error) or self._setup['file']}: {describe(error)}"
+            )
             if self._has_view and not self._is_leaving:
                 sentence = f"The method view() of your class raised {describe(error)}."
                 observe(
                     "view",
                     f"{sentence} The page shows the last result that view() returned.",
-                    place_of(error),
+                    location_of(error),
                 )
             lists = lists or self._seen.get("lists", {})  # type: ignore[assignment]
         # The commands for joining and leaving may empty a member list.

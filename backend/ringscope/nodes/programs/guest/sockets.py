@@ -27,8 +27,8 @@ from .journal import (
     failure,
     note_limit,
     observe,
-    place,
     refuse,
+    user_location,
 )
 from .network import (
     ANY,
@@ -82,11 +82,13 @@ class _StormWatch:
         self._count += 1
         self._different.add((peer, data))
         if self._count > min(_STORM_DATAGRAMS, len(self._different) + _STORM_REPEATS):
-            said = (
+            message = (
                 f"a message storm: the peer sent more than {self._count // 1000 * 1000:,} "
                 "datagrams in one second"
             )
-            RECORDS.append(("error", place(), getattr(getcurrent(), "title", ""), said, False))
+            RECORDS.append(
+                ("error", user_location(), getattr(getcurrent(), "title", ""), message, False)
+            )
             os._exit(1)
 
 
@@ -109,7 +111,7 @@ def _new_end(family: int, type: int, proto: int) -> End:
         if family != _socket.AF_INET6:
             raise UnsupportedError(errno.EAFNOSUPPORT, ONLY_IPV4)
         # Many programs fall back to IPv4, as they would on a machine without IPv6.
-        NETWORK.lacks = ONLY_IPV4, place()
+        NETWORK.lacks = ONLY_IPV4, user_location()
         raise mark_exempt(failure(errno.EAFNOSUPPORT), ONLY_IPV4)
     if proto not in (0, _PROTOCOLS[type]):
         raise failure(errno.EPROTONOSUPPORT)
@@ -300,7 +302,9 @@ class Socket:
         targets = range(1, NETWORK.size + 1) if is_broadcast else [NETWORK.route(UDP, ip, port)]
         for peer in targets:
             _STORMS.count(peer, data)
-            NETWORK.transmit(peer, ("udp", end.port, port, data, header), source_ip, place())
+            NETWORK.transmit(
+                peer, ("udp", end.port, port, data, header), source_ip, user_location()
+            )
         SCHEDULER.now += _SEND_SECONDS
         note_progress()
         if SCHEDULER.now >= SCHEDULER.until:
@@ -337,7 +341,7 @@ class Socket:
 
     def _write(self, data: Any, flags: int) -> int:
         end = self._open
-        if end.state == "connecting" or end.error or end.room() <= 0:
+        if end.state == "connecting" or end.error or end.free_capacity() <= 0:
             self._await(WRITE, flags)
         has_lost_partner = end.partner and end.partner.fd not in NETWORK.open
         if end.state != "open" or end.is_shut or has_lost_partner:
@@ -347,10 +351,10 @@ class Socket:
             elif handler != _signal.SIG_IGN:  # Linux would kill the process.
                 refuse("receive the signal SIGPIPE")
             raise failure(errno.EPIPE)
-        room = end.room()
+        capacity = end.free_capacity()
         if self.timeout is not None and "SO_SNDBUF" in end.options:
-            room = min(room, max(_SEGMENT, end.option("SO_SNDBUF")))
-        if part := bytes(data[:room]):
+            capacity = min(capacity, max(_SEGMENT, end.option("SO_SNDBUF")))
+        if part := bytes(data[:capacity]):
             end.write(part)
             SCHEDULER.now += _SEND_SECONDS
         return len(part)
@@ -397,12 +401,12 @@ class Socket:
         return Socket.recvfrom(self, size, flags)[0]
 
     def recvfrom_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> tuple[int, Any]:
-        if (room := memoryview(buffer).cast("B")).readonly:
+        if (view := memoryview(buffer).cast("B")).readonly:
             raise TypeError(f"a read-write bytes-like object is required, not {type(buffer)}")
-        if nbytes > len(room):
+        if nbytes > len(view):
             raise ValueError("buffer too small for requested bytes")
-        data, sender = Socket.recvfrom(self, nbytes or len(room), flags) if room else (b"", None)
-        room[: len(data)] = data
+        data, sender = Socket.recvfrom(self, nbytes or len(view), flags) if view else (b"", None)
+        view[: len(data)] = data
         return len(data), sender
 
     def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:

@@ -20,7 +20,14 @@ from typing import Any, NoReturn
 from greenlet import getcurrent
 
 from . import signals, sockets
-from .errors import describe, give_up_if_unsupported, note_read, on_caught, place_of, watch_futures
+from .errors import (
+    describe,
+    give_up_if_unsupported,
+    location_of,
+    note_read,
+    on_caught,
+    watch_futures,
+)
 from .journal import (
     FIRST_FD,
     RECORDS,
@@ -341,7 +348,9 @@ def _report_failed_request(*_: object) -> None:
     """Report an exception from a `socketserver` request handler, which would only be printed."""
     if error := sys.exception():
         give_up_if_unsupported(error)
-        observe("dead-thread", f"A request handler ended with {describe(error)}.", place_of(error))
+        observe(
+            "dead-thread", f"A request handler ended with {describe(error)}.", location_of(error)
+        )
 
 
 def _share_semaphores(module: Any) -> None:
@@ -463,7 +472,7 @@ class Terminal(io.TextIOBase):
     def type(self, text: str) -> None:
         """Add the lines of `text` to standard input, as if a user had typed them."""
         self._typed.queue.extend(f"{line}\n" for line in text.splitlines())
-        SCHEDULER.news += 1
+        SCHEDULER.updates += 1
 
     def readline(self, size: int = -1) -> str:  # type: ignore[override]
         """Wait for the next input line. Return "" if the input is non-blocking and has no line."""

@@ -10,7 +10,7 @@ from collections import deque
 from math import inf
 from operator import index
 
-from .journal import place
+from .journal import user_location
 from .network import ANY, ERROR, HANG_UP, LOOPBACK, NETWORK, READ, TCP, WRITE, End, Packet
 from .threads import SCHEDULER
 
@@ -65,17 +65,17 @@ class Stream(End):
         self._retry_at = inf
         self._since = 0.0
         self._pause = 0.0
-        self._place = ""
+        self._location = ""
 
     def events(self) -> int:
         """Return the `poll` event bits that are ready, such as `READ | WRITE`."""
         readable = READ if self.queue or self.buffer or self.at_end else 0
         is_idle = self.state in ("new", "over")
-        writable = WRITE if is_idle or (self.state == "open" and self.room() > 0) else 0
+        writable = WRITE if is_idle or (self.state == "open" and self.free_capacity() > 0) else 0
         hung_up = HANG_UP if is_idle or (self.at_end and self.is_shut) else 0
         return readable | writable | hung_up | (ERROR if self.error else 0)
 
-    def room(self) -> int:
+    def free_capacity(self) -> int:
         """Return the free bytes in the send buffer."""
         if not self._unconfirmed:
             return _SEND_BUFFER_BYTES
@@ -149,7 +149,7 @@ class Stream(End):
         self.state = state
         self._peer = peer
         self.remote = (ip, port)
-        self._place = place()
+        self._location = user_location()
         self._token = SCHEDULER.random.getrandbits(60) + 1
         _STREAMS[self._token] = self
         self._start_retry_timer(max(1.0, self.timeout))
@@ -159,7 +159,7 @@ class Stream(End):
         """Send `data`, or send FIN if `data` is empty."""
         number = self._written
         self.is_shut = not data
-        self._place = place() or self._place
+        self._location = user_location() or self._location
         self._written += len(data) or 1
         if not self._unconfirmed:
             self._start_retry_timer(self.timeout)
@@ -183,12 +183,12 @@ class Stream(End):
             else:
                 self.write(b"")
         elif self._token:
-            self.abort(0, tell=self.state == "open")
+            self.abort(0, notify=self.state == "open")
 
-    def abort(self, error: int, tell: bool = True) -> None:
+    def abort(self, error: int, notify: bool = True) -> None:
         """End the connection at once, with the `errno` value `error` (0 for none).
 
-        If `tell` is set, also send a reset to the other side.
+        If `notify` is set, also send a reset to the other side.
         """
         if _STREAMS.pop(self._token, None):
             _GREETED.pop(self._other, None)
@@ -196,7 +196,7 @@ class Stream(End):
             self.state = "over"
             self.error = 0 if self.at_end else error
             self.at_end = True
-            if tell:
+            if notify:
                 self._send("reset")
 
     def _start_retry_timer(self, pause: float) -> None:
@@ -209,7 +209,7 @@ class Stream(End):
         assert self.remote
         self._owes_ack = False
         header = (self._token, self._other, number, self._received)
-        where = "" if kind == "ack" else self._place
+        where = "" if kind == "ack" else self._location
         _transmit(self._peer, (kind, self.port, self.remote[1], data, header), where)
 
     def _repeat(self) -> None:
@@ -233,7 +233,7 @@ class Stream(End):
             else:
                 default_timeout = 2 * 2 ** self.option("TCP_SYNCNT") - 1
             if now - self._since > (self.option("TCP_USER_TIMEOUT") / 1000 or default_timeout):
-                self.abort(errno.ETIMEDOUT, tell=False)
+                self.abort(errno.ETIMEDOUT, notify=False)
                 return now
             self._pause = max(self._pause, min(2 * self._pause, _MAX_RETRY_SECONDS))
             self._retry_at = now + self._pause
@@ -272,7 +272,7 @@ class Stream(End):
         self._probes = 0
         if kind == "reset":
             is_refused = self.state == "connecting"
-            return self.abort(errno.ECONNREFUSED if is_refused else errno.ECONNRESET, tell=False)
+            return self.abort(errno.ECONNREFUSED if is_refused else errno.ECONNRESET, notify=False)
         if self.state == "greeted":
             if (listener := _listener(self._peer, self.port)) is None:
                 return self.abort(0)
@@ -317,7 +317,7 @@ class Stream(End):
         if self._is_closed and self.at_end and not self._unconfirmed:
             if self._owes_ack:
                 self._send("ack")
-            self.abort(0, tell=False)
+            self.abort(0, notify=False)
 
 
 def _listener(peer: int, port: int) -> Stream | None:

@@ -16,7 +16,7 @@ from typing import Any, NoReturn
 
 from . import system
 from .guard import GUARD
-from .journal import PIPE, RECORDS, give_up, place, real_exit
+from .journal import PIPE, RECORDS, give_up, real_exit, user_location
 from .loops import COMPILER
 
 #: Modules that must not be preloaded, because importing them has side effects or a peer replaces
@@ -110,7 +110,7 @@ def _on_hang(patience: int, frame: Any) -> None:
         "Simulated time passes only while a program"
     )
     sentence += " waits in a way that Ringscope supports, or runs a `while` loop"
-    give_up(sentence, place(frame))
+    give_up(sentence, user_location(frame))
 
 
 def _preload_imports(file: str, roots: list[str], seen: dict[str, None]) -> None:
