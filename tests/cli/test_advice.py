@@ -7,7 +7,8 @@ from ringscope.cli import _advice
 from ringscope.cli._advice import AdvicePrinter
 from ringscope.cli.grade_report import confirmation_progress
 from ringscope.course.report import Cause
-from ringscope.grader import Confirmation, Standing
+from ringscope.grader.confirming.result import Confirmation
+from ringscope.grader.standing import Standing
 from ringscope.simulation.run_name import RunName
 
 LIVE = Standing("mine/", 1, [], Cause("STEP", "SEEN"), confirmation=Confirmation("pending"))

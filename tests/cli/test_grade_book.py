@@ -18,7 +18,7 @@ from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.grader.programs.test_classes import CANVAS, MOODLE
 from tests.intake.forms import written
 
-from ringscope.grader import BookFolder
+from ringscope.grader.reports.book_folder import BookFolder
 from ringscope.grader.reports.formats import escape_csv_cell
 from ringscope.testcases import NODES_DIR
 

@@ -8,7 +8,7 @@ from ringscope.course._result_text import describe_result
 from ringscope.course._subject import is_changed_test
 from ringscope.course.campaign import grade_seed
 from ringscope.course.verdict import verdict_of
-from ringscope.grader import causes_of_check, current_grade_in
+from ringscope.grader.standing import causes_of_check, current_grade_in
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs

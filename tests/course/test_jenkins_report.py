@@ -11,7 +11,7 @@ from tests.server.conftest import application
 from ringscope.cli import main
 from ringscope.course.junit import Suite, junit
 from ringscope.course.report import Check
-from ringscope.grader import BOOK_FORMATS, GradeBook
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
 from ringscope.server.web.factory import Config
 
 #: The attributes that the plugin's schema, `junit-10.xsd`, allows in the elements that we write.

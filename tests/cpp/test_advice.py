@@ -9,11 +9,11 @@ from tests.grader.causes.conftest import found_in_any_check
 
 from ringscope.course.campaign import grade_seed
 from ringscope.exports.debug_log import DebugLog
-from ringscope.grader import causes_of_check, current_grade_of
 from ringscope.grader.causes import explain
 from ringscope.grader.causes.live_cpp import LiveCppRun
 from ringscope.grader.causes.stages import LiveStage
 from ringscope.grader.parallel_grading import grade_at_once
+from ringscope.grader.standing import causes_of_check, current_grade_of
 from ringscope.scenario.with_node import course_scenarios, node_code
 from ringscope.simulation.inputs import RunInputs
 

@@ -6,8 +6,7 @@ import pytest
 from tests.cpp.conftest import assert_heading, edited
 from tests.cpp.test_advice import FIXED, mp1
 
-from ringscope.grader import current_grade_of
-from ringscope.grader.standing import with_named_branch
+from ringscope.grader.standing import current_grade_of, with_named_branch
 from ringscope.nodes.cpp.statements import parse_functions
 from ringscope.nodes.cpp.tracing import Instrumented
 from ringscope.nodes.loading.sources import NodeSources

@@ -17,10 +17,10 @@ from tests.server.conftest import application
 from tests.waiting import PATIENCE, wait_until
 
 from ringscope.course.campaign import grade_seed
-from ringscope.grader import current_grade_of
 from ringscope.grader.confirming import confirm
 from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs.seeded_program import SeededProgram
+from ringscope.grader.standing import current_grade_of
 from ringscope.nodes.cpp.build import DRIVER
 from ringscope.nodes.cpp.compiler import find_compiler
 from ringscope.nodes.cpp.folder import files_of

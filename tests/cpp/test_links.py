@@ -7,8 +7,8 @@ import pytest
 from tests.cpp.conftest import SOLUTION, assert_heading, edited, line_of
 from tests.cpp.test_advice import FIXED, mp1
 
-from ringscope.grader import causes_of_check
 from ringscope.grader.causes import defects, links
+from ringscope.grader.standing import causes_of_check
 from ringscope.scenario.with_node import course_scenarios, node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName

@@ -15,10 +15,10 @@ from tests.server.conftest import application
 from tests.waiting import wait_until
 
 import ringscope as rs
-from ringscope.grader import current_grade_of
 from ringscope.grader.confirming import _limits, confirm
 from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.standing import current_grade_of
 from ringscope.scenario.with_node import course_scenarios, node_code
 from ringscope.server.jobs.node_checks import NodeChecks
 from ringscope.server.problems import invalid

@@ -6,7 +6,7 @@ import pytest
 from tests.cpp.conftest import edited, events_of, line_of, scenario_of
 
 from ringscope.events import NodeFailed, NodePrinted, PeerFailed
-from ringscope.grader import current_grade_of
+from ringscope.grader.standing import current_grade_of
 from ringscope.runs.cpp_replay import Recording
 from ringscope.scenario.with_node import node_code
 from ringscope.simulation.determinism import find_memory_dependence

@@ -7,7 +7,7 @@ from tests.cpp.conftest import edited, line_of
 from tests.why.played import SimulatedRun
 from tests.why.random_questions import check_facts, false_facts
 
-from ringscope.grader import causes_of_check
+from ringscope.grader.standing import causes_of_check
 from ringscope.scenario.with_node import node_code, parse_with_node
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.check import explain_check

@@ -20,11 +20,18 @@ from pathlib import Path
 from random import Random
 
 import ringscope as rs
-from ringscope import intake
 from ringscope.exports.run_folder import write_run
 from ringscope.faults.registry import VERBS, parse_action, parse_line
-from ringscope.grader import find_log_class, grade_log_set
+from ringscope.grader.logs.grade import grade_log_set
+from ringscope.grader.logs.log_sets import find_log_class
 from ringscope.intake import values
+from ringscope.intake.archives import ZipLimits
+from ringscope.intake.decoding import decode
+from ringscope.intake.files import IntakeError
+from ringscope.intake.recognition import kind_of
+from ringscope.intake.students import by_student
+from ringscope.intake.trees import open_tree
+from ringscope.intake.unwrapping import unwrap
 from ringscope.scenario import Scenario, ScenarioError, shipped
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.scenario.recorded import recorded_run
@@ -40,7 +47,7 @@ from ringscope.testcases import TESTCASES_DIR
 SLOW_LOOP_STEPS = 20_000_000
 #: By parser that takes long: the divisor of its number of inputs.
 THINNING = {"scenario": 5, "lesson": 10, "archive": 4, "log": 50}
-REFUSALS = (ScenarioError, LessonError, values.UnreadableError, intake.IntakeError)
+REFUSALS = (ScenarioError, LessonError, values.UnreadableError, IntakeError)
 PIECES = [
     piece.encode()
     for piece in (
@@ -103,12 +110,12 @@ def value(text: str) -> None:
 
 
 def any_file(data: bytes) -> None:
-    intake.kind_of(data)
-    intake.unwrap(intake.decode(data).text)
+    kind_of(data)
+    unwrap(decode(data).text)
 
 
 def archive(path: Path) -> None:
-    for file in intake.by_student(intake.open_tree(path, intake.ZipLimits())).files.values():
+    for file in by_student(open_tree(path, ZipLimits())).files.values():
         with file.open() as stream:
             stream.read()
 
@@ -137,7 +144,7 @@ def targets(folder: Path) -> dict[str, tuple[Callable[[bytes], object], list[byt
     """Return by name what parses bytes, and its samples."""
 
     def text(parse: Callable[[str], object]) -> Callable[[bytes], object]:
-        return lambda data: parse(intake.decode(data).text)
+        return lambda data: parse(decode(data).text)
 
     def file(parse: Callable[[Path], object], name: str) -> Callable[[bytes], object]:
         return lambda data: ((folder / name).write_bytes(data), parse(folder / name))

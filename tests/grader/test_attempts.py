@@ -5,8 +5,13 @@ from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.grader.relations.classes import Work, files_of
 from tests.intake.forms import golden, written, zipped
 
-from ringscope import grader
-from ringscope.grader import AssignmentSettings
+from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.logs.grade import grade_log_set
+from ringscope.grader.logs.log_sets import find_log_class, uploaded_log_class
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs.batch import Batch
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.mark_sheet import MarkSheet
 from shortcuts import find_matched_class
 
 pytestmark = pytest.mark.slow
@@ -41,8 +46,8 @@ def download(platform, day, ann):
 
 
 def sheet_of(found, settings=None):
-    graded = [(log_set.student, grader.grade_log_set(log_set)) for log_set in found.sets]
-    return grader.MarkSheet.of_logs(graded, found.roster, settings=settings)
+    graded = [(log_set.student, grade_log_set(log_set)) for log_set in found.sets]
+    return MarkSheet.of_logs(graded, found.roster, settings=settings)
 
 
 def ann_in(sheet, kind="mp2"):
@@ -56,7 +61,7 @@ def grade(tmp_path):
         roster = written(tmp_path, {"roster.txt": "ann\nbob\n"}) / "roster.txt"
         paths = [written(tmp_path / f"d{n}", files) for n, files in enumerate(downloads)]
         settings = AssignmentSettings("logs", attempt=attempt)
-        return sheet_of(grader.find_log_class(paths, None, roster, None, settings), settings)
+        return sheet_of(find_log_class(paths, None, roster, None, settings), settings)
 
     return grade_downloads
 
@@ -89,8 +94,8 @@ def test_two_uploaded_downloads_are_two_attempts_and_all_files_are_listed(tmp_pa
         "a.zip": zipped(download("Canvas", 2, logs("delete"))),
     }
     written(tmp_path, files)
-    found = grader.uploaded_log_class({name: tmp_path / name for name in files})
-    ann, _ = sheet_of(found).list_final_sets(map(grader.grade_log_set, found.sets))
+    found = uploaded_log_class({name: tmp_path / name for name in files})
+    ann, _ = sheet_of(found).list_final_sets(map(grade_log_set, found.sets))
     assert ann.section.total == 10
     assert {file.path: file.is_used for file in ann.files} == {
         "delete.log": True,
@@ -132,13 +137,11 @@ def test_programs_follow_the_same_rule_for_attempts(tmp_path, platform, last):
         paths.append(written(tmp_path / f"d{day}", files))
     submissions = find_matched_class(paths, None).submissions
     assert sorted(work.student.name for work in submissions) == ["ann", "ann", "bob"]
-    options = grader.BatchOptions.of(None, 1, None, None)
-    grades = [*grader.Batch(submissions, options, 1).grades()]
+    options = BatchOptions.of(None, 1, None, None)
+    grades = [*Batch(submissions, options, 1).grades()]
     for attempt, points in ("last", last), ("best", 90):
         settings = AssignmentSettings("programs", attempt=attempt)
-        assert (
-            ann_in(grader.GradeBook.of(grades, submissions, options, settings).sheet)[0] == points
-        )
+        assert ann_in(GradeBook.of(grades, submissions, options, settings).sheet)[0] == points
 
 
 def canvas_files(*uploads):

@@ -5,8 +5,10 @@ from tests.grader.relations.classes import log_of
 from tests.grader.test_attempts import STORE, download, logs, sheet_of
 from tests.intake.forms import golden, written, zipped
 
-from ringscope import grader
-from ringscope.grader import AssignmentSettings
+from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.logs.grade import grade_log_set
+from ringscope.grader.logs.log_sets import find_log_class
+from ringscope.grader.reports.platforms import write_gradescope_folders
 
 pytestmark = pytest.mark.slow
 
@@ -21,10 +23,8 @@ def series(name, tests=STORE):
 
 def grade_in_class(folder, files, kinds=()):
     written(folder, download("Moodle", 1, files))
-    found = grader.find_log_class(folder, settings=AssignmentSettings("logs", kinds))
-    return [
-        grader.grade_log_set(log_set) for log_set in found.sets if log_set.student.name == "ann"
-    ]
+    found = find_log_class(folder, settings=AssignmentSettings("logs", kinds))
+    return [grade_log_set(log_set) for log_set in found.sets if log_set.student.name == "ann"]
 
 
 @pytest.mark.parametrize(("files", "points"), [
@@ -51,9 +51,9 @@ def test_leftover_or_rival_log_gives_no_certain_grade(tmp_path, files, points):
 def test_log_among_sources_is_graded_for_a_single_student_but_not_for_several(tmp_path):
     files = SOURCES | {"dbg.log": golden("delete")}
     paths = [written(tmp_path / name, files) for name in ("ann", "bob")]
-    [alone] = grader.find_log_class(paths[0]).sets
-    assert grader.grade_log_set(alone).section.total == 7
-    assert [bool(log_set.problem) for log_set in grader.find_log_class(paths).sets] == [True, True]
+    [alone] = find_log_class(paths[0]).sets
+    assert grade_log_set(alone).section.total == 7
+    assert [bool(log_set.problem) for log_set in find_log_class(paths).sets] == [True, True]
 
 
 def test_only_logs_that_might_change_the_points_are_unused_own_work(tmp_path):
@@ -89,7 +89,7 @@ def test_staff_are_told_of_shared_logs_and_of_work_for_the_other_assignment(tmp_
     for name, test in ("ann", "delete"), ("bob", "delete"), ("cyd", "create"):
         written(tmp_path / name, logs(test) | {"read.log": "131\n"})
     written(tmp_path / "dee", logs("singlefailure"))
-    sheet = sheet_of(grader.find_log_class(tmp_path))
+    sheet = sheet_of(find_log_class(tmp_path))
     assert sheet.shared_logs == [("ann", "bob")]
     assert ["dee" in note for note in sheet.staff_notes] == [False, True]
 
@@ -103,6 +103,6 @@ def test_identical_logs_without_removals_are_graded_and_say_that_no_peer_was_rem
 
 def test_resubmission_as_zip_replaces_the_gradescope_result(tmp_path):
     for day, files in (1, logs("create")), (2, {"work.zip": zipped(logs("delete"))}):
-        found = grader.find_log_class(written(tmp_path / f"d{day}", download("Canvas", day, files)))
-        grader.write_gradescope_folders(map(grader.grade_log_set, found.sets), tmp_path / "out")
+        found = find_log_class(written(tmp_path / f"d{day}", download("Canvas", day, files)))
+        write_gradescope_folders(map(grade_log_set, found.sets), tmp_path / "out")
     assert sorted(path.name for path in (tmp_path / "out").iterdir()) == ["ann", "bob"]

@@ -17,10 +17,12 @@ from tests.server.jobs.test_program_gradings import form
 
 from ringscope.course.editions import EDITIONS
 from ringscope.course.official import TESTS
-from ringscope.grader import compute_maxima
 from ringscope.grader.logs.evidence import Evidence, LogSet
 from ringscope.grader.logs.grade import grade_log_set
-from ringscope.intake import Enrolled, Roster, Student, call_roll, read_roster
+from ringscope.grader.maximum import compute_maxima
+from ringscope.intake.roll_call import call_roll
+from ringscope.intake.roster import Enrolled, Roster, read_roster
+from ringscope.intake.trees import Student
 from ringscope.testcases import NODES_DIR
 
 ROSTER = (

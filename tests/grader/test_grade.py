@@ -15,7 +15,7 @@ from ringscope.course.rubric import RULES
 from ringscope.grader.logs import grade as log_grade
 from ringscope.grader.logs.evidence import Evidence, LogSet
 from ringscope.grader.logs.grade import GradedLogSet, Rubric, grade_log_set
-from ringscope.intake import IntakeError, UserFile
+from ringscope.intake.files import IntakeError, UserFile
 from ringscope.phrasing import escape_undecoded
 from ringscope.scenario import Scenario, parse_scenario
 

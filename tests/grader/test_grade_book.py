@@ -6,11 +6,13 @@ import pytest
 from msgspec.structs import replace
 
 from ringscope.course.report import Check, LogEvidence, LostPoints
-from ringscope.grader import GradeBook, StaffChoices, Submission
+from ringscope.grader.programs._submission import Submission
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.program import Build
 from ringscope.grader.programs.program_grade import ProgramResults, summarize_submission
-from ringscope.intake import Student
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.mark_sheet import StaffChoices
+from ringscope.intake.trees import Student
 
 
 def grade(name, points, student="ann", kind="mp1", **fields):

@@ -9,12 +9,15 @@ from pathlib import Path
 import pytest
 from tests.intake.forms import tarred, written, zipped
 
-from ringscope.grader import Correction, MarkSheet, StaffChoices
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.person_mark import CountedWork, PersonMark
-from ringscope.intake import Enrolled, IntakeError, Roster, Student, call_roll, read_roster
 from ringscope.intake.archives import ZipLimits
-from ringscope.intake.trees import open_tree
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roll_call import call_roll
+from ringscope.intake.roster import Enrolled, Roster, read_roster
+from ringscope.intake.trees import Student, open_tree
 from shortcuts import find_matched_class
 
 Pack = Callable[[Mapping[str, str], Mapping[str, str]], bytes]

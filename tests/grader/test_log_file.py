@@ -19,7 +19,7 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.log_file import LogExcerpt, read_log_file
 from ringscope.grader.logs.official_grade import grade_official
 from ringscope.grader.strict import grade_strict
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.scenario import COURSE_SCENARIOS
 
 

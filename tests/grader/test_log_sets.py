@@ -11,7 +11,8 @@ import pytest
 
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_sets import NO_LOGS, find_log_class, uploaded_log_class
-from ringscope.intake import IntakeError, UserFile, ZipLimits
+from ringscope.intake.archives import ZipLimits
+from ringscope.intake.files import IntakeError, UserFile
 from ringscope.scenario import load_scenario, parse_scenario, shipped
 
 MP1 = ("singlefailure", "multifailure", "msgdropsinglefailure")

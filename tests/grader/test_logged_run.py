@@ -8,7 +8,7 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.logged_run import LIMITS, LoggedRun, reconstruct_run
 from ringscope.grader.logs.replay import Replay
 from ringscope.history.operations import OperationView
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.simulation.snapshot import NOT_LISTED
 
 ASK = " 2.0.0.0:0 [5] CREATE OPERATION KEY: k VALUE: v at time: 5"

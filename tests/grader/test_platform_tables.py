@@ -9,21 +9,17 @@ import pytest
 from tests.intake.forms import written
 
 from ringscope.course.report import Check, Section
-from ringscope.grader import (
-    Correction,
-    GradedLogSet,
-    IntakeError,
-    MarkSheet,
-    StaffChoices,
-    platform_tables,
-    read_corrections,
-    write_platform_table,
-)
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.reports.corrections import Correction, read_corrections
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.person_mark import PersonMark
+from ringscope.grader.reports.platform_tables import platform_tables, write_platform_table
 from ringscope.grader.reports.platforms import write_gradescope, write_prairielearn
-from ringscope.intake import Enrolled, Roster, Student
+from ringscope.intake.files import IntakeError
 from ringscope.intake.roll_call import call_roll
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import Student
 
 NAMES = "Ann", "Bob", "Cy", "Dee"
 BOTH = {"mp1": 80, "mp2": 60}

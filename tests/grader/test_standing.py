@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from tests.server.conftest import application
 
 from ringscope.cli import main
-from ringscope.grader import current_grade_of
+from ringscope.grader.standing import current_grade_of
 from ringscope.scenario.with_node import node_code
 from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.server.web.factory import Config

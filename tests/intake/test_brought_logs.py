@@ -21,9 +21,11 @@ from tests.intake.forms import (
 )
 
 from ringscope.course.official import TESTS
-from ringscope.grader import GradedLogSet, find_log_class, grade_log_set, uploaded_log_class
-from ringscope.intake import is_log, log_runs
+from ringscope.grader.logs.grade import GradedLogSet, grade_log_set
+from ringscope.grader.logs.log_sets import find_log_class, uploaded_log_class
+from ringscope.intake import log_runs
 from ringscope.intake.log_copies import restore_log
+from ringscope.intake.recognition import is_log
 from ringscope.scenario import load_scenario, shipped
 
 Files = Mapping[str, str | bytes]

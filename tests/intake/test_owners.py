@@ -5,8 +5,11 @@ from posixpath import basename
 
 import pytest
 
-from ringscope.intake import DiskFile, Enrolled, FileTree, Roster, RosterIndex, Student, parent_of
+from ringscope.intake.files import DiskFile
 from ringscope.intake.owners import Owners, count_names, name_owner, separate_namesakes
+from ringscope.intake.roll_call import RosterIndex
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import FileTree, Student, parent_of
 
 STUDENTS = [
     Enrolled("ann", group="red"),

@@ -1,6 +1,8 @@
 """Which student on a roster a submitter is."""
 
-from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, call_roll, label_of
+from ringscope.intake.roll_call import RosterIndex, call_roll, label_of
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import Member, Student
 
 ANN = Enrolled("Ann Lee", "1", ["al", "ann@a.example"], group="Team 1")
 BOB = Enrolled("Bob Ray", "2", ["br2"], group="Team 1")

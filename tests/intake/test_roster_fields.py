@@ -2,8 +2,8 @@
 
 import pytest
 
-from ringscope.intake import Enrolled, IntakeError, read_roster
-from ringscope.intake.roster import MoodleWords
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Enrolled, MoodleWords, read_roster
 
 WORKSHEET = "Identifier,Full name,Status,Grade,Maximum Grade,A,B,C,Last modified (grade)"
 

@@ -3,7 +3,10 @@
 import pytest
 from tests.intake.forms import written
 
-from ringscope.intake import Student, by_student, call_roll, open_tree, read_roster
+from ringscope.intake.roll_call import call_roll
+from ringscope.intake.roster import read_roster
+from ringscope.intake.students import by_student
+from ringscope.intake.trees import Student, open_tree
 
 
 @pytest.fixture

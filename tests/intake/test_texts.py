@@ -8,9 +8,11 @@ from pathlib import Path
 import pytest
 from tests.intake.forms import COPIES, ENCODINGS, golden, zipped
 
-from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_lines, unwrap
-from ringscope.intake.decoding import decode_leniently
+from ringscope.intake.decoding import decode, decode_leniently, read_lines
+from ringscope.intake.files import IntakeError
+from ringscope.intake.recognition import clean_name, kind_of
 from ringscope.intake.tables import decode_table
+from ringscope.intake.unwrapping import unwrap
 from ringscope.nodes.loading.files import read_source
 from ringscope.testcases import TESTCASES_DIR
 

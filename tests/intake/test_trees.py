@@ -16,7 +16,10 @@ from pathlib import Path
 import pytest
 from tests.intake.forms import tarred, written, zipped
 
-from ringscope.intake import FileTree, IntakeError, Student, ZipLimits, by_student, open_tree
+from ringscope.intake.archives import ZipLimits
+from ringscope.intake.files import IntakeError
+from ringscope.intake.students import by_student
+from ringscope.intake.trees import FileTree, Student, open_tree
 
 Opened = Callable[..., FileTree]
 PACKERS: dict[str, Callable[[Mapping[str, bytes]], bytes]] = {

@@ -8,8 +8,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from ringscope import grader, system
+from ringscope import system
 from ringscope.cli import main
+from ringscope.grader.programs.batch import Batch
+from ringscope.grader.programs.machine_failures import GraderError
 
 ADVICE = "needs Linux or macOS; on Windows, use WSL or a Linux container"
 PROGRAM = 'import ringscope as rs\n\nclass Peer(rs.Program):\n    command = "peer.py"\n'
@@ -51,8 +53,8 @@ def test_new_program_writes_its_files_and_points_to_wsl():
 
 
 def test_grader_library_on_windows_points_to_wsl():
-    with pytest.raises(grader.GraderError, match=ADVICE):
-        grader.Batch([], options=None, jobs=1)
+    with pytest.raises(GraderError, match=ADVICE):
+        Batch([], options=None, jobs=1)
 
 
 #: These run only behind a refusal, or only in a browser.

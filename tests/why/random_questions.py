@@ -20,7 +20,7 @@ from tests.why.played import SimulatedRun
 
 from ringscope import events as e
 from ringscope.benchmarks.planted import BUGS, planted_source
-from ringscope.grader import causes_of_check
+from ringscope.grader.standing import causes_of_check
 from ringscope.nodes.loading.code import from_source
 from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.scenario.rules import NEWEST_RULES

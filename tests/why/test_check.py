@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 from tests.why.random_questions import false_facts, simulated
 
-from ringscope.grader import causes_of_check
+from ringscope.grader.standing import causes_of_check
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
 from ringscope.why.check import explain_check

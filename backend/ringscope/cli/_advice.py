@@ -17,7 +17,7 @@ from ringscope.cli.scenarios import mark_as_reported, print_code_warnings
 from ringscope.phrasing import escape_unprintable
 
 if TYPE_CHECKING:
-    from ringscope.grader import Standing
+    from ringscope.grader.standing import Standing
     from ringscope.simulation.run_name import RunName
 
 

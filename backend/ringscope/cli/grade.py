@@ -40,7 +40,7 @@ from ringscope.testcases import COURSE_SCENARIOS, shipped_scenario
 
 if TYPE_CHECKING:
     from ringscope.cli._advice import AdvicePrinter
-    from ringscope.grader import Standing
+    from ringscope.grader.standing import Standing
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
     from ringscope.tolerance.report import ToleranceReport
@@ -185,7 +185,7 @@ def _confirm_with_official_runs(
     from concurrent.futures import ThreadPoolExecutor
 
     from ringscope.course.campaign import needs_confirmation
-    from ringscope.grader import decide_grading, folders_of
+    from ringscope.grader.confirming.grading import decide_grading, folders_of
     from ringscope.simulation.determinism import find_memory_dependence
 
     unexamined = _pick_one_per_code(list(filter(needs_confirmation, scenarios)))
@@ -373,7 +373,7 @@ def grade_seeds(
     grade_one = partial(grade_seed, tuple(scenarios), audited_seed=audited_seed)
     has_idle_cores = processes == 1 and jobs != 1 and not dask
     if has_idle_cores and all(scenario.capabilities.is_remote for scenario in scenarios):
-        from ringscope.grader import grade_at_once
+        from ringscope.grader.parallel_grading import grade_at_once
 
         grade_one = partial(grade_at_once, scenarios, audited_seed=audited_seed)
     with open_executor(processes, dask) as executor:
@@ -458,7 +458,7 @@ def print_current_grades(names: "Sequence[RunName]", err: bool) -> None:
     """
     for name in names:
         if (code := name.scenario.code) and name.scenario.name == code.name:
-            from ringscope.grader import current_grade_of, is_for_the_course
+            from ringscope.grader.standing import current_grade_of, is_for_the_course
             from ringscope.scenario import ScenarioError
 
             if is_for_the_course(code):

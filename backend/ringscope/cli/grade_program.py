@@ -39,7 +39,10 @@ from ringscope.phrasing import join_words, pluralize
 from ringscope.system import missing_posix
 
 if TYPE_CHECKING:
-    from ringscope.grader import BatchOptions, BookFolder, GradeBook, GradingPlan
+    from ringscope.grader._grading_plan import GradingPlan
+    from ringscope.grader.programs._batch_options import BatchOptions
+    from ringscope.grader.reports.book_folder import BookFolder
+    from ringscope.grader.reports.grade_book import GradeBook
 
 #: Output formats that can hold the grade of only one student.
 _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
@@ -142,7 +145,10 @@ def _grading_options(command: Callable[..., None]) -> Callable[..., None]:
 
 @contextmanager
 def _errors_as_bad_input() -> Iterator[None]:
-    from ringscope.grader import GraderError, IntakeError, OptionConflictError, UnclearBookError
+    from ringscope.grader._command_options import OptionConflictError
+    from ringscope.grader.programs.machine_failures import GraderError
+    from ringscope.grader.reports._book_choice import UnclearBookError
+    from ringscope.intake.files import IntakeError
 
     try:
         yield
@@ -262,7 +268,9 @@ def grade_program(
         raise click.UsageError(
             "make is not installed on this machine; install make and a C++ compiler"
         )
-    from ringscope.grader import BookFolder, CommandOptions, GradingPlan
+    from ringscope.grader._command_options import CommandOptions
+    from ringscope.grader._grading_plan import GradingPlan
+    from ringscope.grader.reports.book_folder import BookFolder
 
     command = CommandOptions(**values)
     with _errors_as_bad_input():
@@ -291,7 +299,8 @@ def grade_program(
 
 def _check_format(plan: "GradingPlan", form: str | None) -> None:
     """Refuse the output format `form` before anything runs, if it cannot hold these grades."""
-    from ringscope.grader import IMPORTERS, check_importable
+    from ringscope.grader.reports._platform_columns import IMPORTERS
+    from ringscope.grader.reports.platform_tables import check_importable
 
     if form in IMPORTERS:
         people = (who for work in plan.found.submissions for who in work.student.people)
@@ -316,7 +325,10 @@ def _grade(
     `form` is the output format. For text, and usually for JSON, each grade is written as soon as it
     is known. If there is a `folder`, the grade book is also saved there.
     """
-    from ringscope.grader import BOOK_FORMATS, IMPORTERS, Batch, counting_logs
+    from ringscope.grader.programs.batch import Batch
+    from ringscope.grader.reports._platform_columns import IMPORTERS
+    from ringscope.grader.reports.grade_book import BOOK_FORMATS
+    from ringscope.grader.reports.logs_in_book import counting_logs
 
     submissions = plan.found.submissions
     if plan.is_notable or form != "json":
@@ -364,7 +376,7 @@ def _warn_of_old_logs(folder: Path, book: "GradeBook") -> None:
 
 
 def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
-    from ringscope.grader import list_exposed_secrets
+    from ringscope.grader._grading_plan import list_exposed_secrets
 
     if exposed := list_exposed_secrets(options):
         click.echo(
@@ -376,7 +388,7 @@ def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
 
 def _print_closing(plan: "GradingPlan", book: "GradeBook", form: str, file: TextIO) -> None:
     """Print the summary of a text report to `file`, and the errors and notes to stderr."""
-    from ringscope.grader import IMPORTERS
+    from ringscope.grader.reports._platform_columns import IMPORTERS
 
     if form == "text":
         print_summary(book, file)
@@ -439,7 +451,9 @@ def autograder(context: click.Context, /, platform: str, out: Path, **values: An
 
     The autograder runs grade-program on each submission, with the options that you give here.
     """
-    from ringscope.grader import PLATFORMS, CommandOptions, make_autograder
+    from ringscope.grader._autograder_package import make_autograder
+    from ringscope.grader._command_options import CommandOptions
+    from ringscope.grader.autograder import PLATFORMS
 
     check_output(out, "autograder")
     target = PLATFORMS[platform]

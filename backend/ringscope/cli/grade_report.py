@@ -19,7 +19,7 @@ from ringscope.phrasing import escape_unprintable, join_words
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from ringscope.grader import Standing
+    from ringscope.grader.standing import Standing
     from ringscope.scenario import Scenario
 
 #: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more

@@ -12,17 +12,17 @@ from rich.table import Table
 from ringscope.cli.formats import print_fixes
 from ringscope.cli.grade_report import Rate
 from ringscope.cli.group import console_on
-from ringscope.grader import list_defects_to_fix
+from ringscope.grader.causes.summary import list_defects_to_fix
 from ringscope.phrasing import escape_unprintable, pluralize
 
 if TYPE_CHECKING:
-    from ringscope.grader import (
+    from ringscope.grader.programs.program_grade import (
         CheckRate,
-        GradeBook,
         ProgramGrade,
         ScenarioRates,
         Spread,
     )
+    from ringscope.grader.reports.grade_book import GradeBook
 
 COLOURS = {"pass": "green", "fail": "red", "lucky": "yellow"}
 #: The maximum number of pairs of similar submissions to print. The grade book lists all of them.

@@ -185,7 +185,8 @@ def serve(
 
 
 def _token_in(file: BinaryIO) -> str:
-    from ringscope.intake import IntakeError, decode
+    from ringscope.intake.decoding import decode
+    from ringscope.intake.files import IntakeError
 
     try:
         if token := decode(file.read()).text.strip():

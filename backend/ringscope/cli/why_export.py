@@ -243,7 +243,7 @@ def _list_unsuccessful(rerun: "Rerun") -> list[int]:
 
 def _explain_check(inputs: "RunInputs", check: str) -> "Explanation":
     # This import is slow, and only `--check` needs it.
-    from ringscope.grader import causes_of_check
+    from ringscope.grader.standing import causes_of_check
     from ringscope.why.check import explain_check
 
     return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)

@@ -52,7 +52,7 @@ from ringscope.grader.reports.nearby_books import (
 )
 from ringscope.grader.reports.platform_tables import check_columns
 from ringscope.grader.reports.stored_book import StoredBook
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.phrasing import join_words
 from ringscope.testcases import COURSE_SCENARIOS
 

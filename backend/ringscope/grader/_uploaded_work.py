@@ -23,7 +23,9 @@ from ringscope.grader.reports._kept_logs import (
 )
 from ringscope.grader.reports._kept_work import Attempt, KeptWork
 from ringscope.grader.reports._newest_work import NewestWork, find_newest_work
-from ringscope.intake import ARCHIVE_ENDING, FileTree, Roster, Student, ZipLimits
+from ringscope.intake.archives import ARCHIVE_ENDING, ZipLimits
+from ringscope.intake.roster import Roster
+from ringscope.intake.trees import FileTree, Student
 from ringscope.scenario import Scenario
 
 #: The page packs several dropped files and folders into one archive with this name.

@@ -12,8 +12,10 @@ from typing import TypeVar
 
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader.assignment import list_common_kinds
-from ringscope.intake import MAX_RESTORED, Student, UserFile, head_of, parent_of
+from ringscope.intake.files import UserFile, head_of
+from ringscope.intake.log_runs import MAX_RESTORED
 from ringscope.intake.owners import separate_namesakes
+from ringscope.intake.trees import Student, parent_of
 
 _Work = TypeVar("_Work")
 

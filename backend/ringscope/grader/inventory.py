@@ -5,7 +5,9 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.intake import FileTree, Roster, Student, call_roll, parent_of, upwards
+from ringscope.intake.roll_call import call_roll
+from ringscope.intake.roster import Roster
+from ringscope.intake.trees import FileTree, Student, parent_of, upwards
 from ringscope.phrasing import blank_unprintable, join_words, verb
 
 #: Files that Windows may create in any folder. They are ignored.

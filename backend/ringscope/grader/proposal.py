@@ -28,7 +28,10 @@ from ringscope.grader.programs._submission import (
 from ringscope.grader.programs.submissions import class_in
 from ringscope.grader.reports.earlier_grading import EarlierGrading
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.intake import FileTree, IntakeError, Roster, ZipLimits, uploaded_tree
+from ringscope.intake.archives import ZipLimits
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Roster
+from ringscope.intake.trees import FileTree, uploaded_tree
 
 #: With any skeleton, even this empty one, the finder accepts solutions without a Makefile.
 _EMPTY_SKELETON: Skeleton = {None: {}}

@@ -9,8 +9,8 @@ from ringscope.course._subject import is_changed_test
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.official import course_test
 from ringscope.course.run_verdict import counts_properties
-from ringscope.grader import (
-    Confirmation,
+from ringscope.grader.confirming.result import Confirmation
+from ringscope.grader.standing import (
     Standing,
     current_grade_in,
     current_grade_of,

@@ -18,7 +18,7 @@ from typing import Any, NoReturn
 from uuid import uuid4
 
 from ringscope.course._subject import subject_of
-from ringscope.intake import clean_name
+from ringscope.intake.recognition import clean_name
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import stored_text_of, write_source
 from ringscope.notebook._live_output import LiveOutput, name_still

@@ -48,7 +48,7 @@ from ringscope.history.measures import COMPARED
 from ringscope.history.plots import PLOTS
 from ringscope.history.properties import PropertySummary, faults, summarize_properties
 from ringscope.history.run_history import History
-from ringscope.intake import NotedText
+from ringscope.intake.decoding import NotedText
 from ringscope.kernel import COMPILED, uncompiled_notice
 from ringscope.notebook._loading import load_with_notes, with_lines
 from ringscope.notebook.errors import briefly, check_types
@@ -529,7 +529,9 @@ class Run:
         question.validate()
         if check is None:
             return self._answer(question.to_query())
-        from ringscope.grader import causes_of_check  # This import is slow and rarely needed.
+        from ringscope.grader.standing import (
+            causes_of_check,  # This import is slow and rarely needed.
+        )
 
         ticks = self.scenario.ticks
         return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))

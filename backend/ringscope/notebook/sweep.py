@@ -15,7 +15,7 @@ from typing import Any, BinaryIO, TypeVar, cast
 from ringscope.course.campaign import list_scenarios_to_grade
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
-from ringscope.intake import NotedText
+from ringscope.intake.decoding import NotedText
 from ringscope.intake.values import UnreadableError, read_choice, read_range, read_whole
 from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint

@@ -10,15 +10,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.intake import (
-    KIND_BYTES,
-    KIND_NAMES,
-    DiskFile,
-    clean_name,
-    head_of,
-    kind_of,
-    read_lines,
-)
+from ringscope.intake.decoding import read_lines
+from ringscope.intake.files import DiskFile, head_of
+from ringscope.intake.recognition import KIND_BYTES, KIND_NAMES, clean_name, kind_of
 from ringscope.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.scenario.run_id import run_to_conf
 from ringscope.scenario.scenario import Scenario, parse_scenario, read_conf

@@ -22,7 +22,8 @@ from ringscope.actions.param_types import MAX_TICKS
 from ringscope.faults.peers import disturbs_leaving_peer
 from ringscope.faults.registry import validate
 from ringscope.faults.validation import TimelineValidator
-from ringscope.intake import IntakeError, read_file
+from ringscope.intake.decoding import read_file
+from ringscope.intake.files import IntakeError
 from ringscope.intake.recognition import describe_if_code
 from ringscope.intake.values import suggest
 from ringscope.nodes.assumptions import Assumptions

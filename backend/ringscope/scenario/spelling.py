@@ -23,7 +23,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.operations import ClientOperation
 from ringscope.faults.registry import VERBS, suggest_verb
 from ringscope.faults.spelling import FileStyle, respell_action
-from ringscope.intake import unwrap
+from ringscope.intake.unwrapping import unwrap
 from ringscope.intake.values import QUOTES, ZERO_WIDTH, folded, normalize, read_word, shown
 from ringscope.lazy import lazy_pattern
 from ringscope.nodes.assumptions import ASSUMPTION_NAMES

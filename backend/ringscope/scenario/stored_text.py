@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.faults.registry import parse_line
-from ringscope.intake import NotedText
+from ringscope.intake.decoding import NotedText
 from ringscope.lazy import lazy_pattern
 from ringscope.scenario.conf_syntax import ErrorCollector, normalize_text, parse_entries
 from ringscope.scenario.settings import SETTINGS

@@ -6,9 +6,11 @@ from pathlib import Path
 import pytest
 
 from ringscope.course.report import Cause, Check, LostPoints
-from ringscope.grader import GradedLogSet, ToMend, find_log_class, grade_log_set, write_html
 from ringscope.grader.causes import defects, wording
-from ringscope.grader.causes.summary import list_defects_to_fix, with_crash
+from ringscope.grader.causes.summary import ToMend, list_defects_to_fix, with_crash
+from ringscope.grader.logs.grade import GradedLogSet, grade_log_set
+from ringscope.grader.logs.log_sets import find_log_class
+from ringscope.grader.reports.formats import write_html
 
 from .conftest import Explain, Lines, changed, failed, key_of, member_line, survivors, without
 

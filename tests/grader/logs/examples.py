@@ -4,7 +4,7 @@ from io import BytesIO
 from typing import NamedTuple
 
 from ringscope.grader.logs.log_scenarios import identify_folder_logs
-from ringscope.intake import parent_of
+from ringscope.intake.trees import parent_of
 
 MP1 = ["singlefailure", "multifailure", "msgdropsinglefailure"]
 MP2 = ["create", "delete", "read", "update"]

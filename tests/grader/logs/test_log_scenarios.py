@@ -40,7 +40,7 @@ from ringscope.grader.logs.log_scenarios import (
     scenario_of_folder,
     scenarios_in_names,
 )
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 
 #: A run of MP1 in the framework of MP2, which adds operations to every log.
 SINGLE_WITH_READS = log_of(failure(), operation("read"))

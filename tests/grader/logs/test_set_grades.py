@@ -36,7 +36,7 @@ from ringscope.grader.logs.grade import (
 )
 from ringscope.grader.logs.log_sets import log_sets_among
 from ringscope.grader.maximum import compute_maxima
-from ringscope.intake import Student
+from ringscope.intake.trees import Student
 
 REMOVALS = [line(120, "Node 1.0.0.0:0 removed at time 120", peer) for peer in range(2, 11)]
 #: As singlefailure, it earns 10 points each for completeness and accuracy. `SINGLE` earns none.

@@ -30,7 +30,8 @@ from ringscope.grader.logs.log_sets import (
     open_log,
     uploaded_log_class,
 )
-from ringscope.intake import IntakeError, Student
+from ringscope.intake.files import IntakeError
+from ringscope.intake.trees import Student
 
 #: The content of a file, by the end of its name. All other files are logs of the read test.
 CONTENTS = {

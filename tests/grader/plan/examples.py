@@ -5,9 +5,9 @@ from pathlib import Path
 from msgspec.structs import replace
 from tests.grader.reports.examples import sheet_of, work_of
 
-from ringscope.grader import StoredBook
 from ringscope.grader._command_options import CommandOptions
-from ringscope.intake import Student
+from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.intake.trees import Student
 
 #: These students are known only by the names of their folders.
 ANN = Student("ann", "", "")

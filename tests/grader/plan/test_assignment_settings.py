@@ -3,8 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from ringscope.grader import AssignmentSettings
-from ringscope.grader.assignment import list_common_kinds
+from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
 
 PROGRAMS = AssignmentSettings("programs")
 STORE = AssignmentSettings(

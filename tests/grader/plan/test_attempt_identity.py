@@ -6,7 +6,8 @@ import pytest
 from tests.grader.reports.examples import ANN, BOB, CY
 
 from ringscope.grader.attempts import drop_repeated, identify_attempts
-from ringscope.intake import DiskFile, Student
+from ringscope.intake.files import DiskFile
+from ringscope.intake.trees import Student
 
 FIRST = Path("first")
 SECOND = Path("second")

@@ -16,9 +16,10 @@ from tests.grader.plan.examples import (
 )
 from tests.grader.reports.examples import roster_of, sheet_of, work_of
 
-from ringscope.grader import Correction, StoredBook
 from ringscope.grader._book_comparison import BookComparison, join_options
 from ringscope.grader._log_books import LogBooks, describe_omitted, describe_unbound
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.stored_book import StoredBook
 
 pytestmark = pytest.mark.usefixtures("in_course")
 

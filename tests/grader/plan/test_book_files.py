@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 from tests.grader.plan.examples import MP1, MP2, save_book, with_corrections, write
 
-from ringscope.grader import Correction, IntakeError, StoredBook
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.intake.files import IntakeError
 
 pytestmark = pytest.mark.usefixtures("in_course")
 

@@ -22,19 +22,16 @@ from tests.grader.plan.examples import (
 )
 from tests.grader.reports.examples import program_of, roster_of, sheet_of, work_of
 
-from ringscope.grader import (
-    Correction,
-    FoundClass,
-    GradingPlan,
-    IntakeError,
-    NearbyBooks,
-    StoredBook,
-    Submission,
-    UnclearBookError,
-    list_exposed_secrets,
-)
+from ringscope.grader._grading_plan import GradingPlan, list_exposed_secrets
+from ringscope.grader.programs._submission import FoundClass, Submission
 from ringscope.grader.programs.own_tests import OwnTest, OwnTests
-from ringscope.intake import DiskFile, Student, read_roster
+from ringscope.grader.reports._book_choice import UnclearBookError
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.nearby_books import NearbyBooks
+from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.intake.files import DiskFile, IntakeError
+from ringscope.intake.roster import read_roster
+from ringscope.intake.trees import Student
 
 pytestmark = pytest.mark.usefixtures("in_course")
 

@@ -18,10 +18,11 @@ from tests.grader.plan.examples import (
 )
 from tests.grader.reports.examples import DEE, sheet_of, work_of
 
-from ringscope.grader import Correction, FoundClass, IntakeError, NearbyBooks, Submission
-from ringscope.grader.reports.nearby_books import check_same_assignment, preview_class
+from ringscope.grader.programs._submission import FoundClass, Submission
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.nearby_books import NearbyBooks, check_same_assignment, preview_class
 from ringscope.grader.reports.stored_book import RECORD_FILE
-from ringscope.intake import DiskFile
+from ringscope.intake.files import DiskFile, IntakeError
 
 pytestmark = pytest.mark.usefixtures("in_course")
 

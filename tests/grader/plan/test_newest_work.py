@@ -5,11 +5,11 @@ from pathlib import Path
 import pytest
 from tests.grader.reports.examples import ANN, BOB, CY
 
-from ringscope.grader import FoundClass, Submission
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.programs._submission import FoundClass, Submission
 from ringscope.grader.reports._kept_work import Attempt
 from ringscope.grader.reports._newest_work import find_newest_work
-from ringscope.intake import Student
+from ringscope.intake.trees import Student
 
 IN_FOLDER = Student("ann", "", "")
 FIRST = ANN._replace(attempt="1")

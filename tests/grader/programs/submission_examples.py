@@ -10,7 +10,7 @@ from ringscope.grader.programs._submission import StudentFolder, Submission
 from ringscope.grader.programs.file_account import FileAccount, StarterCode
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.program_grade import ProgramResults, summarize_submission
-from ringscope.intake import Student
+from ringscope.intake.trees import Student
 
 BUILT = Build(True, "", (), 1.5)
 NOT_BUILT = Build(False, "make failed", (), 0.5)

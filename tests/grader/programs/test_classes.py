@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from tests.intake.forms import written, zipped
 
-from ringscope.grader import IntakeError
 from ringscope.grader.programs.workspace import files_to_build
+from ringscope.intake.files import IntakeError
 from shortcuts import find_matched_class
 
 PROGRAM = {"Makefile": "", "MP1Node.cpp": "", "MP1Node.h": ""}

@@ -14,10 +14,10 @@ from tests.grader.programs.test_sandbox import closed_detector
 from tests.intake.forms import written, zipped
 from tests.waiting import ENDLESS_SECONDS
 
-from ringscope.grader import Batch, GraderError
 from ringscope.grader.programs import sandbox as sandbox_module
+from ringscope.grader.programs.batch import Batch
 from ringscope.grader.programs.janitor import remove
-from ringscope.grader.programs.machine_failures import find_machine_problem
+from ringscope.grader.programs.machine_failures import GraderError, find_machine_problem
 from ringscope.grader.programs.sandbox import Sandboxes, new_sandbox
 from ringscope.grader.programs.users import Users
 from ringscope.grader.programs.visible import Visible

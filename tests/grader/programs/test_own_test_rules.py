@@ -9,12 +9,12 @@ from tests.grader.programs.conftest import GOLDEN
 from tests.grader.programs.submission_examples import check_of
 
 from ringscope.course.report import Cause, LogEvidence, LostPoints, Section
-from ringscope.grader import IntakeError, read_own_tests
 from ringscope.grader.causes import defects
 from ringscope.grader.programs.node_report import Demands, NodeReport
-from ringscope.grader.programs.own_tests import OwnTest, OwnTests
+from ringscope.grader.programs.own_tests import OwnTest, OwnTests, read_own_tests
 from ringscope.grader.programs.run_grade import ProgramTest, program_tests
 from ringscope.history.properties import PropertySummary
+from ringscope.intake.files import IntakeError
 from ringscope.scenario import COURSE_SCENARIOS, parse_scenario
 
 OF_MP1 = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nDROP_MSG: 0\nMSG_DROP_PROB: 0.1\n"

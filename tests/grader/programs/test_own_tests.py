@@ -4,7 +4,9 @@ import pytest
 from tests.grader.programs.test_batch import grade
 from tests.intake.forms import written
 
-from ringscope.grader import BatchOptions, IntakeError, read_own_tests
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs.own_tests import read_own_tests
+from ringscope.intake.files import IntakeError
 from ringscope.testcases import NODES_DIR
 
 TWELVE = "MAX_NNB: 12\nSINGLE_FAILURE: 1\nDROP_MSG: 0\nMSG_DROP_PROB: 0.1\n"

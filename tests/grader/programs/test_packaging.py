@@ -11,11 +11,11 @@ from zipfile import ZipFile
 
 import pytest
 
-from ringscope.grader import PLATFORMS, IntakeError, autograder_zip
+from ringscope.grader.autograder import PLATFORMS, autograder_zip
 from ringscope.grader.programs import node_python
 from ringscope.grader.programs._batch_options import BatchOptions
 from ringscope.grader.programs.own_tests import OwnTest, OwnTests
-from ringscope.intake import DiskFile
+from ringscope.intake.files import DiskFile, IntakeError
 
 pytestmark = pytest.mark.usefixtures("small_ringscope")
 

@@ -19,7 +19,7 @@ from ringscope.grader.programs.program_grade import (
     summarize_submission,
     worst_verdict,
 )
-from ringscope.intake import Student
+from ringscope.intake.trees import Student
 
 ANN = Submission("ann", Path("ann"), Student("ann", "", ""), {})
 BUILT = Build(True, "", (), 1.0)

@@ -23,7 +23,7 @@ from ringscope.grader.programs.program_grade import (
     summarize_submission,
     worst_verdict,
 )
-from ringscope.intake import Student
+from ringscope.intake.trees import Student
 
 
 def runs_of(**points):

@@ -19,7 +19,7 @@ from ringscope.grader.programs.sandbox import (
     disk_usage,
     new_sandbox,
 )
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 
 if sys.platform == "win32":
     pytest.skip("there are no such limits on Windows", allow_module_level=True)

@@ -4,8 +4,8 @@ import zipfile
 
 import pytest
 
-from ringscope.grader import read_skeleton
 from ringscope.grader.programs._script_edition import find_script_edition
+from ringscope.grader.programs.submissions import read_skeleton
 
 IGNORES_CRASH = """#!/bin/bash
 make; if [ $? -ne 0 ]; then exit; fi

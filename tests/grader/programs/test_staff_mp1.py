@@ -11,8 +11,10 @@ from click.testing import CliRunner, Result
 from tests.grader.programs.conftest import GOLDEN
 
 from ringscope.cli import main
-from ringscope.grader import IntakeError, list_defects_to_fix, read_staff_mp1
+from ringscope.grader.causes.summary import list_defects_to_fix
 from ringscope.grader.programs.program_grade import ProgramGrade
+from ringscope.grader.programs.staff_mp1 import read_staff_mp1
+from ringscope.intake.files import IntakeError
 
 #: The program has the scenarios that both nodes name, and crashes in the store in any other.
 MAKEFILE = (

@@ -34,7 +34,7 @@ from ringscope.grader.programs.staff_mp1 import (
     read_staff_mp1,
     with_staff_mp1,
 )
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 
 BLANK = STARTER["MP1Node.cpp"]
 

@@ -10,7 +10,7 @@ from ringscope.grader.programs import workspace
 from ringscope.grader.programs._submission import Submission
 from ringscope.grader.programs.submissions import read_skeleton
 from ringscope.grader.programs.workspace import files_to_build, skeleton_notes, write_files
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from shortcuts import find_submissions
 
 

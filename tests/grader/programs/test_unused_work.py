@@ -8,7 +8,10 @@ from click.testing import CliRunner
 from tests.grader.programs.conftest import GOLDEN, LIMITS, NEEDS_MAKE
 
 from ringscope.cli import main
-from ringscope.grader import Batch, BatchOptions, GradeBook, counting_logs
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs.batch import Batch
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.logs_in_book import counting_logs
 from shortcuts import find_matched_class
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow]

@@ -13,8 +13,18 @@ from tests.grader.relations.classes import COLUMNS, LOGINS, corrections_of, id_o
 from tests.intake.forms import written, zipped
 from tests.waiting import PATIENCE
 
-from ringscope import grader
 from ringscope.cli import main
+from ringscope.grader.logs.grade import grade_log_set
+from ringscope.grader.logs.log_sets import find_log_class
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs.batch import Batch
+from ringscope.grader.reports.corrections import read_corrections
+from ringscope.grader.reports.formats import write_csv, write_junit
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
+from ringscope.grader.reports.logs_in_book import counting_logs
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grader.reports.platform_tables import platform_tables, write_platform_table
+from ringscope.intake.files import IntakeError
 from shortcuts import find_matched_class
 
 
@@ -130,49 +140,48 @@ class WithLibrary(Graded):
         root = written(folder / "all", pack(course))
         written(folder, {"r.csv": roster_of(course), "c.csv": corrections_of(course)})
         kinds = [option.removeprefix("--kind=") for option in course.options]
-        choices = grader.StaffChoices(kinds, (), grader.read_corrections(folder / "c.csv"))
+        choices = StaffChoices(kinds, (), read_corrections(folder / "c.csv"))
         grade = self._grade_logs if course.what == "logs" else self._grade_programs
         try:
             grade(root, folder / "r.csv", choices)
-        except grader.IntakeError as error:
+        except IntakeError as error:
             self.cells, self.output, self.is_incomplete = {}, str(error), True
             return
-        tables = grader.platform_tables(self._sheet)
+        tables = platform_tables(self._sheet)
         problems = [*self._sheet.problems, *(line for table in tables for line in table.problems)]
         notes = [*self._sheet.staff_notes, *(line for table in tables for line in table.remarks)]
         self.output = " ".join([*problems, *notes])
         self.is_incomplete = bool(problems)
 
     def _grade_logs(self, root: Path, roster_file: Path, choices):
-        found = grader.find_log_class(root, None, roster_file)
-        graded = [grader.grade_log_set(log_set) for log_set in found.sets]
+        found = find_log_class(root, None, roster_file)
+        graded = [grade_log_set(log_set) for log_set in found.sets]
         owned = zip((log_set.student for log_set in found.sets), graded, strict=True)
-        self._sheet = grader.MarkSheet.of_logs(owned, found.roster, choices, found.inventory)
+        self._sheet = MarkSheet.of_logs(owned, found.roster, choices, found.inventory)
         sets = self._sheet.list_final_sets(graded)
         self._writers = {
-            "csv": lambda out: grader.write_csv(sets, out),
-            "junit": lambda out: grader.write_junit(sets, out, problems=self._sheet.problems),
+            "csv": lambda out: write_csv(sets, out),
+            "junit": lambda out: write_junit(sets, out, problems=self._sheet.problems),
         }
 
     def _grade_programs(self, root: Path, roster_file: Path, choices):
         found = find_matched_class([root], None, roster=roster_file)
-        options = grader.BatchOptions.of(next(iter(choices.assignments), None), 1, None, None)
-        coming = grader.Batch(found.submissions, options, 1).grades()
-        grades = [*grader.counting_logs(coming, found.submissions, options)]
-        book = grader.GradeBook.of(grades, found.submissions, options).of_class(found, choices)
+        options = BatchOptions.of(next(iter(choices.assignments), None), 1, None, None)
+        coming = Batch(found.submissions, options, 1).grades()
+        grades = [*counting_logs(coming, found.submissions, options)]
+        book = GradeBook.of(grades, found.submissions, options).of_class(found, choices)
         self._sheet = book.sheet
         self._writers = {
-            form: lambda out, form=form: grader.BOOK_FORMATS[form](book, out)
-            for form in ("csv", "junit")
+            form: lambda out, form=form: BOOK_FORMATS[form](book, out) for form in ("csv", "junit")
         }
 
     def report(self, form):
         out = StringIO()
         try:
             if form == "canvas":
-                grader.write_platform_table(self._sheet, form, out)
+                write_platform_table(self._sheet, form, out)
             else:
                 self._writers[form](out)
-        except grader.IntakeError:
+        except IntakeError:
             return ""
         return out.getvalue()

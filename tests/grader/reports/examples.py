@@ -5,10 +5,14 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from ringscope.course.report import Check, Section
-from ringscope.grader import GradedLogSet, MarkSheet, StaffChoices, Submission, remember
+from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.programs._submission import Submission
 from ringscope.grader.programs.program import Build
 from ringscope.grader.programs.program_grade import ProgramResults, summarize_submission
-from ringscope.intake import Enrolled, Roster, Student
+from ringscope.grader.reports._remember import remember
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import Student
 
 ANN = Student("Ann", "1", "Canvas")
 BOB = Student("Bob", "2", "Canvas")

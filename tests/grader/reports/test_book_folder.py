@@ -3,8 +3,10 @@
 import pytest
 from tests.grader.reports.examples import ANN, BOB, program_of
 
-from ringscope.grader import BookFolder, GradeBook, IntakeError
 from ringscope.grader.reports import book_folder
+from ringscope.grader.reports.book_folder import BookFolder
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.intake.files import IntakeError
 
 
 @pytest.fixture

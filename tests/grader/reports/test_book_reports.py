@@ -21,28 +21,23 @@ from tests.grader.reports.examples import (
 )
 
 from ringscope.course.report import Section
-from ringscope.grader import (
-    BOOK_FORMATS,
-    BatchOptions,
-    Correction,
-    FoundClass,
-    GradeBook,
-    StaffChoices,
-    Submission,
-)
 from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs._submission import FoundClass, Submission
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.reports import grade_book
+from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.formats import round_points
-from ringscope.grader.reports.grade_book import write_files_table
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook, write_files_table
+from ringscope.grader.reports.mark_sheet import StaffChoices
 from ringscope.grader.reports.platforms import (
     folder_name,
     write_gradescope,
     write_gradescope_folders,
 )
-from ringscope.intake import DiskFile
+from ringscope.intake.files import DiskFile
 
 IN_DOUBT = program_of(ANN, 40, doubt="the machine failed")
 UNBUILT = program_of(ANN, 0, built=False, reason="make failed")

@@ -16,11 +16,14 @@ from tests.grader.reports.examples import (
     work_of,
 )
 
-from ringscope.grader import Correction, IntakeError, read_corrections, remember
 from ringscope.grader._work_digest import NO_WORK
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.reports._memory import SeenWork
-from ringscope.intake import Enrolled, Roster, Student
+from ringscope.grader.reports._remember import remember
+from ringscope.grader.reports.corrections import Correction, read_corrections
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import Student
 
 BOTH = work_of(ANN, 30, "mp1"), work_of(ANN, 40)
 ROSTER = Roster(

@@ -16,17 +16,14 @@ from tests.grader.reports.examples import (
     work_of,
 )
 
-from ringscope.grader import (
-    BOOK_FORMATS,
-    Correction,
-    EarlierGrading,
-    GradeBook,
-    StaffChoices,
-    StoredBook,
-    remember,
-)
-from ringscope.grader.reports.earlier_grading import ChangedGrade
-from ringscope.intake import Enrolled, Roster, Student
+from ringscope.grader.reports._remember import remember
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.earlier_grading import ChangedGrade, EarlierGrading
+from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
+from ringscope.grader.reports.mark_sheet import StaffChoices
+from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import Student
 
 CORRECTION = Correction("Ann", 70, "seen", "mp2", 90)
 

@@ -7,17 +7,19 @@ import pytest
 from msgspec.structs import replace
 from tests.grader.reports.examples import ANN, BOB, CY, graded, sheet_of, unreadable, work_of
 
-from ringscope.grader import (
-    Correction,
-    IntakeError,
-    StaffChoices,
+from ringscope.grader.reports._memory import GradingMemory
+from ringscope.grader.reports._sent_grade import SentGrade, is_same_grade
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.mark_sheet import StaffChoices
+from ringscope.grader.reports.platform_tables import (
+    check_columns,
+    check_importable,
     platform_tables,
     write_platform_table,
 )
-from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports._sent_grade import SentGrade, is_same_grade
-from ringscope.grader.reports.platform_tables import check_columns, check_importable
-from ringscope.intake import Enrolled, Roster, Student
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import Student
 
 MP1 = "MP1 (4)"
 MP2 = "MP2 (5)"

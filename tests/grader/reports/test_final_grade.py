@@ -18,12 +18,14 @@ from tests.grader.reports.examples import (
 )
 
 from ringscope.course.report import Section
-from ringscope.grader import Correction, MarkSheet, StaffChoices
 from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.person_mark import PersonMark
-from ringscope.intake import Enrolled, Roster, Student
+from ringscope.intake.roster import Enrolled, Roster
+from ringscope.intake.trees import Student
 
 BOTH = ["mp1", "mp2"]
 ESSAY = graded("ann/essay", 0, None, full_marks=0)

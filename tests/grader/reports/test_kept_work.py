@@ -3,12 +3,12 @@
 import pytest
 from tests.grader.reports.examples import ANN, BOB, TEAM, program_of, roster_of
 
-from ringscope.grader import FoundClass, Submission
 from ringscope.grader.file_use import FileUse
-from ringscope.grader.programs._submission import StudentFolder
+from ringscope.grader.programs._submission import FoundClass, StudentFolder, Submission
 from ringscope.grader.reports._kept_work import Attempt, KeptWork
 from ringscope.grader.reports._newest_work import find_newest_work
-from ringscope.intake import DiskFile, Student
+from ringscope.intake.files import DiskFile
+from ringscope.intake.trees import Student
 
 FIRST = ANN._replace(attempt="1")
 SECOND = ANN._replace(attempt="2")

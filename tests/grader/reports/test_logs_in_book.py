@@ -5,14 +5,16 @@ from pathlib import Path
 import pytest
 from tests.grader.reports.examples import ANN, graded, program_of
 
-from ringscope.grader import BatchOptions, Submission, counting_logs
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_sets import NO_LOGS
-from ringscope.grader.programs._submission import StudentFolder
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs._submission import StudentFolder, Submission
 from ringscope.grader.programs.own_tests import OwnTests
 from ringscope.grader.reports import logs_in_book
-from ringscope.intake import DiskFile, Student
+from ringscope.grader.reports.logs_in_book import counting_logs
+from ringscope.intake.files import DiskFile
+from ringscope.intake.trees import Student
 
 OPTIONS = BatchOptions.of(None, 1, None, None)
 LOG = DiskFile(Path("unread.log"))

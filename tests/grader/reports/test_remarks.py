@@ -13,9 +13,9 @@ from tests.grader.reports.examples import (
     work_of,
 )
 
-from ringscope.grader import Correction
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.reports.corrections import Correction
 
 UNUSED = [FileUse("Log.h", False, "replaced", is_own_work=True)]
 LATE_ANN = ANN._replace(is_late=True)

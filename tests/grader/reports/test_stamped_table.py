@@ -6,8 +6,8 @@ import pytest
 from msgspec.structs import replace
 from tests.grader.reports.examples import ANN, BOB, points_of, sheet_of, work_of
 
-from ringscope.grader import Correction, read_corrections
 from ringscope.grader.reports._stamped_table import stamp_table
+from ringscope.grader.reports.corrections import Correction, read_corrections
 
 HEADING = "student,assignment,points,reason"
 

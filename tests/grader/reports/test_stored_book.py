@@ -6,11 +6,13 @@ import pytest
 from msgspec.structs import replace
 from tests.grader.reports.examples import ANN, BOB, CY, sheet_of, work_of
 
-from ringscope.grader import Correction, IntakeError, NearbyBooks, StoredBook
 from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
-from ringscope.grader.reports.nearby_books import check_same_assignment
-from ringscope.intake import Roster
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.nearby_books import NearbyBooks, check_same_assignment
+from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Roster
 
 MP1 = sheet_of(work_of(ANN, 60, "mp1"), work_of(BOB, 60, "mp1"))
 MP2 = sheet_of(work_of(ANN, 60), work_of(BOB, 60))

@@ -21,7 +21,7 @@ from tests.grader.terms.course import (
 from tests.intake.forms import golden, written
 
 from ringscope.cli import main
-from ringscope.grader import read_corrections
+from ringscope.grader.reports.corrections import read_corrections
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow, pytest.mark.usefixtures("in_course")]
 PERFECT, WEAK = solution("mp2"), solution("mp2", 2)

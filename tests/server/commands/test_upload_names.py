@@ -13,7 +13,7 @@ from flask.testing import FlaskClient
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ringscope.intake import clean_name
+from ringscope.intake.recognition import clean_name
 from ringscope.scenario.recorded import load_run
 from ringscope.teaching.lessons.lesson_file import parse_lesson
 

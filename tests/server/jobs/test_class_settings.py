@@ -11,7 +11,7 @@ from tests.grader.programs.test_script_edition import IGNORES_CRASH
 from tests.server.conftest import application
 from tests.waiting import PATIENCE
 
-from ringscope.grader import AssignmentSettings
+from ringscope.grader.assignment import AssignmentSettings
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 

@@ -25,7 +25,7 @@ from ringscope.grader.programs.node_python import copy_ringscope
 from ringscope.grader.programs.own_tests import OwnTests
 from ringscope.grader.programs.run_grade import program_tests
 from ringscope.grader.programs.workspace import files_to_copy
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 
 #: The third-party packages that `grade-program` needs.
 REQUIREMENTS = (

@@ -44,7 +44,7 @@ from ringscope.grader.programs.crash import MAX_ERRORS, FaultyLine
 from ringscope.grader.programs.machine_failures import GraderError
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.standing import Standing
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.nodes.cpp._memory_repairs import (
     Repair,
     apply_repairs,

@@ -52,7 +52,7 @@ from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.programs.workspace import source_text
 from ringscope.grader.standing import Standing, cause_of_error, with_named_branch, with_obstacle
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.folder import REPLACED, files_of, read_solution

@@ -26,22 +26,14 @@ from ringscope.grader.logs.log_scenarios import (
     scenario_of_folder,
     scenarios_in_names,
 )
-from ringscope.intake import (
-    ARCHIVE_ENDING,
-    KIND_BYTES,
-    FileTree,
-    RosterIndex,
-    Student,
-    UserFile,
-    by_student,
-    head_of,
-    is_log,
-    parent_of,
-    upwards,
-)
-from ringscope.intake.files import format_of
+from ringscope.intake.archives import ARCHIVE_ENDING
+from ringscope.intake.files import UserFile, format_of, head_of
 from ringscope.intake.folder_names import personal_part
 from ringscope.intake.owners import Owners, count_names
+from ringscope.intake.recognition import KIND_BYTES, is_log
+from ringscope.intake.roll_call import RosterIndex
+from ringscope.intake.students import by_student
+from ringscope.intake.trees import FileTree, Student, parent_of, upwards
 from ringscope.scenario import Scenario
 
 _PROJECT_FILE_ENDINGS = ("Makefile", ".cpp", ".py")

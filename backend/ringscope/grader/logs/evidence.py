@@ -34,15 +34,9 @@ from ringscope.grader.logs.log_scenarios import (
     has_log_name,
     in_course_order,
 )
-from ringscope.intake import (
-    MAX_RESTORED,
-    IntakeError,
-    Student,
-    UserFile,
-    head_of,
-    parent_of,
-    upwards,
-)
+from ringscope.intake.files import IntakeError, UserFile, head_of
+from ringscope.intake.log_runs import MAX_RESTORED
+from ringscope.intake.trees import Student, parent_of, upwards
 from ringscope.phrasing import join_words
 from ringscope.scenario import Scenario
 

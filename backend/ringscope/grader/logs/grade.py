@@ -25,7 +25,8 @@ from ringscope.grader.logs.log_sets import open_log
 from ringscope.grader.logs.official_grade import MAX_EXPLAINED, grade_official
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.strict import grade_strict
-from ringscope.intake import IntakeError, RestoredLog, UserFile
+from ringscope.intake.files import IntakeError, UserFile
+from ringscope.intake.log_runs import RestoredLog
 from ringscope.phrasing import capitalize, escape_undecoded, join_words
 from ringscope.system.signals import TimeLimitError, time_limit
 

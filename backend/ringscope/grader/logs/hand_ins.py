@@ -8,8 +8,9 @@ from typing import NamedTuple
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.leftovers import is_source
 from ringscope.grader.logs.log_scenarios import FoundLog
-from ringscope.intake import Student, UserFile, upwards
+from ringscope.intake.files import UserFile
 from ringscope.intake.owners import is_outside_tools
+from ringscope.intake.trees import Student, upwards
 
 
 class HandIn(NamedTuple):

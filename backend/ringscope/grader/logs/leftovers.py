@@ -8,7 +8,7 @@ from posixpath import basename
 
 from ringscope.course.official import TESTS
 from ringscope.grader.logs.log_scenarios import FoundLog
-from ringscope.intake import parent_of
+from ringscope.intake.trees import parent_of
 
 
 def is_source(path: str) -> bool:

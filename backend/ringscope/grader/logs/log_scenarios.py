@@ -18,7 +18,8 @@ from ringscope.grader.logs.records import (
     Records,
     parse_records,
 )
-from ringscope.intake import IntakeError, UserFile, runs_in
+from ringscope.intake.files import IntakeError, UserFile
+from ringscope.intake.log_runs import runs_in
 from ringscope.phrasing import pluralize
 from ringscope.scenario.course_driver import TEST_TICKS
 

@@ -41,27 +41,15 @@ from ringscope.grader.logs.log_scenarios import (
     identify_folder_logs,
     owner_of,
 )
-from ringscope.intake import (
-    ARCHIVE_ENDING,
-    KIND_BYTES,
-    KIND_NAMES,
-    MAX_RESTORED,
-    DiskFile,
-    FileTree,
-    IntakeError,
-    RestoredLog,
-    Roster,
-    RosterIndex,
-    Student,
-    UserFile,
-    ZipLimits,
-    head_of,
-    kind_of,
-    read_roster,
-    uploaded_tree,
-)
+from ringscope.intake.archives import ARCHIVE_ENDING, ZipLimits
+from ringscope.intake.files import DiskFile, IntakeError, UserFile, head_of
+from ringscope.intake.log_runs import MAX_RESTORED, RestoredLog
 from ringscope.intake.owners import count_names, name_owner
+from ringscope.intake.recognition import KIND_BYTES, KIND_NAMES, kind_of
+from ringscope.intake.roll_call import RosterIndex
+from ringscope.intake.roster import Roster, read_roster
 from ringscope.intake.students import group_inputs, open_input
+from ringscope.intake.trees import FileTree, Student, uploaded_tree
 from ringscope.scenario import Scenario
 
 NO_LOGS = (

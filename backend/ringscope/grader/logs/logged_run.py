@@ -45,7 +45,7 @@ from ringscope.grader.logs.records import (
     ResultRecord,
     StartedRecord,
 )
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.phrasing import escape_undecoded, pluralize
 
 #: An operation without a result counts as lost if its coordinator fails within this many ticks.

@@ -23,11 +23,13 @@ from ringscope.grader.programs._submission import (
     with_unique_names,
 )
 from ringscope.grader.programs.node_files import NodeFiles
-from ringscope.intake import DiskFile, FileTree, RosterIndex, Student, by_student
 from ringscope.intake.archives import ARCHIVE_ENDING
+from ringscope.intake.files import DiskFile
 from ringscope.intake.folder_names import is_section, personal_part, without_extension
 from ringscope.intake.owners import Owners, is_outside_tools
-from ringscope.intake.trees import parent_of, upwards
+from ringscope.intake.roll_call import RosterIndex
+from ringscope.intake.students import by_student
+from ringscope.intake.trees import FileTree, Student, parent_of, upwards
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, join_words
 

@@ -8,7 +8,9 @@ from typing import NamedTuple
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader.assignment import Language
 from ringscope.grader.inventory import Inventory
-from ringscope.intake import Roster, Student, UserFile
+from ringscope.intake.files import UserFile
+from ringscope.intake.roster import Roster
+from ringscope.intake.trees import Student
 from ringscope.phrasing import blank_unprintable, join_words
 
 #: Files by their relative paths.

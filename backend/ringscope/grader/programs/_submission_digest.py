@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from ringscope.grader._work_digest import compute_digest
 from ringscope.grader.programs._submission import Submission
 from ringscope.grader.programs.workspace import MAX_FILE
-from ringscope.intake import head_of
+from ringscope.intake.files import head_of
 from ringscope.lazy import lazy_pattern
 
 _SOURCE_NAME = lazy_pattern(

@@ -83,7 +83,8 @@ from ringscope.grader.programs.workspace import (
     skeleton_notes,
     write_files,
 )
-from ringscope.intake import IntakeError, Student, is_of_the_machine
+from ringscope.intake.files import IntakeError, is_of_the_machine
+from ringscope.intake.trees import Student
 from ringscope.output import writing_log
 from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import Scenario

@@ -26,7 +26,7 @@ from ringscope.grader.programs.program import PROGRAM, build, last_tick, log_of
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox
 from ringscope.grader.programs.toolchain import with_compiler
 from ringscope.grader.programs.workspace import copy_tree
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.nodes.cpp.compiler import Compiler, find_compiler
 from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.phrasing import blank_unprintable

@@ -12,7 +12,7 @@ from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.source_files import SourceFile
 from ringscope.grader.programs.used_files import find_used_files, list_makefile_words
 from ringscope.grader.programs.workspace import MAX_FILE
-from ringscope.intake import parent_of, upwards
+from ringscope.intake.trees import parent_of, upwards
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, pluralize
 

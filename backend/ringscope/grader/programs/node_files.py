@@ -7,10 +7,9 @@ from functools import cache
 from posixpath import basename, commonpath
 
 from ringscope.course.official import Assignment
-from ringscope.intake import FileTree, UserFile
 from ringscope.intake.decoding import decode_leniently
-from ringscope.intake.files import head_of
-from ringscope.intake.trees import parent_of, upwards
+from ringscope.intake.files import UserFile, head_of
+from ringscope.intake.trees import FileTree, parent_of, upwards
 from ringscope.nodes.loading.files import MAX_SOURCE
 from ringscope.nodes.loading.outline import Outline
 from ringscope.nodes.loading.sources import may_hide_files

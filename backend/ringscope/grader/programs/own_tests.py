@@ -19,7 +19,9 @@ from ringscope.grader.assignment import Language
 from ringscope.grader.causes.summary import with_unknown_cause
 from ringscope.grader.programs.node_report import Demands, NodeReport, operation_ticks
 from ringscope.history.properties import NODE_LIVENESS, PROPERTIES
-from ringscope.intake import IntakeError, NotedText, read_file, unwrap
+from ringscope.intake.decoding import NotedText, read_file
+from ringscope.intake.files import IntakeError
+from ringscope.intake.unwrapping import unwrap
 from ringscope.intake.values import UnreadableError, read_choice, shown, suggest
 from ringscope.phrasing import join_words, verb
 from ringscope.scenario import COURSE_SCENARIOS, MAX_FILE, Scenario, ScenarioError, parse_scenario

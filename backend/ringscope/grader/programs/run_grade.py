@@ -18,7 +18,7 @@ from ringscope.grader.logs.official_grade import grade_official
 from ringscope.grader.programs.node_report import Demands, NodeReport
 from ringscope.grader.programs.own_tests import OwnTest, OwnTests
 from ringscope.grader.strict import grade_strict
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.scenario import Scenario, load_scenario, parse_scenario, shipped
 
 #: Logs are graded one at a time, because each may need much memory and threads would not be faster.

@@ -22,7 +22,7 @@ from typing import NamedTuple
 from ringscope.grader.programs.janitor import Janitor, kill, remove
 from ringscope.grader.programs.users import Users, users_with_processes
 from ringscope.grader.programs.visible import Visible
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.nodes.cpp.compiler import compiler_commands
 from ringscope.parallel.start import usable_cores
 

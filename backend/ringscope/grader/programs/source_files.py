@@ -4,9 +4,8 @@ from functools import cached_property
 from posixpath import basename
 
 from ringscope.grader.programs.staff_mp1 import has_blank_mp1
-from ringscope.intake import UserFile
 from ringscope.intake.decoding import decode_leniently
-from ringscope.intake.files import format_of, head_of
+from ringscope.intake.files import UserFile, format_of, head_of
 from ringscope.lazy import lazy_pattern
 from ringscope.nodes.cpp.text import without_comments
 

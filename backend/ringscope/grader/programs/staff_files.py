@@ -12,7 +12,7 @@ from ringscope.course.official import Assignment
 from ringscope.grader.programs._submission import SOLUTION, Files, Skeleton, Submission
 from ringscope.grader.programs.program import Build
 from ringscope.grader.programs.workspace import source_text
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 
 #: A function that builds files, and runs the program once if its second argument is true. It

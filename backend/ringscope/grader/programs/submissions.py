@@ -21,17 +21,13 @@ from ringscope.grader.programs._submission import (
     assignment_of,
     with_unique_names,
 )
-from ringscope.intake import (
-    FileTree,
-    IntakeError,
-    Roster,
-    RosterIndex,
-    Student,
-    read_roster,
-)
 from ringscope.intake.archives import ARCHIVE_ENDING
+from ringscope.intake.files import IntakeError
 from ringscope.intake.folder_names import without_extension
+from ringscope.intake.roll_call import RosterIndex
+from ringscope.intake.roster import Roster, read_roster
 from ringscope.intake.students import group_inputs, open_input
+from ringscope.intake.trees import FileTree, Student
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 
 #: The name of the subfolder that marks a folder as a grade book.

@@ -8,7 +8,7 @@ from posixpath import basename, splitext
 from ringscope.grader.programs._submission import MAKEFILES, Skeleton, Submission
 from ringscope.grader.programs.source_files import SourceFile
 from ringscope.grader.programs.workspace import files_to_build, files_to_copy
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.nodes.cpp.folder import included
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES, is_framework_file
 

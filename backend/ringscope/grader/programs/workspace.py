@@ -8,7 +8,8 @@ from posixpath import basename
 
 from ringscope.course.official import Assignment
 from ringscope.grader.programs._submission import MAKEFILES, SOLUTION, Files, Skeleton, files_found
-from ringscope.intake import DiskFile, FileTree, IntakeError, UserFile
+from ringscope.intake.files import DiskFile, IntakeError, UserFile
+from ringscope.intake.trees import FileTree
 from ringscope.nodes.cpp.folder import included
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 from ringscope.phrasing import blank_unprintable, join_words

@@ -18,7 +18,7 @@ from ringscope.grader.reports._newest_work import group_attempts
 from ringscope.grader.reports._stored_columns import is_other_column
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.stored_book import StoredBook
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.intake.folder_names import without_extension
 
 #: The number that a browser adds to a repeated download, as in `submissions (1).zip`.

@@ -11,7 +11,8 @@ from typing import NamedTuple
 
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.reports.person_mark import PersonMark
-from ringscope.intake import Enrolled, Roster, RosterIndex, label_of
+from ringscope.intake.roll_call import RosterIndex, label_of
+from ringscope.intake.roster import Enrolled, Roster
 
 
 class Person(NamedTuple):

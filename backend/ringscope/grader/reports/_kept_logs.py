@@ -21,7 +21,7 @@ from ringscope.grader.logs.log_scenarios import (
 from ringscope.grader.programs._submission import StudentFolder, Submission
 from ringscope.grader.programs.workspace import MAX_FILE
 from ringscope.grader.reports._kept_work import Attempt
-from ringscope.intake import UserFile, head_of
+from ringscope.intake.files import UserFile, head_of
 
 
 class _Log(msgspec.Struct, frozen=True):

@@ -23,9 +23,9 @@ from ringscope.grader.programs._submission_digest import is_source_name
 from ringscope.grader.programs.program_grade import ProgramGrade
 from ringscope.grader.programs.workspace import MAX_FILE
 from ringscope.grader.reports.platforms import folder_name
-from ringscope.intake import DiskFile, IntakeError, Student, UserFile, ZipLimits, is_of_the_machine
-from ringscope.intake.archives import Allowance, list_members
-from ringscope.intake.trees import is_executable
+from ringscope.intake.archives import Allowance, ZipLimits, list_members
+from ringscope.intake.files import DiskFile, IntakeError, UserFile, is_of_the_machine
+from ringscope.intake.trees import Student, is_executable
 from ringscope.output import replace_file
 
 WORK_FOLDER = "work"

@@ -18,7 +18,7 @@ from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs._submission import FoundClass, Submission, unique_name
 from ringscope.grader.programs._submission_digest import get_digest
 from ringscope.grader.reports._kept_work import Attempt, KeptWork
-from ringscope.intake import label_of
+from ringscope.intake.roll_call import label_of
 from ringscope.intake.students import group_inputs
 
 

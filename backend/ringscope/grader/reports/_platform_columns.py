@@ -14,7 +14,8 @@ from ringscope.grader.reports._sent_grade import parse_number
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.intake import IntakeError, Roster
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Roster
 from ringscope.intake.tables import plain_key
 from ringscope.intake.values import shown
 from ringscope.phrasing import join_words

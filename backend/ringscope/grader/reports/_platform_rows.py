@@ -21,7 +21,9 @@ from ringscope.grader.reports._sent_column import SentColumn
 from ringscope.grader.reports._sent_grade import is_excused, is_same_grade, parse_number
 from ringscope.grader.reports.formats import escape_csv_cell, round_points
 from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.intake import Enrolled, Member, label_of
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.roster import Enrolled
+from ringscope.intake.trees import Member
 
 #: How Canvas writes that a student is excused.
 EXCUSED = "EX"

@@ -11,7 +11,8 @@ from ringscope.course.official import TESTS
 from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports._platform_columns import Column, Grades, name_column
 from ringscope.grader.reports._sent_grade import SentGrade, is_same_grade
-from ringscope.intake import Member, Roster
+from ringscope.intake.roster import Roster
+from ringscope.intake.trees import Member
 
 
 class SentColumn:

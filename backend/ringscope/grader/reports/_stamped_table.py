@@ -31,8 +31,8 @@ from ringscope.grader.reports.corrections import (
 )
 from ringscope.grader.reports.mark_sheet import MarkSheet
 from ringscope.grader.reports.stored_book import StoredBook, name_row
-from ringscope.intake import IntakeError
 from ringscope.intake.decoding import read_bytes
+from ringscope.intake.files import IntakeError
 from ringscope.intake.tables import MAX_TABLE, decode_table
 from ringscope.output import replace_file
 

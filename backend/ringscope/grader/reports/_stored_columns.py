@@ -15,7 +15,8 @@ from ringscope.grader.reports._platform_columns import (
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.platform_tables import check_columns
 from ringscope.grader.reports.stored_book import ASSIGNMENT_FILE, ROSTER_COPY, StoredBook
-from ringscope.intake import IntakeError, Roster, read_roster
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Roster, read_roster
 
 
 def complete_columns(book: StoredBook, given: Sequence[str], sheet: MarkSheet) -> list[str]:

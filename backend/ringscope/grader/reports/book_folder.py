@@ -22,7 +22,7 @@ from ringscope.grader.reports.grade_book import (
 from ringscope.grader.reports.platform_tables import platform_tables
 from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
 from ringscope.grader.reports.stored_book import RECORD_FILE, ROSTER_COPY
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.output import replace_file
 from ringscope.system.files import LOCK_FILE, lock_file
 

@@ -16,7 +16,7 @@ import msgspec
 from ringscope.course.official import Assignment
 from ringscope.grader._work_digest import DIGEST_LENGTH, NO_WORK, STAMP_PREFIX
 from ringscope.grader.reports.formats import round_points
-from ringscope.intake import IntakeError
+from ringscope.intake.files import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
 from ringscope.phrasing import blank_unprintable
 

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from ringscope.grader.assignment import CountedAttempt
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.grade import GradedLogSet
-from ringscope.intake import Student
+from ringscope.intake.trees import Student
 
 _Attempt = tuple[Student, GradedLogSet]
 

@@ -18,7 +18,7 @@ from ringscope.grader.reports._memory import GradingMemory, SeenWork, name_work
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.mark_sheet import MarkSheet
 from ringscope.grader.reports.person_mark import PersonMark
-from ringscope.intake import label_of
+from ringscope.intake.roll_call import label_of
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
 _Value = TypeVar("_Value")

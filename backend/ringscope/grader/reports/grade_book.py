@@ -53,8 +53,10 @@ from ringscope.grader.reports.platform_tables import (
     write_platform_table,
 )
 from ringscope.grader.reports.platforms import write_github, write_gradescope, write_prairielearn
-from ringscope.intake import Member, Roster, Student, label_of
 from ringscope.intake.files import head_of
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.roster import Roster
+from ringscope.intake.trees import Member, Student
 from ringscope.phrasing import pluralize
 
 #: How many bytes at the start of a solution are used in the similarity check.

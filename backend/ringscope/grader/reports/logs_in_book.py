@@ -16,7 +16,8 @@ from ringscope.grader.programs._submission import MAKEFILES, SOLUTION, Submissio
 from ringscope.grader.programs.batch import log_path
 from ringscope.grader.programs.program_grade import ProgramGrade, Spread
 from ringscope.grader.programs.submissions import is_whole_class
-from ringscope.intake import Student, UserFile
+from ringscope.intake.files import UserFile
+from ringscope.intake.trees import Student
 
 _BY_LOGS = "The grade is based on the submitted logs. No program was run."
 _UNDECIDED = (

@@ -34,8 +34,10 @@ from ringscope.grader.reports.remarks import (
     list_staff_notes,
 )
 from ringscope.grader.reports.shared_logs import find_shared_logs
-from ringscope.intake import Member, Roster, Student, label_of
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.roster import Roster
 from ringscope.intake.tables import plain_key
+from ringscope.intake.trees import Member, Student
 
 #: A person who gets the grade of a submission, with that person's final grade.
 _Owner = tuple[Member, FinalGrade]

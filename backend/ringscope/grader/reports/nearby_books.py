@@ -37,9 +37,8 @@ from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports.corrections import Correction, read_corrections
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grader.reports.stored_book import RECORD_FILE, StoredBook
-from ringscope.intake import IntakeError
 from ringscope.intake.decoding import decode_leniently
-from ringscope.intake.files import head_of
+from ringscope.intake.files import IntakeError, head_of
 from ringscope.nodes.loading.files import MAX_SOURCE
 from ringscope.output import replace_file
 from ringscope.phrasing import join_words

@@ -19,7 +19,7 @@ from ringscope.grader.reports.counted_attempt import (
     find_other_attempt,
     split_replaced,
 )
-from ringscope.intake import Member, Student
+from ringscope.intake.trees import Member, Student
 
 
 class CountedWork(msgspec.Struct, frozen=True):

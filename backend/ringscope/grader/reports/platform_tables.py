@@ -24,7 +24,10 @@ from ringscope.grader.reports._platform_columns import (
 from ringscope.grader.reports._platform_rows import Export, can_import
 from ringscope.grader.reports._sent_grade import is_excused, is_same_grade
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.intake import IntakeError, Member, Roster, label_of
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.roster import Roster
+from ringscope.intake.trees import Member
 from ringscope.intake.values import shown
 from ringscope.phrasing import join_words, pluralize
 

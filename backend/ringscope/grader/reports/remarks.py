@@ -13,7 +13,8 @@ from ringscope.grader.inventory import Inventory, describe_missing
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.person_mark import CountedWork, PersonMark
 from ringscope.grader.reports.shared_logs import describe_shared_logs
-from ringscope.intake import Member, label_of
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.trees import Member
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
 _FinalGrades = Mapping[Member, Mapping[Assignment | None, FinalGrade]]

@@ -4,7 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
 from ringscope.grader.logs.grade import GradedLogSet
-from ringscope.intake import Student, label_of
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.trees import Student
 from ringscope.phrasing import join_words
 
 _MAX_NAMES = 10

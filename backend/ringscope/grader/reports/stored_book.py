@@ -29,7 +29,8 @@ from ringscope.grader.reports._remember import remember
 from ringscope.grader.reports.corrections import CORRECTIONS_FILE, Correction
 from ringscope.grader.reports.earlier_grading import EarlierGrading
 from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.intake import IntakeError, read_file
+from ringscope.intake.decoding import read_file
+from ringscope.intake.files import IntakeError
 from ringscope.output import replace_file
 from ringscope.scenario import MAX_FILE
 from ringscope.teaching.lessons.toml_spelling import read_toml

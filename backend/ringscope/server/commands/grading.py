@@ -15,7 +15,11 @@ from ringscope.course.campaign import (
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.junit import grading_as_junit
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader import Correction, CountedAttempt, Proposal, Rubric, StaffChoices
+from ringscope.grader.assignment import CountedAttempt
+from ringscope.grader.logs.grade import Rubric
+from ringscope.grader.proposal import Proposal
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.mark_sheet import StaffChoices
 from ringscope.phrasing import pluralize
 from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError
 from ringscope.server.commands.forms import add_note

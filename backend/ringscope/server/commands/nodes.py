@@ -10,7 +10,7 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
-from ringscope.grader import Standing
+from ringscope.grader.standing import Standing
 from ringscope.nodes.loading.files import find_node
 from ringscope.runs.info import RunInfo
 from ringscope.scenario import ScenarioError

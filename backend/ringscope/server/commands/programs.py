@@ -7,7 +7,8 @@ import msgspec
 from msgspec import Meta
 
 from ringscope.course.editions import EditionName
-from ringscope.grader import CountedRun, Language
+from ringscope.grader.assignment import Language
+from ringscope.grader.programs.program_grade import CountedRun
 from ringscope.server.commands.grading import (
     MAX_WAIT,
     Attempt,

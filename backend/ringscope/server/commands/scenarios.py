@@ -10,7 +10,10 @@ from msgspec import Meta
 
 from ringscope import __version__
 from ringscope.faults.palette import ConfWord, FaultForm, palette
-from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_file, unwrap
+from ringscope.intake.decoding import decode, read_file
+from ringscope.intake.files import IntakeError
+from ringscope.intake.recognition import clean_name, kind_of
+from ringscope.intake.unwrapping import unwrap
 from ringscope.phrasing import capitalize
 from ringscope.runs.saved import is_saved_page_building
 from ringscope.scenario.scenario import conf_words

@@ -9,9 +9,10 @@ from flask import Request, g
 from werkzeug.datastructures import FileStorage, MultiDict
 from werkzeug.exceptions import RequestEntityTooLarge
 
-from ringscope.grader import RUBRICS, Rubric
-from ringscope.intake import IntakeError, clean_name, decode
-from ringscope.intake.recognition import file_stem
+from ringscope.grader.logs.grade import RUBRICS, Rubric
+from ringscope.intake.decoding import decode
+from ringscope.intake.files import IntakeError
+from ringscope.intake.recognition import clean_name, file_stem
 from ringscope.server.commands.forms import MULTIPART, add_note, drop_empty_fields
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, bad_request, invalid, no_code

@@ -14,22 +14,22 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-# The rules for kept work and columns are imported on first use, so that the server starts sooner.
-from ringscope import grader
 from ringscope.course.official import Assignment
-from ringscope.grader import (
-    EarlierGrading,
-    FoundClass,
-    GradeBook,
-    GradedLogSet,
-    IntakeError,
-    LogClass,
-    MarkSheet,
-    StaffChoices,
-    list_common_kinds,
-    preview_class,
-)
-from ringscope.intake import Roster, label_of
+
+# The rules for kept work and columns are imported on first use, so that the server starts sooner.
+from ringscope.grader._uploaded_work import UploadedWork
+from ringscope.grader.assignment import list_common_kinds
+from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.logs.log_sets import LogClass
+from ringscope.grader.programs._submission import FoundClass
+from ringscope.grader.reports._stored_columns import find_stored_title, is_other_column
+from ringscope.grader.reports.earlier_grading import EarlierGrading
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grader.reports.nearby_books import preview_class
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.roster import Roster
 from ringscope.phrasing import blank_unprintable, join_words
 from ringscope.server.jobs.staff_choices import load_class, uploaded_tables
 from ringscope.server.storage._class_books import ContinuedClass, KeptBook
@@ -61,7 +61,7 @@ class ClassBook:
         if continued:
             self.earlier, self.earlier_book = load_class(continued.content, continued.book)
             self._has_files = _unpack(continued.files, folder)
-        self.work = grader.UploadedWork(folder, names)
+        self.work = UploadedWork(folder, names)
 
     @property
     def sheet(self) -> MarkSheet | None:
@@ -146,7 +146,7 @@ class ClassBook:
         for kind in self.sheet.assignments:
             title = choices.titles.get(kind) or choices.titles.get(None)
             is_repeated = title in self.sheet.choices.titles.values()
-            is_other = title and grader.is_other_column(kind, title, roster, self.sheet.memory)
+            is_other = title and is_other_column(kind, title, roster, self.sheet.memory)
             if is_other and not is_repeated and self.work.has_new_work:
                 raise IntakeError(
                     "these submissions and `column` differ from those of the class. For another "
@@ -204,7 +204,7 @@ def keep_columns(sheet: MarkSheet, roster: Roster | None) -> Sequence[str]:
         kinds = [chosen_kind] if chosen_kind else sheet.assignments
         for kind in kinds:
             try:
-                found = grader.find_stored_title(kind, title, roster, sheet.roster, sheet.memory)
+                found = find_stored_title(kind, title, roster, sheet.roster, sheet.memory)
             except IntakeError as error:
                 raise IntakeError(f"{error}. Choose another column for this class") from None
             columns.append(f"{kind}={found}")

@@ -8,13 +8,11 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
-from ringscope.grader import (
-    AssignmentSettings,
-    EarlierGrading,
-    FoundClass,
-    MarkSheet,
-    preview_class,
-)
+from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.programs._submission import FoundClass
+from ringscope.grader.reports.earlier_grading import EarlierGrading
+from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.reports.nearby_books import preview_class
 
 
 class _StoredGrading(msgspec.Struct, frozen=True):

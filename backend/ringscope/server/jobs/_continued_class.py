@@ -11,8 +11,14 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
-from ringscope.grader import Correction, EarlierGrading, GradedLogSet, GradingMemory, MarkSheet
-from ringscope.intake import IntakeError, Member, label_of
+from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.reports._memory import GradingMemory
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.earlier_grading import EarlierGrading
+from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.trees import Member
 from ringscope.server.jobs._class_book import keep_columns
 from ringscope.server.jobs._student_links import Links, list_links
 from ringscope.server.jobs.omitted_corrections import StaffDecisions, list_changed_grades

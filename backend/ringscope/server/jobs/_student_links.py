@@ -10,7 +10,8 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from ringscope.intake import Member, label_of
+from ringscope.intake.roll_call import label_of
+from ringscope.intake.trees import Member
 from ringscope.phrasing import join_words
 from ringscope.server.wire.submissions import LogGrading, LogSetGrade
 

@@ -11,7 +11,9 @@ from threading import Lock
 
 from msgspec.structs import replace
 
-from ringscope.grader import Confirmation, Standing, confirm_current_grade
+from ringscope.grader.confirming.grading import confirm_current_grade
+from ringscope.grader.confirming.result import Confirmation
+from ringscope.grader.standing import Standing
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import find_node
 from ringscope.server.access import refuse_code

@@ -6,7 +6,7 @@ from typing import Any
 import msgspec
 
 from ringscope.history.measures import COMPARED, hops, staleness
-from ringscope.intake import NotedText
+from ringscope.intake.decoding import NotedText
 from ringscope.runs.sweep import combinations, measure_run, note_varied
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.server.jobs.task import TaskContext, task

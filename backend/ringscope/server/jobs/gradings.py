@@ -77,7 +77,7 @@ def confirm_reports(
         reports: The provisional reports, one per seed.
         folders: Maps each solution's id (`name@digest`) to the path of its source code.
     """
-    from ringscope.grader import decide_grading
+    from ringscope.grader.confirming.grading import decide_grading
 
     parsed = [parse_scenario(text, name) for name, text in scenarios]
     paths = {reference: Path(folder) for reference, folder in folders.items()}

@@ -17,25 +17,17 @@ import msgspec
 from ringscope.course._subject import describe_uploads
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.official import EMPTY, Assignment
-from ringscope.grader import (
-    AssignmentSettings,
-    CountedAttempt,
-    GradeBook,
-    GradedLogSet,
-    IntakeError,
-    LogClass,
-    LoggedRun,
-    LogSet,
-    MarkSheet,
-    Rubric,
-    StaffChoices,
-    UserFile,
-    ZipLimits,
-    compute_maxima,
-    grade_log_set,
-    logged_run,
-)
-from ringscope.intake import Roster
+from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
+from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.grade import GradedLogSet, Rubric, grade_log_set
+from ringscope.grader.logs.log_sets import LogClass
+from ringscope.grader.logs.logged_run import LoggedRun, logged_run
+from ringscope.grader.maximum import compute_maxima
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.intake.archives import ZipLimits
+from ringscope.intake.files import IntakeError, UserFile
+from ringscope.intake.roster import Roster
 from ringscope.phrasing import escape_undecoded
 from ringscope.runs.engine import RunGrade
 from ringscope.scenario import parse_scenario

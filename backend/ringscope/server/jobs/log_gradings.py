@@ -7,7 +7,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.grader import AssignmentSettings, CountedAttempt, Proposal, Rubric, StaffChoices
+from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
+from ringscope.grader.logs.grade import Rubric
+from ringscope.grader.proposal import Proposal
+from ringscope.grader.reports.mark_sheet import StaffChoices
 from ringscope.phrasing import escape_undecoded
 from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now

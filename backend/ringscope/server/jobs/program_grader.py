@@ -11,36 +11,25 @@ from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader import (
-    AssignmentSettings,
-    Batch,
-    BatchOptions,
-    CountedAttempt,
-    CountedRun,
-    FoundClass,
-    GradeBook,
-    GradedLogSet,
-    GraderError,
-    IntakeError,
-    Janitor,
-    Language,
-    LogSet,
-    OwnTests,
-    StaffChoices,
-    counting_logs,
-    find_script_edition,
-    log_path,
-    name_with_staff_mp1,
-    read_own_tests,
-    read_skeleton,
-)
-from ringscope.intake import (
-    DiskFile,
-    FileTree,
-    clean_name,
-    is_of_the_machine,
-    uploaded_tree,
-)
+from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, Language
+from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.programs._batch_options import BatchOptions
+from ringscope.grader.programs._script_edition import find_script_edition
+from ringscope.grader.programs._submission import FoundClass
+from ringscope.grader.programs.batch import Batch, log_path
+from ringscope.grader.programs.janitor import Janitor
+from ringscope.grader.programs.machine_failures import GraderError
+from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
+from ringscope.grader.programs.program_grade import CountedRun
+from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1
+from ringscope.grader.programs.submissions import read_skeleton
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.logs_in_book import counting_logs
+from ringscope.grader.reports.mark_sheet import StaffChoices
+from ringscope.intake.files import DiskFile, IntakeError, is_of_the_machine
+from ringscope.intake.recognition import clean_name
+from ringscope.intake.trees import FileTree, uploaded_tree
 from ringscope.phrasing import join_words
 from ringscope.server.jobs._class_book import ClassBook
 from ringscope.server.jobs._class_edition import with_edition

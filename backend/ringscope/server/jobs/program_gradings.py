@@ -11,7 +11,9 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grader import GradeBook, platform_tables, remove
+from ringscope.grader.programs.janitor import remove
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.platform_tables import platform_tables
 from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs._continued_class import JOB_SEPARATOR

@@ -3,7 +3,9 @@
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from ringscope.grader import IntakeError, Proposal, StaffChoices, propose_settings
+from ringscope.grader.proposal import Proposal, propose_settings
+from ringscope.grader.reports.mark_sheet import StaffChoices
+from ringscope.intake.files import IntakeError
 from ringscope.server.jobs.log_grader import zip_limits
 from ringscope.server.jobs.omitted_corrections import StaffDecisions
 from ringscope.server.jobs.staff_choices import uploaded_tables

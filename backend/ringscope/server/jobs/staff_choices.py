@@ -8,24 +8,21 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grader import (
-    Correction,
-    CountedWork,
+from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.reports._memory import GradingMemory
+from ringscope.grader.reports._remember import remember
+from ringscope.grader.reports.corrections import Correction, read_corrections
+from ringscope.grader.reports.earlier_grading import (
     EarlierGrading,
-    GradeBook,
-    GradedLogSet,
-    GradingMemory,
-    IntakeError,
-    MarkSheet,
-    StaffChoices,
-    check_columns,
     describe_changed_grades,
     describe_improved_grades,
-    platform_tables,
-    read_corrections,
-    remember,
 )
-from ringscope.intake import Roster, read_roster
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grader.reports.person_mark import CountedWork
+from ringscope.grader.reports.platform_tables import check_columns, platform_tables
+from ringscope.intake.files import IntakeError
+from ringscope.intake.roster import Roster, read_roster
 from ringscope.phrasing import blank_unprintable
 from ringscope.server.jobs._student_links import list_links, list_pages
 from ringscope.server.jobs.task import TaskContext, task

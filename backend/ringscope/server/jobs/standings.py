@@ -9,7 +9,7 @@ from http import HTTPStatus
 from msgspec.structs import replace
 
 from ringscope.course._subject import describe_subjects
-from ringscope.grader import Standing, current_grade_of, is_for_the_course
+from ringscope.grader.standing import Standing, current_grade_of, is_for_the_course
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import find_node
 from ringscope.phrasing import escape_unprintable

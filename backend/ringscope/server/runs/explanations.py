@@ -6,7 +6,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.exports.traces import ExportTooLargeError
-from ringscope.grader import causes_of_check
+from ringscope.grader.standing import causes_of_check
 from ringscope.runs.engine import RunGrade
 from ringscope.runs.saved import SaveError, save_run, saved_page
 from ringscope.server.jobs.task import TaskContext, task

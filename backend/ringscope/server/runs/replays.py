@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from ringscope.course.expected_failures import with_expected_failures
 from ringscope.events import OperationStarted
-from ringscope.grader import Replay
+from ringscope.grader.logs.replay import Replay
 from ringscope.history.run_history import History
 from ringscope.runs.engine import RunGrade
 from ringscope.runs.info import RunInfo, RunState

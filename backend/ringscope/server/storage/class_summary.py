@@ -10,7 +10,7 @@ from collections.abc import Sequence
 import msgspec
 
 from ringscope.course.official import Assignment
-from ringscope.grader import list_common_kinds
+from ringscope.grader.assignment import list_common_kinds
 from ringscope.intake.folder_names import personal_part
 
 

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.course._subject import Subject, subject_of
-from ringscope.intake import clean_name
+from ringscope.intake.recognition import clean_name
 from ringscope.nodes.loading.code import reference_of
 from ringscope.nodes.loading.files import read_source
 from ringscope.phrasing import pluralize

@@ -11,7 +11,8 @@ from typing import NamedTuple
 
 import msgspec
 
-from ringscope.grader import Correction, LoggedRun
+from ringscope.grader.logs.logged_run import LoggedRun
+from ringscope.grader.reports.corrections import Correction
 from ringscope.runs.engine import RunGrade
 from ringscope.server.storage._class_books import KeptBook
 from ringscope.server.storage._damage_check import check_gzipped_json

@@ -5,7 +5,7 @@ from typing import Literal
 
 import msgspec
 
-from ringscope.intake import FileKind
+from ringscope.intake.recognition import FileKind
 from ringscope.scenario.node_settings import NodeSetting
 
 #: Where a scenario comes from:

@@ -6,16 +6,14 @@ import msgspec
 
 from ringscope.course.official import Assignment
 from ringscope.course.report import Check, Section
-from ringscope.grader import (
-    AssignmentSettings,
-    ChangedGrade,
-    Correction,
-    FileUse,
-    GradeBook,
-    MarkSheet,
-    PlatformTable,
-    ToMend,
-)
+from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.causes.summary import ToMend
+from ringscope.grader.file_use import FileUse
+from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.earlier_grading import ChangedGrade
+from ringscope.grader.reports.grade_book import GradeBook
+from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.reports.platform_tables import PlatformTable
 from ringscope.server.wire.common import GradingState
 
 

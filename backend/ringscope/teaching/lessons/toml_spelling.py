@@ -4,8 +4,8 @@ import re
 import tomllib
 from contextlib import suppress
 
-from ringscope.intake import unwrap
 from ringscope.intake.typed_values import read_as
+from ringscope.intake.unwrapping import unwrap
 from ringscope.intake.values import ZERO_WIDTH, normalize
 
 #: The file is parsed again after each fixed line. This limits the total number of characters
