@@ -28,7 +28,7 @@ from _pytest.warnings import catch_warnings_for_item
 from coverage import Coverage
 from hypothesis import Phase, settings
 
-from ringscope.benchmarks.mutants import _edits
+from ringscope.benchmarks.bugs import _edits
 
 ROOT = Path(__file__).parents[1]
 SOURCE = ROOT / "backend" / "ringscope"

@@ -6,8 +6,8 @@ from itertools import islice
 import pytest
 
 from ringscope.benchmarks import bugs
+from ringscope.benchmarks.bugs import mutants_of
 from ringscope.benchmarks.measure import QUICK
-from ringscope.benchmarks.mutants import mutants_of
 from ringscope.benchmarks.planted import SOUND, planted_source
 from ringscope.benchmarks.suite import run_suite
 

@@ -8,8 +8,8 @@ from ringscope.events import OperationStarted
 from ringscope.faults.fault import Fault
 from ringscope.hunting import RandomSchedules, hunt
 from ringscope.hunting.assignment import is_contended
-from ringscope.hunting.cpp_requirements import assess_finding
 from ringscope.hunting.guarantees import first_violation
+from ringscope.hunting.profiles.cpp import assess_finding
 from ringscope.scenario.recorded import load_run
 
 BROKEN, ALLOWED = (

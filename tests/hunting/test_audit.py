@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ringscope.hunting.audit import doubtful_reads
+from ringscope.hunting.clients import doubtful_reads
 from ringscope.nodes.store_watcher import WatchedStore
 
 

@@ -16,7 +16,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.open_database import open_database
 from ringscope.site.browser import mmh3 as stand_in
-from ringscope.site.browser.journal import restore_database
+from ringscope.site.browser.engine import restore_database
 from ringscope.site.browser.workers import InlineWorkerPool
 from ringscope.site.javascript import TranslationError, all_kernels, translate
 

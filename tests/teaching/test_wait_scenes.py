@@ -5,8 +5,8 @@ from types import SimpleNamespace
 import pytest
 
 from ringscope.history.properties import Cure, PropertyChange
+from ringscope.teaching.story.group_scenes import describe_final_wait, wait_scenes
 from ringscope.teaching.story.scene import MAJOR
-from ringscope.teaching.story.wait_scenes import describe_final_wait, wait_scenes
 
 RESTART = Cure.of("Restart them", ["RESTART 2 KEEP", "RESTART 3 KEEP"])
 FORGET = Cure.of("Continue without them", ["FORGET 2", "FORGET 3"])

@@ -27,8 +27,8 @@ from ringscope.tolerance import _final_reads, record
 from ringscope.tolerance._audit import Audit, list_misread_keys, list_written_keys, run_audit
 from ringscope.tolerance._damage_blame import DamageBlame
 from ringscope.tolerance._final_reads import FinalReads, lengthen
+from ringscope.tolerance._judged_run import _find_limit
 from ringscope.tolerance._key_states import CheckedKey
-from ringscope.tolerance._silent_replicas import _find_limit
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.report import KeyCounts
 

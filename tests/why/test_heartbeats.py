@@ -7,7 +7,7 @@ from tests.history.runs import run_of, scenarios
 
 from ringscope.history.message_tracker import MessageTracker, TracedMessage, on_layer
 from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.why.heartbeats import HeartbeatHistory
+from ringscope.why.detection import HeartbeatHistory
 
 
 @pytest.mark.slow

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from ringscope.workloads.sums import is_sum_of_some
+from ringscope.workloads.convergent import is_sum_of_some
 
 
 @pytest.mark.parametrize("scale", [1, 10**9])

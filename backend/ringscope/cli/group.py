@@ -11,13 +11,14 @@ from collections.abc import Callable
 from contextlib import redirect_stdout
 from io import TextIOWrapper
 from pathlib import Path
+from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, TextIO
 
 import click
 
 from ringscope import __version__
-from ringscope.cli.node_output import ResultStream
 from ringscope.cli.option_types import ReadingCommand, ignore_empty
+from ringscope.nodes.inspection.own_code import is_of_file
 from ringscope.parallel.start import MAX_JOBS, import_and_freeze
 from ringscope.system.files import describe_os_error, is_closed_pipe
 
@@ -312,3 +313,29 @@ def main() -> None:
     To begin, run `ringscope serve --demo`, and open the address that it prints. The same server has
     the manual at /manual, and the REST API at /openapi/swagger.
     """
+
+
+class ResultStream:
+    """A replacement for stdout that sends the output of a user's node to stderr instead.
+
+    A node's code runs at many points, such as loading, checking, running and rerunning for an
+    explanation. To cover them all, every write looks for the node's code on the call stack.
+    """
+
+    def __init__(self, results: TextIO) -> None:
+        self._results = results
+
+    def write(self, text: str) -> int:
+        """Write `text` to stderr if the call comes from a node's code, and to stdout otherwise."""
+        return self._stream().write(text)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._stream(), name)
+
+    def _stream(self) -> TextIO:
+        frame: FrameType | None = sys._getframe()
+        while frame is not None:
+            if is_of_file(str(frame.f_globals.get("__name__"))):
+                return sys.stderr
+            frame = frame.f_back
+        return self._results

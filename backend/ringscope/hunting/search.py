@@ -9,7 +9,7 @@ import logging
 import os
 import sys
 from collections import Counter
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Collection, Generator, Iterator
 from concurrent.futures import Executor
 from contextlib import closing, contextmanager, nullcontext, redirect_stdout, suppress
 from dataclasses import dataclass, field
@@ -19,8 +19,11 @@ from math import inf
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
+from ringscope.actions.param_types import MAX_TICKS
 from ringscope.course._subject import describe_subjects, subject_of
+from ringscope.history.properties.calm import recovery_ticks
 from ringscope.hunting._search_job import RunContext, SearchJob, call
 from ringscope.hunting.arguments import (
     Names,
@@ -29,10 +32,9 @@ from ringscope.hunting.arguments import (
     check_whole,
     read_non_negative,
 )
-from ringscope.hunting.attempts import Violated, attempt
+from ringscope.hunting.attempts import Violated, attempt, find_violation
 from ringscope.hunting.coverage import Coverage, Reached, coverage_of, initial_coverage
 from ringscope.hunting.finding import Finding
-from ringscope.hunting.group_sizes import find_failing_size
 from ringscope.hunting.guarantees import read_promise, shows_activity, violation_kind
 from ringscope.hunting.node_schedules import SWARM
 from ringscope.hunting.profiles import profile_of
@@ -43,7 +45,12 @@ from ringscope.hunting.schedules import (
     check_assumptions,
     quiet_scenario,
 )
-from ringscope.hunting.survey import failing_sizes
+from ringscope.hunting.survey import (
+    bare_scenario,
+    declared_sizes,
+    failing_sizes,
+    has_only_demo_lines,
+)
 from ringscope.hunting.swarm import Swarm
 from ringscope.parallel.map import map_parallel
 from ringscope.phrasing import pluralize, pre_html
@@ -501,3 +508,37 @@ def _silently(within: RunContext) -> Iterator[None]:
     is_first = sys.stdout is not None
     with within(), redirect_stdout(None) if is_first else nullcontext():
         yield
+
+
+# Run each group size that a node declares once without faults, before the random search. Random
+# schedules prefer small groups, so they may take hundreds of runs to reach a declared size in which
+# the node does not work at all.
+
+
+def find_failing_size(
+    plan: SchedulePlan, promise: Collection[str], tried: set[int]
+) -> Schedule | None:
+    """Return a schedule without faults that violates a guarantee at a declared size, or None.
+
+    Each size that was run is added to `tried`. Nothing is run if the user has written the actions
+    of the scenario, because these are meant for one size.
+    """
+    if type(plan) is not RandomSchedules or not has_only_demo_lines(plan.scenario):
+        return None
+    for size in declared_sizes(plan.scenario):
+        schedule = _fault_free_schedule(plan, size)
+        violation = find_violation(schedule.scenario, schedule.seed, promise, is_lean=True)
+        tried.add(size)
+        if violation:
+            return schedule
+    return None
+
+
+def _fault_free_schedule(plan: RandomSchedules, size: int) -> Schedule:
+    bare = bare_scenario(plan.scenario, size, plan.scenario.ticks)
+    schedule = replace(plan, scenario=bare, faults=("none",)).schedule(0)
+    # Liveness is due only some time after the last operation.
+    last = max([bare.start_tick(size), *(action.tick for action in schedule.scenario.timeline)])
+    due = last + bare.operation_timeout + recovery_ticks(bare) + 2
+    ticks = min(max(bare.ticks, due), MAX_TICKS)
+    return schedule._replace(scenario=schedule.scenario.with_(ticks=ticks))

@@ -1,10 +1,12 @@
 """Present a folder, an archive or an upload as one tree of files, in which archives are folders."""
 
 import os
+import re
 import shutil
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from posixpath import basename, dirname
 from typing import NamedTuple
 
 from ringscope.intake.archives import (
@@ -20,10 +22,13 @@ from ringscope.intake.archives import (
     list_members,
 )
 from ringscope.intake.files import DiskFile, IntakeError, UserFile, is_of_the_machine
-from ringscope.intake.links import LINK_PROBLEM, list_links_to_work
 
 #: The maximum number of files in an input folder. No real class submits this many.
 MAX_FILES = 500_000
+LINK_PROBLEM = "it is a link to something outside the archive; replace the link with its target"
+_LOG_NAMES = r"create|delete|read|update|\w+failure"
+_GRADED_NAME = re.compile(rf"(?i)mp[12]node\.(cpp|h)|mp[12][^.]*|makefile|({_LOG_NAMES})\.log")
+_WORK_ENDINGS = (".cpp", ".py", ".log")
 
 
 class Member(NamedTuple):
@@ -300,3 +305,29 @@ def _unpack(
         tree.problems[link] = LINK_PROBLEM
     for member_path, _ in _archives(added):
         _open_nested_archive(tree, member_path, allowance, depth + 1)
+
+
+# Decide which links in an archive staff must know about, if their targets are not in it. Most such
+# links belong to tools, such as `venv/bin/python`, and are skipped. But if a link stands for the
+# student's work, skipping it would give a low grade without a reason.
+
+
+def list_links_to_work(links: Collection[str], files: Collection[str]) -> list[str]:
+    """Return the `links` that may stand for submitted work. `files` are the archive's real files.
+
+    These are the links with a name that the grader looks for, and those with no real work beside
+    them.
+    """
+    folders_with_work = {dirname(path) for path in files if _is_work(path)} if links else set()
+    return [
+        path
+        for path in links
+        if not folders_with_work
+        or _GRADED_NAME.fullmatch(basename(path))
+        or ARCHIVE_ENDING.search(path)
+        or (_is_work(path) and dirname(path) not in folders_with_work)
+    ]
+
+
+def _is_work(path: str) -> bool:
+    return path.endswith(_WORK_ENDINGS) or ARCHIVE_ENDING.search(path) is not None

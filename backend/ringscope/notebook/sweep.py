@@ -12,7 +12,18 @@ from os import PathLike
 from time import process_time
 from typing import Any, BinaryIO, TypeVar, cast
 
-from ringscope.course.campaign import list_scenarios_to_grade
+from msgspec.structs import replace
+
+from ringscope.course._result_text import describe_result
+from ringscope.course.campaign import (
+    GradedScenario,
+    grade_seed,
+    list_scenarios_to_grade,
+    merge_reports,
+    needs_confirmation,
+)
+from ringscope.course.report import Check, Report, Section
+from ringscope.course.verdict import all_checks, verdict_of, worst_of
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
 from ringscope.intake.decoding import NotedText
@@ -21,6 +32,7 @@ from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
+from ringscope.notebook.summaries import summarize_grading, with_advice
 from ringscope.notebook.tables import table, with_result, with_summary
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
@@ -32,6 +44,7 @@ from ringscope.scenario.settings import MAX_SEED, ScenarioSettings
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import refuse_empty_name
+from ringscope.summary import Summary
 from ringscope.tracebacks import brief
 
 Item = TypeVar("Item")
@@ -349,7 +362,6 @@ def grade(
     """
     from ringscope.course._subject import subject_of
     from ringscope.course.verdict import verdict_of
-    from ringscope.notebook.grading import grade_run, list_rows, summarize_reports
 
     refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
     check_executor(executor)
@@ -489,3 +501,54 @@ def _read_finished_lines(file: BinaryIO) -> list[bytes]:
     else:  # The user has written the last line, so we keep it.
         file.write(b"\n")
     return text.splitlines()
+
+
+def grade_run(work: tuple[RunInputs, bool]) -> Report:
+    """Grade a run, with an audit if the flag is set. This may be called in a worker process."""
+    run, is_audited = work
+    report = grade_seed([run.scenario], run.seed, audited_seed=run.seed if is_audited else None)
+    # The quoted log lines are not shown, and would take much memory with thousands of seeds.
+    return replace(report, mp1=_without_evidence(report.mp1), mp2=_without_evidence(report.mp2))
+
+
+def _without_evidence(section: Section) -> Section:
+    return Section.of([replace(check, evidence=(), explanation=None) for check in section.checks])
+
+
+def list_rows(report: Report, name: str) -> list[Check]:
+    """Return the checks of a run, such that the column `passed` is all true only after a pass.
+
+    pandas skips None. So a check that does not apply gets None, and an undecided run gets a row.
+    """
+    checks = [
+        check if check.applies else replace(check, passed=None) for check in all_checks(report)
+    ]
+    if verdict_of([report]) == "undecided":
+        line = describe_result([report])
+        reason = f"{line.headline}. {line.detail}"
+        checks.append(Check(f"{name}.verdict", f"Result of {name}", 0, 0, False, reason))
+    return checks
+
+
+def summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report]) -> Summary:
+    """Summarize `reports`, which has equally many consecutive runs for each of the `scenarios`."""
+    seeds = len(reports) // len(scenarios)
+    if not seeds:
+        return Summary("Not decided", ["Nothing was graded. The argument seeds= has no seeds."])
+    by_scenario = [reports[first : first + seeds] for first in range(0, len(reports), seeds)]
+    by_seed = []
+    for index in range(seeds):
+        graded = list(map(GradedScenario, scenarios, reports[index::seeds], strict=False))
+        by_seed.append(merge_reports(graded, reports[index].seed))
+    names = [scenario.name for scenario in scenarios]
+    summary = summarize_grading(
+        describe_result(by_seed),
+        list(zip(names, by_scenario, strict=True)),
+        is_provisional=any(map(needs_confirmation, scenarios)),
+    )
+    losing = [
+        RunInputs.of(scenario, worst_of(runs).seed)
+        for scenario, runs in zip(scenarios, by_scenario, strict=True)
+        if verdict_of(runs) != "passed"
+    ]
+    return with_advice(summary, losing)

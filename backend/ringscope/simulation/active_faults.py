@@ -11,17 +11,16 @@ import msgspec
 import numpy as np
 
 from ringscope.emulnet.effect import Effect, FaultImpact
-from ringscope.emulnet.emulnet import EmulNet
+from ringscope.emulnet.emulnet import EmulNet, MessageTest
 from ringscope.emulnet.fates import Column, link_masks
 from ringscope.emulnet.layer_queue import PeerMask as Mask
-from ringscope.events import AnyEvent, FaultBegan, FaultEnded
+from ringscope.events import AnyEvent, FaultBegan, FaultEnded, FaultStruck
 from ringscope.faults.fault import FaultContext, LastingFault, NetworkFault, Peers, SpeedFault
 from ringscope.faults.network import find_selective_heal
 from ringscope.faults.peers import Skew
 from ringscope.faults.steps import Countdown, StepCrash
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.randomness import stream_key
-from ringscope.simulation.strikes import FirstEffects
 
 if TYPE_CHECKING:
     from ringscope.nodes.interruption import CrashPoint
@@ -378,3 +377,55 @@ def _peers_of_side(side: Mask, other: Mask) -> list[int]:
     """
     all_peers = side.all() or (other.sum() == 1 and (side | other).all())
     return [] if all_peers else (np.flatnonzero(side) + 1).tolist()
+
+
+# Report when a fault first takes effect. Some faults do nothing until a matching message is sent or
+# a peer reads its clock. Until then the run is the same as without the fault, so the fault cannot
+# be the reason for a violated property.
+
+
+class FirstEffects:
+    """Emits a `FaultStruck` event when a fault that needs a trigger first takes effect.
+
+    For example, message loss takes effect only when it first drops a message.
+
+    Attributes:
+        awaited: The network faults that have not affected a message yet, each with a function that
+            detects when it does. Faults that target one kind of message are tracked by the network.
+    """
+
+    def __init__(self, network: EmulNet, emit: Callable[[AnyEvent], None]) -> None:
+        self.awaited: dict[LastingFault, MessageTest] = {}
+        self._network = network
+        self._emit = emit
+        self._effective: set[LastingFault] = set()
+
+    def expect(self, fault: LastingFault, key: int, effect: Effect, peers: Column) -> None:
+        """Start watching for the first message that `fault` affects with its network `effect`.
+
+        `key` identifies the fault's random stream, and `peers` are the numbers of all peers.
+        """
+        # The network itself records the hits of faults that target one kind of message.
+        if not (effect.kind or fault in self._effective):
+            self.awaited[fault] = self._network.message_test(key, effect, peers)
+
+    def report(self, now: int, fault: LastingFault) -> None:
+        """Emit `FaultStruck` if this is the first time that `fault` has taken effect."""
+        if fault not in self._effective:
+            self._effective.add(fault)
+            self.awaited.pop(fault, None)
+            self._emit(FaultStruck(now, fault))
+
+    def report_messages(self, now: int) -> None:
+        """Report each fault that affected a message for the first time in tick `now`."""
+        for of_layer in self._network.hits.values():
+            for hits in of_layer.values():
+                for hit in hits:
+                    if hit.fault not in self._effective and isinstance(hit.fault, LastingFault):
+                        self.report(now, hit.fault)
+        if not self.awaited:
+            return
+        for layer in self._network.layers:
+            for fault, meets in list(self.awaited.items()):
+                if meets(layer, now):
+                    self.report(now, fault)

@@ -6,7 +6,7 @@ same code finds the harm in both runs.
 
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Sequence
 from contextlib import closing
 from functools import partial
 
@@ -19,7 +19,9 @@ from ringscope.history.properties import (
     new_monitor,
     summarize_properties,
 )
+from ringscope.phrasing import peer_set
 from ringscope.scenario import Scenario
+from ringscope.simulation._silence import Silence, explain_silence
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
 from ringscope.tolerance._audit import Audit, run_audit
@@ -99,8 +101,6 @@ class CheckedRun:
 
     def measure_limit(self, timeout: Unanswered) -> Limit | None:
         """Return why the built-in store's replicas did not reply, or None if that is not known."""
-        from ringscope.tolerance._silent_replicas import measure_limit
-
         start = partial(measure_limit, timeout, self._new_copy)
         return self._experiments.get(("limit", timeout.operation.transaction, self._without), start)
 
@@ -170,3 +170,30 @@ class CheckedRun:
         cluster = Cluster(scenario, seed=self.record.seed, actions=kept, trace=False)
         cluster.cancel_actions(without.intersection(scenario.timeline))
         return cluster
+
+
+def measure_limit(timeout: Unanswered, new_copy: Callable[[], Cluster]) -> Steps[Limit | None]:
+    """Return the limit that kept an operation's replicas silent, or None if none is seen."""
+    operation = timeout.operation
+    asked = tuple(operation.replicas)
+    with closing(new_copy()) as copy:
+        # A shorter silence would have left enough time for the answer.
+        halfway = (operation.tick + timeout.tick) // 2
+        yield from advance(copy, halfway + 1, lambda events: None)
+        running = [peer for peer in asked if copy.state_of(peer) != "failed"]
+        return _find_limit({p: explain_silence(copy, p, operation.key, asked) for p in running})
+
+
+def _find_limit(silences: dict[int, Silence]) -> Limit | None:
+    for peer, silence in silences.items():
+        if silence.why == "outage":
+            awaited = peer_set(silence.named)
+            return Limit("awaited-peers", f"peer {peer} waited for {awaited}, which may have data")
+        if silence.why == "group":
+            return Limit("awaited-peers", f"peer {peer} waited for contact with the group")
+        if silence.why == "hand-over":
+            awaited = peer_set(silence.named)
+            return Limit("hand-over", f"peer {peer} waited for a hand-over from {awaited}")
+        if silence.why == "not-replica":
+            return Limit("hand-over", f"peer {peer} did not count itself as a replica of the key")
+    return None

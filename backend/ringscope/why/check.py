@@ -17,7 +17,7 @@ from ringscope.actions.operations import ClientOperation
 from ringscope.course.live_checks import LiveChecks
 from ringscope.course.official import evaluate_rules, grade_run, sections_after
 from ringscope.course.report import Cause, Check
-from ringscope.events import AnyEvent
+from ringscope.events import AnyEvent, CopyStored
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.incidents import ABSENCES, IncidentTracker
 from ringscope.history.operations import OperationTracker, OperationView
@@ -28,8 +28,14 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.why.action_phrases import deed_of
-from ringscope.why.causes import incident_steps
-from ringscope.why.check_subjects import Pair, PairTracker, needs_success, operation_behind
+from ringscope.why.causes import incident_steps, merge_facts
+from ringscope.why.check_subjects import (
+    Pair,
+    PairTracker,
+    has_to_fail_by_crashes,
+    needs_success,
+    operation_behind,
+)
 from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import (
     Explanation,
@@ -40,6 +46,7 @@ from ringscope.why.explanation import (
     without_roots,
 )
 from ringscope.why.facts import AnyFact
+from ringscope.why.facts.clients import CopiesChanged
 from ringscope.why.facts.counterfactuals import CauseUnknown, CheckOtherwise, FailsAnyway
 from ringscope.why.facts.incidents import LineApplied
 from ringscope.why.facts.membership import DetectionJudged
@@ -55,7 +62,6 @@ from ringscope.why.listing import Listing
 from ringscope.why.minimal_causes import Actions, Causes, minimal_actions, takes_all
 from ringscope.why.operation import outcome_of, running_operation
 from ringscope.why.traced_operation import TracedRun
-from ringscope.why.unexpected_actions import explain_misfit
 
 #: Takes a run and a check id, and returns the defects in the peers' code that fail that check.
 Advise: TypeAlias = Callable[[RunInputs, str], Sequence[Cause]]
@@ -397,3 +403,62 @@ def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:
 def _log_steps(check: Check) -> list[ExplanationStep]:
     first = sorted(check.evidence, key=lambda line: line.tick)[:_MAX_LISTED]
     return [new_step(LogLine(entry.tick, (), entry.line, entry.text.strip())) for entry in first]
+
+
+# Explain why a grading check failed although the protocol behaved correctly. This happens when
+# extra actions create a situation that the course's test does not expect.
+
+
+def explain_misfit(
+    fact: CheckOutgrown,
+    operation: OperationView | None,
+    events: Sequence[AnyEvent],
+    without: Sequence[AnyEvent],
+) -> tuple[CheckOutgrown, list[ExplanationStep]]:
+    """Find out why a grading check failed although the protocol behaved correctly.
+
+    Args:
+        fact: The description of the failure, still without a reason.
+        operation: The operation that the check is about, or None if it is about member lists.
+        events: The events of the actual run.
+        without: The events of a run without the actions that made the check fail.
+
+    Returns:
+        `fact` with the reason filled in if one was found, and the evidence to show the user.
+    """
+    if operation is None:
+        return replace(fact, how="joins" if fact.check.endswith(".join") else "removals"), []
+    fact = replace(fact, operation=operation.kind)
+    answered = {answer.peer for answer in operation.answers}
+    usual = _find_same_operation(operation, without)
+    if usual is None:
+        return fact, []
+    if has_to_fail_by_crashes(fact.check):
+        new_replicas = sorted(answered - set(usual.replicas))
+        steps = _first_copy_steps(operation, new_replicas, events)
+        return replace(fact, how="quorum", peers=new_replicas), steps
+    usual_count = len({answer.peer for answer in usual.answers})
+    if len(answered) != usual_count:
+        return replace(fact, how="count", peers=sorted(answered), usual=usual_count), []
+    return fact, []
+
+
+def _find_same_operation(
+    operation: OperationView, other_run: Sequence[AnyEvent]
+) -> OperationView | None:
+    tracker = OperationTracker()
+    EventDispatcher([tracker]).dispatch(other_run)
+    for other in tracker.operations.values():
+        if other.started == operation.started and other.key == operation.key:
+            return other
+    return None
+
+
+def _first_copy_steps(
+    operation: OperationView, peers: Sequence[int], events: Sequence[AnyEvent]
+) -> list[ExplanationStep]:
+    """Show when each of `peers` first stored the key, if that was before the operation."""
+    stored = [e for e in events if isinstance(e, CopyStored) and e.key == operation.key]
+    first = {e.peer: e for e in reversed(stored) if e.peer in peers and e.tick < operation.started}
+    facts = [CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values()]
+    return [new_step(fact) for fact in merge_facts(facts)]

@@ -18,8 +18,7 @@ from ringscope.grader.programs import sandbox as sandbox_module
 from ringscope.grader.programs.batch import Batch
 from ringscope.grader.programs.janitor import remove
 from ringscope.grader.programs.machine_failures import GraderError, find_machine_problem
-from ringscope.grader.programs.sandbox import Sandboxes, new_sandbox
-from ringscope.grader.programs.users import Users
+from ringscope.grader.programs.sandbox import Sandboxes, Users, new_sandbox
 from ringscope.grader.programs.visible import Visible
 from ringscope.nodes.cpp.machine import DISK_FULL, KILLED
 from shortcuts import find_submissions

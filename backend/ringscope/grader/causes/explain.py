@@ -7,12 +7,12 @@ from msgspec.structs import replace
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import MAX_EVIDENCE, Cause, Check, LogEvidence, Section
 from ringscope.events import NodeFailed
-from ringscope.grader.causes import store_defects
+from ringscope.grader.causes import defects, store_defects
 from ringscope.grader.causes._crash_notes import with_crash_note
 from ringscope.grader.causes.defects import CRASHES, DEBUG_OUTPUT
-from ringscope.grader.causes.links._before_crash import find_step_before_crash
 from ringscope.grader.causes.links.heartbeat import diagnose_before_crash, heartbeat
-from ringscope.grader.causes.links.operation import operation
+from ringscope.grader.causes.links.journey import OperationTrace
+from ringscope.grader.causes.links.operation import find_broken_steps, operation
 from ringscope.grader.causes.links.placement import find_empty_ring
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.location import with_location
@@ -20,7 +20,7 @@ from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.causes.registry import STAGES
 from ringscope.grader.causes.stages import Found, id_of
 from ringscope.grader.causes.wording import CPP_NAMES, OfCpp, OfLog
-from ringscope.grader.logs.course_log import CourseLog
+from ringscope.grader.logs.course_log import ANSWER_DUE, CourseLog
 from ringscope.grader.logs.records import UNNAMED, Record
 from ringscope.phrasing import escape_undecoded
 
@@ -29,6 +29,8 @@ MAX_CAUSES = 6
 MAX_NAMED = 20
 #: The number of log lines per cause that have priority when the evidence is shortened.
 LINES_PER_CAUSE = 6
+#: The course's tests wait at most this long for the result of an operation.
+_RESULT_WAIT_TICKS = 50
 
 
 def explain_section(section: Section, log: CourseLog, live: LiveRun | None = None) -> Section:
@@ -230,3 +232,35 @@ def hint_for(lost: LostCheck) -> str:
     if lost.log.test in ("create", "delete") and lost.part not in _HINTS:
         return _INVALID if lost.check.id == "delete.2" else _BALANCE
     return _HINTS.get(lost.part, _WINDOW)
+
+
+# Find a step of an operation that was broken before the program crashed. A crash cuts off the steps
+# that were still to come, so a missing step proves nothing by itself. A defect counts only if its
+# step was due before the tick of the crash.
+
+
+def find_step_before_crash(
+    checks: Sequence[Check], run: LiveRun, crash_tick: int
+) -> LossCause | None:
+    """Return the first broken step of the lost `checks` that the crash cannot explain, or None."""
+    for check in checks:
+        if check.points == check.max:
+            continue
+        for trace, cause in find_broken_steps(LostCheck.of(run.log, check, run.names), run):
+            if trace.tick + _ticks_until_certain(trace, cause) < crash_tick:
+                return cause
+    return None
+
+
+def _ticks_until_certain(trace: OperationTrace, cause: LossCause) -> int:
+    """Return how many ticks after the start of the operation its defect `cause` is certain."""
+    defect = cause.defect
+    if defect == defects.WRONG_REQUEST:
+        return 0
+    if defect == defects.LATE_REPLIES:
+        return _RESULT_WAIT_TICKS  # A slow replica may still be in time.
+    if defect.step == "counted" and not trace.results:
+        # A coordinator may wait for its timeout, unless all replicas have reported success.
+        has_all_replies = len(trace.reached) == len(trace.requests) and trace.should_succeed
+        return ANSWER_DUE if has_all_replies else _RESULT_WAIT_TICKS
+    return 1  # The replicas handle a request in the next tick.

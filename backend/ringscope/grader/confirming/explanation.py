@@ -13,9 +13,12 @@ Last, `_memory_advice.py` checks whether a memory error without a crash is behin
 """
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import closing
 from io import BytesIO
 from posixpath import basename
+from typing import cast
 
 from msgspec.structs import replace
 
@@ -32,22 +35,29 @@ from ringscope.grader.causes._layers import is_about_mp1, is_in_store
 from ringscope.grader.causes.summary import list_defects_to_fix
 from ringscope.grader.confirming._memory_advice import MAY_BE_UNRELATED, with_memory_error
 from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, has_passed
-from ringscope.grader.confirming.undelivered import find_full_network
 from ringscope.grader.programs._harm import Harm
 from ringscope.grader.programs.crash import CrashReport, FaultyLine
+from ringscope.grader.programs.full_network import full_network_cause
 from ringscope.grader.programs.program import ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.standing import Standing, current_grade_in, with_named_branch
+from ringscope.nodes.cpp import wire
+from ringscope.nodes.cpp.code import UNNAMED, CppCode
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
 from ringscope.nodes.cpp.text import without_comments
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.scenario import Scenario
+from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.play import deferred_gc
 
 #: The number of seeds with which live runs try to reproduce a failure of the official runs.
 _LIVE_SEEDS = 12
 _RESULT_OF_SEND = re.compile(r"(?:[=(!<&|]|\breturn\b)\s*[\w>.-]+\bENsend\b")
+#: The number of undelivered messages at which we treat the course's network as full. It is below
+#: the capacity, because messages in transit need space too, and the count varies with the seed.
+_NEARLY_FULL = wire.MAX_SENT * 9 // 10
 
 
 def explain_official_runs(
@@ -321,3 +331,50 @@ def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:
                 return None
             return with_named_branch(current_grade, [scenario])
     return None
+
+
+# Find the messages with which a solution fills the course's network. Ringscope's network drops a
+# message to a failed peer, but the course's network keeps it forever. We count such messages in a
+# run with Ringscope's driver, which shows their kinds and who sends them.
+
+
+def find_full_network(inputs: RunInputs) -> Cause | None:
+    """Run a C++ solution, and predict whether undelivered messages fill the course's network.
+
+    If so, the result names the most frequent of these messages. Otherwise it is None.
+    """
+    code = cast(CppCode, inputs.scenario.code)
+    backlog: Counter[tuple[str, bytes]] = Counter()  # Keyed by (kind, sender's call stack).
+    running: set[int] = set()
+    failed: set[int] = set()
+
+    def count(call: CppCall) -> None:
+        backlog.update((sent.kind, sent.stack) for _, target, sent in call.sent if target in failed)
+        for kind, *fields in call.records:
+            if kind == wire.REFUSED and 0 <= fields[1] <= wire.MAX_PAYLOAD:
+                backlog[UNNAMED[0], fields[2]] += 1
+
+    with deferred_gc(), closing(inputs.cluster()) as cluster:
+        host = cast(CppHost, cluster.hosting)
+        host.watched = range(inputs.ticks)
+        host.watcher = count
+        host.splits_mp1 = False
+        while not cluster.finished and backlog.total() < wire.MAX_SENT:
+            cluster.step()
+            running.update(host.running_peers())
+            failed.update(running.difference(host.running_peers()))
+        tick = cluster.tick - 1
+    if backlog.total() < _NEARLY_FULL:
+        return None
+    [((kind, stack), most)] = backlog.most_common(1)
+    messages = "messages" if kind in UNNAMED else f"{kind} messages"
+    details = f"{most / backlog.total():.0%} of them are {messages}"
+    locations = code.lines.of(stack)
+    details += f" sent in {code.lines.origin(stack)}." if locations else "."
+    # The innermost line is often a helper for all messages, and its caller chooses the target.
+    chooser = next(
+        (location for location in locations if "send" not in location.function.lower()), None
+    )
+    return replace(
+        full_network_cause(tick, details), place=str(chooser or "".join(map(str, locations[:1])))
+    )

@@ -4,8 +4,11 @@
 each correction was entered for, and what the book has exported.
 """
 
+import csv
+import html
 import json
 import os
+import re
 import tomllib
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -13,19 +16,20 @@ from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from posixpath import basename
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, Literal, get_args
 
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.editions import EditionName
+from ringscope.course.editions import EDITIONS, EditionName
 from ringscope.course.official import Assignment
 from ringscope.grader.assignment import CountedAttempt, Language, list_common_kinds
 from ringscope.grader.programs.program_grade import CountedRun, GradedPerson
 from ringscope.grader.programs.submissions import BOOK_STATE
 from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports._old_books import recover_memory, recover_options
+from ringscope.grader.reports._platform_columns import name_column
 from ringscope.grader.reports._remember import remember
+from ringscope.grader.reports._sent_grade import SentGrade
 from ringscope.grader.reports.corrections import CORRECTIONS_FILE, Correction
 from ringscope.grader.reports.earlier_grading import EarlierGrading
 from ringscope.grader.reports.mark_sheet import MarkSheet
@@ -56,6 +60,11 @@ maximum = {{ {maxima} }}
 {options}
 """
 _Count = Annotated[int, msgspec.Meta(ge=1)]
+_RULES = re.compile(
+    r'<p class="faint">The grade is based on the (\w+) of .*? are from edition ([\w-]+)'
+)
+_REPLACED_LINE = re.compile(r">This replaces \d+ grades? in \w+: (.*)")
+_REPLACED_GRADE = re.compile(r"\((\d+)\)(?: in [^;]*?)? from ([^;]+?) to ")
 
 
 class _Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, rename=OPTION_NAMES):
@@ -347,3 +356,46 @@ def _count_absent(lines: Sequence[_Line]) -> int:
     """Count the students with a correction but without a submission. Their lines come last."""
     absent = [line for line in lines if line.reason == "nothing was submitted"]
     return len({(line.student, line.student_id) for line in absent})
+
+
+def recover_options(folder: Path) -> dict[str, str]:
+    """Return the edition and the counted run that the book in `folder` was graded with."""
+    rules = _RULES.search(_read(folder / "index.html"))
+    if rules and rules[1] in get_args(CountedRun) and rules[2] in EDITIONS:
+        return {"count": rules[1], "edition": rules[2]}
+    return {}
+
+
+def recover_memory(folder: Path, grading: EarlierGrading) -> GradingMemory:
+    """Return who had submitted work, and what the tables in `folder` send to a platform."""
+    # The overview lists the values that the platform had, and that the table was to replace.
+    line = _REPLACED_LINE.search(html.unescape(_read(folder / "index.html")))
+    found = dict(_REPLACED_GRADE.findall(line[1])) if line else {}
+    kinds = sorted(grading.maxima)
+    sent: dict[str, dict[str, SentGrade]] = {}
+
+    def add(column: str, student_id: str, cell: str) -> None:
+        sent.setdefault(column, {})[student_id] = SentGrade(cell, found=found.get(student_id, ""))
+
+    canvas = _read_table(folder / "canvas.csv")
+    for row in canvas[1:]:
+        for kind, heading, cell in zip(kinds, canvas[0][3:], row[3:], strict=False):
+            add(name_column("canvas", [kind], heading), row[1], cell)
+    for row in _read_table(folder / "moodle.csv")[1:]:
+        if len(row) > 2:
+            add(name_column("moodle", kinds, ""), re.sub(r"\D", "", row[0]), row[2])
+    return grading.recall_submitters().merge(GradingMemory(sent=sent))
+
+
+def _read_table(path: Path) -> list[list[str]]:
+    try:
+        return list(csv.reader(_read(path).splitlines()))
+    except csv.Error:
+        return []
+
+
+def _read(path: Path) -> str:
+    try:
+        return path.read_text("utf-8", "replace")
+    except OSError:
+        return ""

@@ -1,15 +1,16 @@
 """The task that builds, runs and grades uploaded programs."""
 
+import gzip
 import tempfile
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
-from typing import Literal
+from typing import Literal, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.editions import EditionName
+from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, Language
 from ringscope.grader.logs.evidence import LogSet
@@ -24,15 +25,16 @@ from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
 from ringscope.grader.programs.program_grade import CountedRun
 from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1
 from ringscope.grader.programs.submissions import read_skeleton
+from ringscope.grader.reports.earlier_grading import EarlierGrading
 from ringscope.grader.reports.grade_book import GradeBook
 from ringscope.grader.reports.logs_in_book import counting_logs
-from ringscope.grader.reports.mark_sheet import StaffChoices
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grader.reports.nearby_books import preview_class
 from ringscope.intake.files import DiskFile, IntakeError, is_of_the_machine
 from ringscope.intake.recognition import clean_name
 from ringscope.intake.trees import FileTree, uploaded_tree
 from ringscope.phrasing import join_words
 from ringscope.server.jobs._class_book import ClassBook
-from ringscope.server.jobs._class_edition import with_edition
 from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
@@ -288,3 +290,68 @@ def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedL
             paths = {test: log_path(logs, name, test, grade.counted_run) for test in tests}
             files = {test: DiskFile(path) for test, path in paths.items() if path.exists()}
             yield LogSet(graded.path, grade.kind).with_logs(files), graded
+
+
+class _StoredGrading(msgspec.Struct, frozen=True):
+    """The fields of a stored `LogGrading` that show its students and its edition."""
+
+    sheet: MarkSheet | None = None
+    rules: str | None = None
+
+
+class _EarlierEdition(NamedTuple):
+    name: EditionName
+    lacked_skeleton: bool
+
+
+def with_edition(
+    settings: AssignmentSettings, found: FoundClass, classes: Sequence[bytes]
+) -> AssignmentSettings:
+    """Return `settings` with the edition by which the programs in `found` are graded.
+
+    The first of these counts: the edition that is already in `settings`, that of the last upload of
+    this class and assignment, that of the skeleton's script, and the default. `classes` has the
+    stored content of the uploader's classes, newest first.
+    """
+    earlier = None
+    if classes:
+        earlier = _find_earlier_edition(preview_class(found, settings.kinds), classes)
+    if earlier is None:
+        return replace(
+            settings, edition=settings.edition or settings.script_edition or NEWEST_EDITION
+        )
+    edition = earlier.name
+    # Staff who forgot the skeleton got the default without choosing it.
+    if earlier.lacked_skeleton and edition == NEWEST_EDITION:
+        edition = settings.script_edition or edition
+    edition = settings.edition or edition
+    changed = ["edition"] if edition != earlier.name else []
+    return replace(settings, edition=edition, changed=changed)
+
+
+def _find_earlier_edition(preview: MarkSheet, classes: Sequence[bytes]) -> _EarlierEdition | None:
+    for content in classes:
+        stored = msgspec.json.decode(gzip.decompress(content), type=_StoredGrading)
+        sheet = stored.sheet
+        if sheet is None or set(sheet.assignments).isdisjoint(preview.assignments):
+            continue
+        edition = _find_stored_edition(stored.rules, sheet.settings)
+        if edition and EarlierGrading.of(sheet).is_same_class(preview):
+            lacked_skeleton = sheet.settings is not None and not sheet.settings.skeleton
+            return _EarlierEdition(edition, lacked_skeleton)
+    return None
+
+
+def _find_stored_edition(
+    rules: str | None, settings: AssignmentSettings | None
+) -> EditionName | None:
+    """Return the edition of a class of programs, or None for a class of logs."""
+    if not rules:
+        return None
+    if settings and settings.edition:
+        return settings.edition
+    # Up to release 0.13, only this sentence and the much larger book have the edition.
+    for name in EDITIONS:
+        if f"edition {name}." in rules or f"edition {name};" in rules:
+            return name
+    return None

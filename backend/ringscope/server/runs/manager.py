@@ -6,6 +6,7 @@ reached. At the limit of stored runs, the client with the most runs loses its ol
 The runs of guests are also limited by their size.
 """
 
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import reduce
@@ -26,7 +27,6 @@ from ringscope.server.limits import ServerLimits, is_large
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
 from ringscope.server.runs._given_grade import is_from_earlier_release
 from ringscope.server.runs._undo import remove_actions
-from ringscope.server.runs.eviction import choose_evicted
 from ringscope.server.runs.replays import ReplayCache, ReplayedLog
 from ringscope.server.runs.session import Session
 from ringscope.server.runs.session_pool import SessionPool
@@ -472,3 +472,34 @@ class RunManager:
 
 def _unknown(run: str) -> ProblemError:
     return not_found(f"there is no run {run[:64]!r}; it may have been deleted", "unknown-run")
+
+
+def choose_evicted(
+    runs: Sequence[RunEntry],
+    limit: int,
+    weight_of: Callable[[RunEntry], int],
+    client_of: Callable[[RunEntry], str],
+    can_delete: Callable[[RunEntry], bool],
+) -> list[RunEntry]:
+    """Return the runs to delete, so that the total weight of the others is at most `limit`.
+
+    The client with the most weight loses its oldest run first. `runs` must be sorted oldest first.
+    If too few runs can be deleted, the others still exceed the limit.
+    """
+    if (excess := sum(map(weight_of, runs)) - limit) <= 0:
+        return []
+    weights = Counter[str]()
+    candidates = defaultdict[str, deque[int]](deque)  # Indexes in `runs`, by client.
+    for index, run in enumerate(runs):
+        weights[client_of(run)] += weight_of(run)
+        if can_delete(run):
+            candidates[client_of(run)].append(index)
+    evicted = []
+    while excess > 0 and candidates:
+        client = max(candidates, key=lambda name: (weights[name], -candidates[name][0]))
+        evicted.append(run := runs[candidates[client].popleft()])
+        weights[client] -= weight_of(run)
+        excess -= weight_of(run)
+        if not candidates[client]:
+            del candidates[client]
+    return evicted

@@ -1,11 +1,17 @@
 """Serve the OpenAPI document of the REST API, and Swagger UI to explore it."""
 
+from copy import deepcopy
 from functools import cached_property
 from typing import Any
 
 import msgspec
 from flask import Flask, Response
 from flask_swagger_ui import get_swaggerui_blueprint
+
+from ringscope.server.commands._guide import GROUPS, get_group, get_path, get_request, list_routes
+from ringscope.server.commands.forms import MULTIPART
+from ringscope.server.commands.table import Route
+from ringscope.server.commands.uploads import SCENARIO_FIELDS, Upload
 
 _OPTIONS = {
     "app_name": "Ringscope REST API",
@@ -14,6 +20,24 @@ _OPTIONS = {
     "showExtensions": True,
     "showCommonExtensions": True,
     "validatorUrl": None,  # By default, the page would contact a public service.
+}
+_JSON = "application/json"
+#: The JSON body of each request that takes a scenario and is not in `_BODY_EXAMPLES`.
+_STORED_SCENARIO = {"scenario": "read"}
+_BODY_EXAMPLES: dict[str, dict[str, Any]] = {
+    "POST /api/scenarios": {"name": "example", "text": "MAX_NNB: 10\nCRUD_TEST: READ\n"},
+    "POST /api/runs/{run}/actions": {"line": "FAIL 3"},
+    "POST /api/runs/{run}/step": {"ticks": 10_000},
+}
+_QUERY_EXAMPLES: dict[str, dict[str, Any]] = {
+    # A new installation still compiles its kernels, which can outlast the default wait.
+    "POST /api/grade": {"wait": 600},
+    "POST /api/grade-program": {"wait": 600},
+    # A run that is not paused would end while the user types the fault. By tick 50, the peers of
+    # a small cluster have joined.
+    "POST /api/runs": {"paused": True, "tick": 50},
+    "POST /api/preview": {"tick": 50},
+    "POST /api/experiments": {"vary": {"FANOUT": ["2", "3"]}, "seeds": 2},
 }
 
 
@@ -61,6 +85,60 @@ class DocumentedApp(Flask):
 
     @cached_property
     def _page_document(self) -> dict[str, Any]:
-        from ringscope.server.web._swagger_document import adapt_for_swagger
-
         return adapt_for_swagger(self.api_doc)
+
+
+# Adapt the OpenAPI document for people who use "Try it out" on the Swagger page. The full document
+# does not suit that page. Its tags name the modules of generated clients, so they cannot be
+# regrouped. It also lists each argument of an upload twice, in the query and in the body, and
+# Swagger UI sends "string" for every field of a form. In this version:
+#
+# - The tags are the groups of `commands._guide`. - The body of an upload holds only the files or
+# the scenario. All options are in the query, where   Swagger UI sends only the fields that have a
+# value. - Examples make the requests work as they stand.
+
+
+def adapt_for_swagger(document: dict[str, Any]) -> dict[str, Any]:
+    """Return a copy of the OpenAPI `document` for the Swagger page."""
+    document = deepcopy(document)
+    document["tags"] = [{"name": group.name, "description": group.description} for group in GROUPS]
+    for route in list_routes():
+        operation = document["paths"][get_path(route)][route.method.lower()]
+        operation["tags"] = [get_group(route).name]
+        if route.upload:
+            _adapt_upload(operation, route, route.upload)
+        if example := _BODY_EXAMPLES.get(get_request(route)):
+            operation["requestBody"]["content"][_JSON]["example"] = example
+    return document
+
+
+def _adapt_upload(operation: dict[str, Any], route: Route, upload: Upload) -> None:
+    examples = _QUERY_EXAMPLES.get(get_request(route), {})
+    options = [
+        option for option in operation["parameters"] if option["name"] not in SCENARIO_FIELDS
+    ]
+    for option in options:
+        if option["name"] in examples:
+            # A parameter whose value is JSON has its example in its `content`.
+            described = option["content"][_JSON] if "content" in option else option
+            described["example"] = examples[option["name"]]
+    operation["parameters"] = options
+
+    # Swagger UI selects the first media type.
+    content = {MULTIPART: {"schema": _form(route, upload)}}
+    if json_body := operation["requestBody"]["content"].get(_JSON):
+        content[_JSON] = json_body | {"example": _STORED_SCENARIO}
+    operation["requestBody"]["content"] = content
+
+
+def _form(route: Route, upload: Upload) -> dict[str, Any]:
+    # With an empty example, Swagger UI sends an empty field, which the server ignores.
+    file = {"type": "string", "format": "binary", "example": ""}
+    fields: dict[str, Any] = dict.fromkeys((upload.files, *upload.optional), file)
+    if upload.many:
+        fields[upload.files] = {"type": "array", "items": file, "example": [""]}
+    if "scenario" not in route.in_query:
+        return {"type": "object", "properties": fields, "required": [upload.files]}
+    description = "name of a stored scenario, to use instead of a file"
+    fields["scenario"] = {"type": "string", "example": "", "description": description}
+    return {"type": "object", "properties": fields}

@@ -21,7 +21,7 @@ from typing import Any, NamedTuple, cast
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.emulnet.message import Envelope
-from ringscope.events import AnyEvent, NodeFailed
+from ringscope.events import AnyEvent, MembershipEvent, MembersJoined, NodeFailed
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp._reply import (
     CallReport,
@@ -38,14 +38,14 @@ from ringscope.nodes.cpp.results import LoggedClients
 from ringscope.nodes.cpp.runaway import RunawayWatch
 from ringscope.nodes.cpp.variables import PeerVariables
 from ringscope.nodes.runaway import Failures
-from ringscope.protocol.membership.lists import DOWN
+from ringscope.protocol.membership.lists import ABSENT, DOWN, JOINING, MEMBER
 from ringscope.protocol.store.coordinator import NEVER
 from ringscope.scenario import Scenario, course_driver
 from ringscope.scenario.rules import FINE_CLOCK
 from ringscope.scenario.with_node import limit_scale
 from ringscope.simulation.hosts.course_host import CourseHost
 from ringscope.simulation.hosts.host import Host, Inbox, Ports, get_lists_class
-from ringscope.simulation.hosts.logged_lists import LoggedLists
+from ringscope.simulation.hosts.node_lists import NodeLists
 
 #: The course's tests accept a coordinator's "fail" up to this many ticks after the request.
 _COURSE_ANSWER_TICKS = course_driver.TEST_TICKS[3] - course_driver.TEST_TICKS[2]
@@ -514,3 +514,36 @@ def _course_conf(scenario: Scenario) -> str:
         f"MSG_DROP_PROB: {scenario.drop_probability}\n"
         "CRUD_TEST: CREATE\n"
     )
+
+
+class LoggedLists(NodeLists):
+    """Member lists without heartbeats: no member is ever suspected, and all entries have age 0.
+
+    Attributes:
+        arrived: The number of membership messages that each peer received in the last tick.
+    """
+
+    arrived: Sequence[int] = ()
+
+    def received(self) -> list[int]:
+        """Return how many messages each peer received in the last tick."""
+        return list(self.arrived)
+
+    def take_listed(
+        self, now: int, peer: int, members: Iterable[int], has_joined: bool
+    ) -> list[MembershipEvent]:
+        """Set the member list of `peer` (numbered from 1), and return events for the changes.
+
+        Numbers in `members` that belong to no peer are ignored. If `has_joined` is True, a joining
+        peer becomes a member even if its list is empty.
+        """
+        listed = {member for member in members if 0 < member <= self.size and member != peer}
+        self._write(
+            now, peer, [now if member in listed else ABSENT for member in range(1, self.size + 1)]
+        )
+        events = list(self._changes(now, peer, listed, set()))
+        if has_joined and self.state[peer - 1] == JOINING:  # Its list is still empty.
+            self.state[peer - 1] = MEMBER
+            self.invalidate_ring(peer - 1)
+            events.append(MembersJoined(now, [peer], [peer]))
+        return events

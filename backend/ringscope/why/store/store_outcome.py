@@ -1,32 +1,44 @@
 """Explain an operation's outcome on the built-in store, from the replicas' messages."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from functools import cached_property
+from itertools import pairwise
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
-from ringscope.history.incidents import Incident
-from ringscope.protocol.store.messages import QueryRequest, Version
-from ringscope.why.causes import merge_facts
-from ringscope.why.explanation import ExplanationStep, in_order, new_step
+from ringscope.history.incidents import STARTS, Incident
+from ringscope.history.message_tracker import TracedMessage
+from ringscope.protocol.store.messages import Copy, QueryRequest, Version, WriteRequest
+from ringscope.why.causes import last_memory_loss, merge_facts
+from ringscope.why.explanation import ExplanationStep, Part, in_order, new_step
 from ringscope.why.facts import AnyFact
-from ringscope.why.facts.clients import KeyInTheWay, NeverWritten
+from ringscope.why.facts.clients import ClientAsked, KeyInTheWay, KeyState, NeverWritten
 from ringscope.why.facts.store import (
+    NextRound,
     NoTimeLeft,
     OperationSlow,
     RefusalDecided,
+    ReplicasEmpty,
+    ReplicasReplied,
+    RoundBegan,
+    RoundKind,
+    RoundTally,
     StoreWaits,
     WriteState,
 )
 from ringscope.why.facts.verdicts import OutcomeFact
 from ringscope.why.outcome import ExplainedOutcome
-from ringscope.why.store.failure import FailureReason, failure_reasons
 from ringscope.why.store.missed_write import MissedWrite, find_missed_write
-from ringscope.why.store.missing_replies import missing_replies, possible_causes
-from ringscope.why.store.round_steps import round_steps, tally
-from ringscope.why.store.rounds import ROUND_TICKS
+from ringscope.why.store.missing_replies import (
+    missing_replies,
+    network_steps,
+    possible_causes,
+    replica_steps,
+)
+from ringscope.why.store.rounds import ROUND_TICKS, Round
 from ringscope.why.traced_operation import TracedOperation
 
 
@@ -190,3 +202,166 @@ class StoreOutcome(ExplainedOutcome):
                     requests += exchange.requests
         is_over = all(request.is_lost or last.has_received(request) for request in requests)
         return WriteState(ended.tick, (), ended.transaction, "unstored" if is_over else "in-flight")
+
+
+class FailureReason(NamedTuple):
+    """One reason why the store refused a client operation, such as an earlier delete of the key.
+
+    If a replica had no copy because its memory was empty, `incident` is the crash, leave or start
+    that emptied it.
+    """
+
+    fact: KeyInTheWay | NeverWritten | ReplicasEmpty
+    incident: Incident | None = None
+
+
+def failure_reasons(traced: TracedOperation) -> list[FailureReason]:
+    """Return the reasons why the store refused an operation.
+
+    Usually there is one: an earlier write, such as a delete before a read, or a key that was never
+    written. If the key should have existed, there is one for each replica that had no copy.
+    """
+    started = traced.started
+    last = traced.rounds[-1]
+    if isinstance(last.message, WriteRequest):
+        return [_written_before(traced, last.message.copy)]
+    replies = last.counted_replies()
+    allows = OPERATIONS[started.kind].allows
+    preventing = {
+        replica: reply.reply.copy
+        for replica, reply in replies.items()
+        if not allows(_value(reply.reply.copy), started.operands)
+    }
+    copies = [copy for copy in preventing.values() if copy is not None]
+    if copies:
+        return [_written_before(traced, max(copies, key=lambda copy: copy.version))]
+    if not any(event.value is not None for event in traced.stored):
+        return [FailureReason(NeverWritten(started.tick, (), started.key))]
+    newest = max(traced.stored, key=lambda event: event.version)
+    if newest.value is None:  # The key was deleted, even if no tombstone is left.
+        return [_written_before(traced, Copy(newest.version, None))]
+    return [_no_copy(traced, replica, replies[replica].message.tick) for replica in preventing]
+
+
+def _value(copy: Copy | None) -> str | None:
+    return copy.value if copy else None
+
+
+def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
+    """Blame a refused operation on the earlier write, such as a delete, that produced `copy`."""
+    started = traced.started
+    value = copy.value
+    state: KeyState = "absent" if value is None else "differs"
+    if value is not None and not OPERATIONS[started.kind].compares:
+        state = "exists"
+        created = traced.stored_by_end(traced.run.created[started.key])
+        creates = (
+            Copy(event.version, event.value) for event in created if event.version <= copy.version
+        )
+        copy = max(creates, key=lambda create: create.version, default=copy)
+    transaction, kind, tick = traced.writer(copy) or (0, "", started.tick)
+    return FailureReason(KeyInTheWay(tick, (), started.key, state, value, transaction, kind))
+
+
+def _no_copy(traced: TracedOperation, replica: int, tick: int) -> FailureReason:
+    """Return why a replica that replied in `tick` had no copy, although the key was written."""
+    copies = traced.copies[tick - 1].items()
+    holders = tuple(sorted(peer for peer, copy in copies if copy.value is not None))
+    about = tick, (replica,), traced.started.key, holders
+    restart = traced.incidents.last(replica, tick, *STARTS)
+    if restart is not None and restart.began >= min(event.tick for event in traced.stored):
+        loss = last_memory_loss(traced.incidents, replica, restart.began)
+        return FailureReason(ReplicasEmpty(*about, restart.began), loss)
+    return FailureReason(ReplicasEmpty(*about))
+
+
+def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
+    """Return an operation's timeline: the requests to the replicas, and their replies or silence.
+
+    It begins with the client's request. `part` labels that entry, for example as the "root" cause.
+    """
+    rounds = traced.rounds
+    started = traced.started
+    peers = (started.coordinator,)
+    number = started.transaction
+    asked = ClientAsked(
+        started.tick, peers, number, started.kind, started.key,
+        replicas=started.replicas, quorum=started.quorum,
+        round="query" if rounds[0].is_query else "write",  # Only a buggy store writes first.
+    )  # fmt: skip
+    steps = [new_step(asked, part, _received(rounds[0]))]
+    for before, round_ in pairwise(rounds):
+        why = _kind(round_), _reason(before, round_), tuple(round_.exchanges)
+        began = RoundBegan(round_.since, peers, number, *why)
+        steps.append(new_step(began, "cause", _received(round_)))
+    for round_ in rounds:
+        steps += _reply_steps(traced, round_)
+        if round_.is_long:
+            steps += network_steps(traced, round_)
+    steps += replica_steps(traced)
+    return sorted(steps, key=lambda step: step.tick)
+
+
+def tally(traced: TracedOperation) -> RoundTally:
+    """Report how many replicas answered the operation's last request, and how many were needed."""
+    last = traced.rounds[-1]
+    started = traced.started
+    return RoundTally(
+        traced.last_tick,
+        tuple(last.exchanges),
+        started.transaction,
+        started.key,
+        _kind(last),
+        tuple(last.counted_replies()),
+        last.quorum,
+        traced.ended.outcome if traced.ended else None,
+        has_discarded=any(map(last.was_discarded, last.exchanges)),
+    )
+
+
+def _kind(round_: Round) -> RoundKind:
+    if round_.is_query:
+        return "query"
+    return "repair" if round_.is_repair else "write"
+
+
+def _received(round_: Round) -> list[TracedMessage]:
+    return [message for exchange in round_.exchanges.values() for message in exchange.received]
+
+
+def _reason(before: Round, round_: Round) -> NextRound:
+    """Return the reason why the coordinator began `round_` after the round `before`."""
+    if list(round_.exchanges) != list(before.exchanges):
+        return "replicas"
+    if not round_.is_query:
+        return "unconfirmed" if round_.is_repair else "allowed"
+    if before.is_query and isinstance(round_.message, QueryRequest):
+        if round_.message.repairs:
+            return "unconfirmed"
+        if round_.message.needs_promise and _has_willing_quorum(before):
+            return "too-few-promises"
+    if isinstance(before.message, QueryRequest) and before.message.repairs:
+        return "declined"
+    return "newer-write"
+
+
+def _has_willing_quorum(round_: Round) -> bool:
+    """Return whether a quorum replied, and no replica declined a repair."""
+    replies = [delivered.reply for delivered in round_.counted_replies().values()]
+    return len(replies) >= round_.quorum and not any(reply.declines_repair for reply in replies)
+
+
+def _reply_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
+    """Describe the replies that counted towards the quorum, merging equal replies of one tick."""
+    alike: dict[ReplicasReplied, list[TracedMessage]] = defaultdict(list)
+    number = traced.started.transaction
+    key = traced.started.key
+    for message, reply in round_.counted_replies().values():
+        copy = reply.copy if round_.is_query else None
+        about = round_.is_query, copy is not None, copy.value if copy else None
+        if message.tick >= round_.since:
+            alike[ReplicasReplied(message.tick, (), number, key, *about)].append(message)
+    for fact, replies in alike.items():
+        yield new_step(
+            replace(fact, peers=tuple(message.source for message in replies)), "cause", replies
+        )
