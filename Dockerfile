@@ -29,7 +29,7 @@ FROM installed AS kernels
 RUN apt-get update && apt-get install --yes --no-install-recommends g++ && ringscope compile
 
 FROM installed
-COPY --from=kernels /ringscope/backend/ringscope/kernel backend/ringscope/kernel
+COPY --from=kernels /ringscope/backend/ringscope/support/kernel backend/ringscope/support/kernel
 USER ringscope
 # Does nothing, unless that stage could not build: then numba's cache in this user's home is filled.
 RUN ringscope compile

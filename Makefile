@@ -59,7 +59,7 @@ site: setup
 
 site-page:
 	@rm -rf build/site
-	@$(BIN)/python -m ringscope.site.build build/site
+	@$(BIN)/python -m ringscope.server.static_site.build build/site
 
 # Pin the newest versions anew; the files carry hashes and no address of a registry.
 # Extras stay in them: pip would seek a pinned `coverage` for `coverage[toml]` among newer ones, too.
@@ -76,4 +76,4 @@ lock: .venv/test-installed
 		--constraint requirements.txt --output-file docs/notebooks/requirements.txt
 
 clean:
-	@rm -rf .venv build frontend/node_modules backend/ringscope/server/static backend/ringscope/kernel/_built_*
+	@rm -rf .venv build frontend/node_modules backend/ringscope/server/static backend/ringscope/support/kernel/_built_*

@@ -62,7 +62,7 @@ class PackageHook(BuildHookInterface[Any]):
         if self.target_name == "wheel":
             build_data["force_include"]["testcases"] = "ringscope/testcases"
         if self._compiles and (file := self._build_kernels()):
-            build_data["force_include"][str(file)] = f"ringscope/kernel/{file.name}"
+            build_data["force_include"][str(file)] = f"ringscope/support/kernel/{file.name}"
             build_data.update(pure_python=False, infer_tag=True)
 
     def _read_pins(self, path: str) -> list[str]:

@@ -22,7 +22,7 @@ import pandas as pd
 import plotly.graph_objects as go
 from plotly.offline import get_plotlyjs
 
-from ringscope.history.plots import GREY
+from ringscope.checking.history.plots import GREY
 from ringscope.notebook.dashboard import Dashboard
 from ringscope.notebook.ring_svg import SvgPicture
 from ringscope.notebook.run import Run

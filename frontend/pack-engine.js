@@ -1,4 +1,4 @@
-/** A step of `make site`: runs `ringscope.site.browser.pack` on the folder that is named. */
+/** A step of `make site`: runs `ringscope.server.static_site.browser.pack` on the folder that is named. */
 import { loadPyodide } from "pyodide";
 
 const python = await loadPyodide({ env: { PYTHONHASHSEED: "0" } });
@@ -9,7 +9,7 @@ try {
 import sys
 sys.path.insert(0, "/engine/packages")
 sys.dont_write_bytecode = False
-from ringscope.site.browser.pack import pack
+from ringscope.server.static_site.browser.pack import pack
 pack("/engine")`);
 } catch (error) {
   console.error(error.message);

@@ -32,7 +32,7 @@ const POLICY = [
   "form-action 'none'",
 ].join("; ");
 
-/** Makes index.html the page of the static site. `ringscope.site.build` fills in the manifest. */
+/** Makes index.html the page of the static site. `ringscope.server.static_site.build` fills in the manifest. */
 export const sitePage = (): PluginOption => ({
   name: "site-page",
   transformIndexHtml: {

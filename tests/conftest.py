@@ -14,8 +14,8 @@ from unittest.mock import patch
 import pytest
 from hypothesis import HealthCheck, settings
 
-from ringscope.nodes.cpp.cache import CACHE_VARIABLE
-from ringscope.system import IS_WINDOWS
+from ringscope.peers.cpp.cache import CACHE_VARIABLE
+from ringscope.support.system import IS_WINDOWS
 
 pytest_plugins = ["tests.failures", "tests.sampling", "tests.skips"]
 
@@ -40,14 +40,14 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 
 BENCHMARKS = ("tests/benchmarks/", "tests/cli/test_bench.py")
 #: All tests in these places are marked as slow, unless they are `WORTH_THE_WAIT`.
-SLOW_BY_PATH = ("tests/browser/", "tests/cpp/", *BENCHMARKS)
+SLOW_BY_PATH = ("tests/browser/", "tests/peers/cpp/", *BENCHMARKS)
 #: What the tests in these places need and Windows lacks; it cannot even import some of them.  A
 #: single test says so with `@pytest.mark.posix("what it needs")`.
 POSIX_BY_PATH = {
-    "C++": ("tests/cpp/",),
-    "programs with sockets": ("tests/programs/",),
+    "C++": ("tests/peers/cpp/",),
+    "programs with sockets": ("tests/peers/programs/",),
     "the sandbox": tuple(
-        f"tests/grader/programs/test_{name}.py"
+        f"tests/grading/submissions/programs/test_{name}.py"
         for name in ("machine_failures", "object_cache", "program", "sandbox")
     ),
     "sh and flock": ("tests/test_package.py",),
@@ -60,7 +60,7 @@ WORTH_THE_WAIT = (
     "tests/test_end_to_end.py",
     "tests/browser/test_main_job.py",
     "tests/emulnet/test_network_model.py",
-    "tests/protocol/test_gossip_model.py",
+    "tests/peers/membership/test_gossip_model.py",
 )
 #: Tests of over 0.2 seconds belong in the slow lane. We name only those well above that, because
 #: a test may also pay for an import, or share its core.

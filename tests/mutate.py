@@ -196,7 +196,9 @@ def main() -> int:
     parser.add_argument("--retry", type=Path, help="Try only the survivors in this earlier output.")
     options = parser.parse_args()
     if options.part in PARTS_WITH_KERNELS:
-        assert "ringscope.kernel" not in sys.modules, "It reads the variable when it is imported."
+        assert "ringscope.support.kernel" not in sys.modules, (
+            "It reads the variable when it is imported."
+        )
         os.environ["NUMBA_DISABLE_JIT"] = "1"
     modules, tests = PARTS[options.part]
     by_text = {str(m): m for path in find_files(SOURCE, modules) for m in list_mutants(path)}

@@ -6,8 +6,8 @@ Imports are inside the functions, so that a test loads only the parts of Ringsco
 
 def check_seed(scenario, seed):
     """Run `scenario` with `seed`, and return the verdict and the status of each property."""
+    from ringscope.checking.result.run_verdict import RunChecker
     from ringscope.cli.run import CheckedRun
-    from ringscope.course.run_verdict import RunChecker
     from ringscope.simulation.inputs import RunInputs
 
     inputs = RunInputs.of(scenario, seed)
@@ -18,7 +18,7 @@ def check_seed(scenario, seed):
 
 def parse_injected(line, tick, scenario, done=()):
     """Parse one action that a user adds to a run at `tick`, after the actions in `done`."""
-    from ringscope.scenario.run_id import parse_all_injected
+    from ringscope.simulation.scenario.run_id import parse_all_injected
 
     [action] = parse_all_injected([line], tick, scenario, done)
     return action
@@ -26,7 +26,7 @@ def parse_injected(line, tick, scenario, done=()):
 
 def shrink(scenario, seed, violation, find_violation):
     """Take all steps of the shrinker, and return its final state."""
-    from ringscope.hunting.shrink import ShrinkState
+    from ringscope.analysis.search.shrink import ShrinkState
 
     state = ShrinkState(scenario, seed, violation, find_violation)
     while state.steps:
@@ -36,7 +36,7 @@ def shrink(scenario, seed, violation, find_violation):
 
 def find_matched_class(*arguments, **options):
     """Find a class with `find_class`, and match its students with the roster."""
-    from ringscope.grader.programs.submissions import find_class
+    from ringscope.grading.submissions.programs.discovery import find_class
 
     found = find_class(*arguments, **options)
     return found.with_roster(found.roster)

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 import ringscope
-from ringscope.simulation.play import deferred_gc
+from ringscope.simulation.observed_run import deferred_gc
 
 PACKAGE = Path(ringscope.__file__).parent
 
@@ -31,14 +31,14 @@ SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", 
 #: With these a run is computed, told and graded: no clock, no socket, no other chance.
 PURE = {*LAYERS[: LAYERS.index("hunting") + 1]} - {"system", "parallel"}
 #: It abandons a run after some time; a run that ends is as pure as the rest.
-TIMED = "ringscope.time_limit"
+TIMED = "ringscope.support.time_limit"
 #: They are the clock, sockets and chance of a user's program, and the pipe to its process.
-VIRTUAL = ("ringscope.nodes.programs.guest", "ringscope.nodes.programs.machine")
+VIRTUAL = ("ringscope.peers.programs.guest", "ringscope.peers.programs.machine")
 #: They give each node of a user a generator with a seed from the run.
 SEEDED = (
-    "ringscope.nodes.inspection.feature_use",
-    "ringscope.nodes.node",
-    "ringscope.nodes.runner",
+    "ringscope.peers.python.inspection.feature_use",
+    "ringscope.peers.python.node",
+    "ringscope.peers.python.runner",
 )
 SEEDED += tuple(f"ringscope.workloads.{name}" for name in ("workload", "shipped", "draws"))
 IMPURE = {"time", "random", "secrets", "socket", "threading", "asyncio", "datetime", "uuid"}
@@ -173,11 +173,11 @@ def test_other_layers_do_not_import_from_submodules_of_the_grader() -> None:
     for module in MODULES:
         if layer(module) != "grader":
             froms = [n.module for n in nodes(module) if isinstance(n, ast.ImportFrom)]
-            inside = [other for other in froms if other and other.startswith("ringscope.grader.")]
+            inside = [other for other in froms if other and other.startswith("ringscope.grading.")]
             assert not inside, f"{module} reaches into {inside}"
 
 
-@pytest.mark.parametrize("door", ["ringscope.grader", "ringscope.intake"])
+@pytest.mark.parametrize("door", ["ringscope.grading", "ringscope.support.intake"])
 def test_lazy_package_exports_the_names_that_the_type_checker_sees(door: str) -> None:
     package = import_module(door)
     imports = [node for node in nodes(door) if isinstance(node, ast.ImportFrom)]

@@ -17,8 +17,8 @@ STEPS = re.findall(r"^```(\w+)\n(?:#|<!--) (\S+/\S+)(?: -->)?\n(.*?)^```$", TEXT
 #: By recipe, a program that uses what it has added.
 USES = {
     "a fault": """
-from ringscope.exports.debug_log import DebugLog
-from ringscope.faults.palette import palette
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.simulation.faults.palette import palette
 from ringscope.simulation.run import run
 
 log = DebugLog(store=False)
@@ -29,7 +29,7 @@ assert all(line.startswith(" 3.0.0.0:0") for line in removals), removals
 assert "Deaf peer" in [form.title for form in palette()]
 """,
     "an operation": """
-from ringscope.history.operations import OperationTracker
+from ringscope.checking.history.operations import OperationTracker
 from ringscope.simulation.run import run
 
 lines = ["20 CREATE tea hot", "30 SWAP tea hot iced", "40 SWAP tea hot warm", "50 READ tea"]
@@ -46,7 +46,7 @@ assert {one.name: one.standing for one in rs.judge_run(appends.scenario)}["consi
 assert any("The key had the value 'iced'" in step.text for step in swaps.why(3).steps)
 """,
     "a membership protocol": """
-from ringscope.site.javascript import all_kernels, translate
+from ringscope.server.static_site.javascript import all_kernels, translate
 
 cluster = rs.Cluster(rs.load("deaf").with_(membership="CHAIN", timeline=[]))
 while not cluster.finished:
@@ -57,7 +57,7 @@ assert [peer.known_by for peer in cluster.snapshot().peers] == [4, 4, 0, 4, 4, 4
 assert "membership._chain.turn" in translate(all_kernels())
 """,
     "a property": """
-from ringscope.hunting.guarantees import first_violation
+from ringscope.analysis.search.guarantees import first_violation
 
 assert {one.name: one.standing for one in rs.judge_run(rs.load("read"))}["validity"] == "holds"
 
@@ -173,10 +173,10 @@ def test_features_added_by_the_recipes_work(copy: Path, monkeypatch: pytest.Monk
 #: The fast tests in these places go through all faults, operations, protocols, properties, views,
 #: detectors or commands.  All of `make test` would take minutes.
 ENUMERATING = [
-    "tests/actions", "tests/cli/test_group.py", "tests/cli/test_run.py", "tests/faults",
-    "tests/history/test_properties.py", "tests/scenario/test_words.py", "tests/site",
+    "tests/actions", "tests/cli/test_group.py", "tests/cli/test_run.py", "tests/simulation/faults",
+    "tests/checking/properties/test_properties.py", "tests/simulation/scenario/test_words.py", "tests/server/static_site",
     "tests/test_contributing.py", "tests/test_manuals.py", "tests/test_page_architecture.py",
-    "tests/test_shown_faults.py", "tests/grader/causes/test_registry.py",
+    "tests/test_shown_faults.py", "tests/grading/advice/test_registry.py",
 ]  # fmt: skip
 #: What `make manual` does, without running the manual's examples.
 RENEW_TABLES = """

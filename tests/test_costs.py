@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 import pytest
 
-from ringscope.kernel import COMPILED
-from ringscope.kernel.ahead import not_built
 from ringscope.precompile import usual_calls
+from ringscope.support.kernel import COMPILED
+from ringscope.support.kernel.ahead import not_built
 
 #: Counts only what is Ringscope's: the rest depends on the versions of Python and libraries, and
 #: `kernel` depends on what is built. `__annotate__` is how Python evaluates annotations.

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import ringscope as rs
-from ringscope.phrasing import join_words, pluralize
+from ringscope.support.phrasing import join_words, pluralize
 
 WITH_SEPARATORS = re.compile(r"\{(count|number_word|pluralize)\(|:,[.\w]*\}")
 COUNT_IN_DIGITS = re.compile(r"\{pluralize\(|:,\}")

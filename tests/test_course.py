@@ -12,17 +12,17 @@ from pathlib import Path
 
 import pytest
 
-from ringscope.course.official import combine, grade_run
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import combine, grade_run
 from ringscope.events import ActionRejected, AnyEvent
-from ringscope.exports.debug_log import DebugLog
-from ringscope.scenario import (
+from ringscope.simulation.run import run
+from ringscope.simulation.scenario import (
     COURSE_SCENARIOS,
     Scenario,
     load_scenario,
     parse_scenario,
     shipped,
 )
-from ringscope.simulation.run import run
 
 GOLDEN = Path(__file__).parent / "golden"
 OTHERS = [name for name in shipped() if name not in COURSE_SCENARIOS]

@@ -19,11 +19,19 @@ from ringscope.events import (
     MessagesSent,
     to_json_value,
 )
-from ringscope.faults.network import Clog, Delay, Drop, Duplicate, Flap, Partition, Reorder
-from ringscope.faults.peers import Churn, Fail, Pause, Slow
-from ringscope.scenario import Scenario, load_scenario, parse_scenario, shipped
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.network import (
+    Clog,
+    Delay,
+    Drop,
+    Duplicate,
+    Flap,
+    Partition,
+    Reorder,
+)
+from ringscope.simulation.faults.peers import Churn, Fail, Pause, Slow
+from ringscope.simulation.scenario import Scenario, load_scenario, parse_scenario, shipped
 
 #: What a run without a trace leaves out.
 MESSAGE_EVENTS = (MessagesSent, MessagesCounted, MessagesHeld, MessagesReleased)
@@ -59,7 +67,7 @@ DIGEST_OF_A_RUN = f"""
 import sys
 sys.path[:0] = {sys.path!r}
 from test_determinism import EVENTFUL, digest
-from ringscope.scenario import parse_scenario
+from ringscope.simulation.scenario import parse_scenario
 print(digest(parse_scenario(EVENTFUL, "eventful")))
 """
 

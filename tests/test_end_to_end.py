@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 from tests.cli.conftest import invoke as invoke
-from tests.cpp.conftest import SOLUTION
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
+from tests.peers.cpp.conftest import SOLUTION
 from tests.server.conftest import application
 from tests.stored.releases import RELEASES
 from tests.stored.store import write_class

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from ringscope.course.official import grade_run
-from ringscope.exports.debug_log import DebugLog
-from ringscope.scenario import load_scenario
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import grade_run
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import load_scenario
 
 TESTCASES = Path(__file__).parent.parent / "testcases"
 POINTS = {

@@ -9,11 +9,11 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
+from ringscope.analysis.runs.info import run_info
+from ringscope.analysis.runs.saved_page import save_run
+from ringscope.checking.properties.linearizability import check_history
+from ringscope.checking.properties.single_copy import Call
 from ringscope.cli import main
-from ringscope.history.properties.linearizability import check_history
-from ringscope.history.properties.single_copy import Call
-from ringscope.runs.info import run_info
-from ringscope.runs.saved import save_run
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 
@@ -91,7 +91,9 @@ def test_saving_a_run_with_many_writes_to_one_key_takes_linear_time():
     def crowds(count):
         save(conf([f"UPDATE k v{number}" for number in range(count)], per_tick=9))
 
-    with patch("ringscope.runs.saved.MAX_EXPLAINED", 0):  # a limit would hide what grows
+    with patch(
+        "ringscope.analysis.runs.saved_page.MAX_EXPLAINED", 0
+    ):  # a limit would hide what grows
         assert_linear(crowds, 100)
 
 

@@ -14,8 +14,8 @@ from tests.test_architecture import LAYERS
 
 import ringscope as rs
 from ringscope.cli.group import COMMANDS, MANUAL_PAGES
-from ringscope.scenario import COURSE_SCENARIOS, shipped
-from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
+from ringscope.simulation.scenario import COURSE_SCENARIOS, shipped
+from ringscope.simulation.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
 
 ROOT = Path(__file__).parent.parent
 DOCS = ROOT / "docs"
@@ -38,7 +38,9 @@ def test_generated_parts_are_up_to_date() -> None:
 )
 @pytest.mark.posix("bash")
 def test_examples_print_the_output_shown_in_the_manual(page: Path) -> None:
-    if "tests/cpp/solution -->" in TEXTS[page] and not any(map(shutil.which, ("g++", "clang++"))):
+    if "tests/peers/cpp/solution -->" in TEXTS[page] and not any(
+        map(shutil.which, ("g++", "clang++"))
+    ):
         pytest.skip("needs a C++ compiler")
     assert EXAMPLES["with_outputs"](TEXTS[page]) == TEXTS[page], f"make manual PAGES={page}"
 

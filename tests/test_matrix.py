@@ -23,19 +23,19 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 from click.testing import CliRunner
-from tests.cpp.conftest import SOLUTION, each_host
+from tests.peers.cpp.conftest import SOLUTION, each_host
 from tests.server.conftest import PATIENCE, serving
 
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.cli.group import COMMANDS
 from ringscope.cli.why_export import EXPORT_FORMATS
-from ringscope.scenario.capabilities import Capabilities
-from ringscope.scenario.recorded import load_run
 from ringscope.simulation import hosts
 from ringscope.simulation.hosts.host import Host
 from ringscope.simulation.inputs import RunInputs
-from ringscope.testcases import NODES_DIR, TESTCASES_DIR
+from ringscope.simulation.scenario.capabilities import Capabilities
+from ringscope.simulation.scenario.recorded import load_run
+from ringscope.support.testcases import NODES_DIR, TESTCASES_DIR
 
 SEED = 7
 PROGRAM = """import ringscope as rs

@@ -18,8 +18,8 @@ from tests.installing import copy_sources, in_shell, install
 from tests.server.conftest import PATIENCE, serving
 
 import ringscope as rs
-from ringscope.kernel import extension
-from ringscope.testcases import shipped, shipped_nodes
+from ringscope.support.kernel import extension
+from ringscope.support.testcases import shipped, shipped_nodes
 
 ROOT = Path(__file__).parent.parent
 RUNNING = "{}.{}".format(*sys.version_info)
@@ -27,7 +27,7 @@ SUPPORTED = ("3.14", "3.15")
 
 #: Puts a shell script on the PATH as ``npm``.
 FakeNpm = Callable[[str], None]
-DRIVER = "backend/ringscope/nodes/cpp/driver"
+DRIVER = "backend/ringscope/peers/cpp/driver"
 PAGE = "backend/ringscope/server/static/index.html"
 
 
@@ -182,7 +182,7 @@ def test_an_sdist_contains_the_page_and_the_manual_and_needs_no_npm(fake_npm: Fa
     with zipfile.ZipFile(build_wheel(".")) as package:
         assert package.read("ringscope/server/static/index.html") == b"page\n"
         assert "ringscope/manual/index.html" in package.namelist()
-        assert b"int main(" in package.read("ringscope/nodes/cpp/driver/driver.cpp")
+        assert b"int main(" in package.read("ringscope/peers/cpp/driver/driver.cpp")
         assert package.read("ringscope/testcases/read.conf") == shipped()["read"].read_bytes()
 
 

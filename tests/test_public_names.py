@@ -11,9 +11,9 @@ from pathlib import Path
 import click
 import msgspec
 import pytest
-from tests.programs.conftest import own_cache as own_cache
-from tests.programs.conftest import run_program as run_program
-from tests.programs.conftest import write as write
+from tests.peers.programs.conftest import own_cache as own_cache
+from tests.peers.programs.conftest import run_program as run_program
+from tests.peers.programs.conftest import write as write
 
 import ringscope as rs
 from ringscope.cli import main

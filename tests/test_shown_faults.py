@@ -10,6 +10,8 @@ from functools import cache
 
 import pytest
 
+from ringscope.checking.history.run_history import HistoryBuilder
+from ringscope.checking.properties import summarize_properties
 from ringscope.events import (
     AnyEvent,
     CopyDropped,
@@ -24,12 +26,10 @@ from ringscope.events import (
     PeerFailed,
     ReplicaAnswered,
 )
-from ringscope.faults.palette import palette
-from ringscope.history.properties import summarize_properties
-from ringscope.history.run_history import HistoryBuilder
-from ringscope.scenario import load_scenario, parse_scenario, shipped
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.palette import palette
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import load_scenario, parse_scenario, shipped
 
 SHOWN = [name for name, path in shipped().items() if path.parent.name == "faults"]
 

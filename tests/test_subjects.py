@@ -15,13 +15,13 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 from click.testing import CliRunner
-from tests.cpp.conftest import READ, SOLUTION, edited
+from tests.peers.cpp.conftest import READ, SOLUTION, edited
 from tests.server.conftest import application
 
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.server.web.factory import Config
-from ringscope.testcases import NODES_DIR, TESTCASES_DIR
+from ringscope.support.testcases import NODES_DIR, TESTCASES_DIR
 
 EXAMPLE = (NODES_DIR / "store.py").read_text("utf-8")
 OWN = EXAMPLE + "\n# My own store.\n"

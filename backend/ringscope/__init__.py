@@ -20,17 +20,10 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from ringscope import events as events
     from ringscope import workloads as workloads
-    from ringscope.faults.registry import parse_action as parse_action
-    from ringscope.history import measures as measures
-    from ringscope.history import plots as plots
-    from ringscope.history.measures import Measure as Measure
-    from ringscope.history.properties import judge_run as judge_run
-    from ringscope.nodes.assumptions import Assumptions as Assumptions
-    from ringscope.nodes.layout import RingLayout as RingLayout
-    from ringscope.nodes.look import Cell as Cell
-    from ringscope.nodes.look import Look as Look
-    from ringscope.nodes.node import Node as Node
-    from ringscope.nodes.programs.program import Program as Program
+    from ringscope.checking.history import measures as measures
+    from ringscope.checking.history import plots as plots
+    from ringscope.checking.history.measures import Measure as Measure
+    from ringscope.checking.properties import judge_run as judge_run
     from ringscope.notebook.dashboard import serve as serve
     from ringscope.notebook.hunt import hunt as hunt
     from ringscope.notebook.run import Run as Run
@@ -38,13 +31,20 @@ if TYPE_CHECKING:
     from ringscope.notebook.run import run as run
     from ringscope.notebook.sweep import grade as grade
     from ringscope.notebook.sweep import sweep as sweep
-    from ringscope.protocol import ring as ring
-    from ringscope.scenario import Scenario as Scenario
-    from ringscope.scenario import ScenarioError as ScenarioError
+    from ringscope.peers import ring as ring
+    from ringscope.peers.programs.program import Program as Program
+    from ringscope.peers.python.assumptions import Assumptions as Assumptions
+    from ringscope.peers.python.layout import RingLayout as RingLayout
+    from ringscope.peers.python.look import Cell as Cell
+    from ringscope.peers.python.look import Look as Look
+    from ringscope.peers.python.node import Node as Node
     from ringscope.simulation.cluster import Cluster as Cluster
+    from ringscope.simulation.faults.registry import parse_action as parse_action
+    from ringscope.simulation.scenario import Scenario as Scenario
+    from ringscope.simulation.scenario import ScenarioError as ScenarioError
     from ringscope.workloads.workload import Workload as Workload
 
-#: The release number. Runs do not depend on it, but on `ringscope.scenario.rules`.
+#: The release number. Runs do not depend on it, but on `ringscope.simulation.scenario.rules`.
 __version__ = "0.15.0"
 
 #: The module that defines each public class and function.

@@ -15,7 +15,7 @@ import msgspec
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import OPERATIONS
-from ringscope.phrasing import join_words, peer_set
+from ringscope.support.phrasing import join_words, peer_set
 
 Layer = Literal["membership", "store"]
 Outcome = Literal["success", "failure", "timeout", "lost"]

@@ -9,15 +9,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ringscope.emulnet import fates as rules
+from ringscope.checking.history.membership_matrix import list_members
+from ringscope.emulnet import delivery as rules
 from ringscope.emulnet import layer_queue
-from ringscope.history.membership_matrix import list_members
-from ringscope.kernel import Kernel
-from ringscope.kernel.ahead import CannotBuildError, KernelCall, build_extension
-from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.randomness import _fill, draw_below
+from ringscope.peers.membership.registry import PROTOCOLS
 from ringscope.simulation import member_lists
 from ringscope.simulation.old_rules.member_lists import get_old_loop
+from ringscope.support.kernel import Kernel
+from ringscope.support.kernel.ahead import CannotBuildError, KernelCall, build_extension
+from ringscope.support.randomness import _fill, draw_below
 
 _CODES = "i8[::1]"
 _TABLE = "i8[:, ::1]"

@@ -21,26 +21,22 @@ from typing import get_args
 
 import msgspec
 
-from ringscope import scenario
 from ringscope.actions.operations import OPERATIONS
+from ringscope.analysis.exports import perfetto, shiviz
+from ringscope.analysis.lessons import lesson_file
+from ringscope.analysis.runs import saved_page
+from ringscope.checking.course.official import GRADED_PEERS
+from ringscope.checking.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.checking.course.rubric import RULES
+from ringscope.checking.history import measures
+from ringscope.checking.properties import PROPERTIES
+from ringscope.checking.properties.property import LivenessProperty
 from ringscope.cli.group import COMMANDS, MANUAL_PAGES
 from ringscope.cli.sweep import MEASURES
-from ringscope.course.official import GRADED_PEERS
-from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.course.rubric import RULES
-from ringscope.exports import perfetto, shiviz
-from ringscope.faults.palette import FaultForm, palette
-from ringscope.faults.registry import VERBS
-from ringscope.faults.steps import StepCrash
-from ringscope.grader import strict
-from ringscope.grader.logs import log_file
-from ringscope.grader.logs.logged_run import LIMITS as REPLAY
-from ringscope.history import measures
-from ringscope.history.properties import PROPERTIES
-from ringscope.history.properties.property import LivenessProperty
-from ringscope.runs import saved
+from ringscope.grading.dbg_log import log_file, strict
+from ringscope.grading.submissions.logs.logged_run import LIMITS as REPLAY
 from ringscope.server.commands import EVENTS
-from ringscope.server.commands._guide import (
+from ringscope.server.commands.guide import (
     MAIN_GROUP,
     OTHER_GROUPS,
     get_group,
@@ -52,7 +48,10 @@ from ringscope.server.jobs.task_kinds import _MAX_QUEUED_GRADINGS
 from ringscope.server.limits import MAX_LOCAL_PEERS, MAX_STEP, ServerLimits
 from ringscope.server.problems import ProblemKind
 from ringscope.server.web.openapi import openapi
-from ringscope.teaching.lessons import lesson_file
+from ringscope.simulation import scenario
+from ringscope.simulation.faults.palette import FaultForm, palette
+from ringscope.simulation.faults.registry import VERBS
+from ringscope.simulation.faults.steps import StepCrash
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.shipped import WORKLOADS
 
@@ -279,7 +278,7 @@ def limits() -> str:
         lesson=lesson_file.MAX_LESSON_BYTES,
         log_mib=log_file.MAX_BYTES >> 20,
         lines=log_file.MAX_LINES,
-        cells=saved.MAX_CELLS,
+        cells=saved_page.MAX_CELLS,
         shiviz=shiviz.MAX_PEERS,
         perfetto=perfetto.MAX_MESSAGES,
         queued=_MAX_QUEUED_GRADINGS,

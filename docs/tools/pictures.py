@@ -254,9 +254,9 @@ def lost_keys(studio: Studio) -> None:
 
 def template(studio: Studio) -> None:
     """The advice for an unfinished MP1, at the moment that it names."""
-    folder = shutil.copytree(ROOT / "tests/cpp/blank", studio.folder / "my-mp1")
+    folder = shutil.copytree(ROOT / "tests/peers/cpp/blank", studio.folder / "my-mp1")
     for file in "solution/Framework.h", "unfinished/MP1Node.cpp":
-        shutil.copy(ROOT / "tests/cpp" / file, folder)
+        shutil.copy(ROOT / "tests/peers/cpp" / file, folder)
     studio.serve(folder)
     studio.page.set_viewport_size({"width": 1280, "height": 860})
     studio.open_run(scenario="singlefailure", node="my-mp1", tick=1)
@@ -269,7 +269,7 @@ def template(studio: Studio) -> None:
 
 def own_mp2(studio: Studio) -> None:
     """A student's C++ serves a read although a replica has crashed."""
-    studio.serve(shutil.copytree(ROOT / "tests/cpp/solution", studio.folder / "my-mp2"))
+    studio.serve(shutil.copytree(ROOT / "tests/peers/cpp/solution", studio.folder / "my-mp2"))
     studio.open_run(scenario="read", node="my-mp2", tick=178)
     expect(studio.page.get_by_role("region", name="Your progress")).to_be_visible()
     studio.save("own-mp2")

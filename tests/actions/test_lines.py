@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 from ringscope.actions.action import Action
 from ringscope.actions.operations import Create, Delete, Read
 from ringscope.actions.param_types import LinkSet
-from ringscope.faults.network import Cut, Delay, Drop, Partition, PartitionMajority
-from ringscope.faults.peers import Fail, FailRandom, Restart, Slow
-from ringscope.faults.registry import VERBS, parse_action, parse_line, usage
-from ringscope.scenario import ScenarioError
+from ringscope.simulation.faults.network import Cut, Delay, Drop, Partition, PartitionMajority
+from ringscope.simulation.faults.peers import Fail, FailRandom, Restart, Slow
+from ringscope.simulation.faults.registry import VERBS, parse_action, parse_line, usage
+from ringscope.simulation.scenario import ScenarioError
 
 PEERS = 12
 peers = st.integers(1, PEERS)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from ringscope.scenario import ScenarioError, parse_scenario
+from ringscope.simulation.scenario import ScenarioError, parse_scenario
 
 
 @pytest.mark.parametrize("line", ["FAIL 1-7", "FAIL 1,2", "PAUSE 1-3 UNTIL 50", "LEAVE all"])

@@ -9,7 +9,7 @@ from ringscope.benchmarks import waits
 from ringscope.benchmarks.measure import Bench
 from ringscope.benchmarks.reference import Reference
 from ringscope.benchmarks.waits import Installation, Wait
-from ringscope.scenario import parse_scenario
+from ringscope.simulation.scenario import parse_scenario
 
 
 @pytest.fixture(autouse=True)

@@ -22,7 +22,7 @@ from tests.browser.workbench import visit
 from tests.waiting import PATIENCE
 
 from ringscope.benchmarks.browser import CannotMeasureError, ask, browsing
-from ringscope.site.build import build_site
+from ringscope.server.static_site.build import build_site
 
 ROOT = Path(__file__).parents[2]
 BUILT = ROOT / "backend/ringscope/server/static/index.html"

@@ -10,7 +10,7 @@ from tests.browser.workbench import status
 
 from ringscope.benchmarks.browser import ask
 
-SNAPSHOT = Path(__file__).parents[1] / "hunting" / "textbook" / "snapshot.py"
+SNAPSHOT = Path(__file__).parents[1] / "analysis/search" / "textbook" / "snapshot.py"
 
 
 def test_unticking_an_assumption_makes_the_search_find_a_violation(open_page, tmp_path):

@@ -4,8 +4,8 @@ import pytest
 from click.testing import CliRunner
 from playwright.sync_api import expect
 from tests.browser.diagnostics import serving
-from tests.grader.programs.conftest import NEEDS_MAKE
-from tests.grader.programs.test_script_edition import IGNORES_CRASH
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.test_script_edition import IGNORES_CRASH
 from tests.server.jobs.test_class_settings import (
     DELETE,
     LOGS,

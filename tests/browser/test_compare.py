@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from playwright.sync_api import Page, expect
 
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 from .test_access import serious
 

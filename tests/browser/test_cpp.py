@@ -11,15 +11,20 @@ from click.testing import CliRunner
 from playwright.sync_api import Page, expect
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import expect_text
-from tests.cpp.conftest import edited, line_of
-from tests.cpp.test_confirmation import (
+from tests.grading.submissions.official_runs.test_confirmation import (
     FREES_MEMBER,
     OVERDUE,
     mp1_with_framework,
     store_with_framework,
 )
-from tests.cpp.test_memory_advice import LOGS_ERASED_ENTRY
-from tests.cpp.test_our_limits import CHATTY, IS_LIVE, store_that, with_other_interface
+from tests.grading.submissions.official_runs.test_memory_advice import LOGS_ERASED_ENTRY
+from tests.grading.submissions.official_runs.test_our_limits import (
+    CHATTY,
+    IS_LIVE,
+    store_that,
+    with_other_interface,
+)
+from tests.peers.cpp.conftest import edited, line_of
 
 from ringscope.benchmarks.browser import ask
 from ringscope.cli import main

@@ -13,7 +13,7 @@ from tests.browser.workbench import (
     visit,
 )
 
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 from .test_access import serious_in_both_themes, tab_to
 

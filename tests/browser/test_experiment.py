@@ -5,7 +5,7 @@ import re
 
 from playwright.sync_api import expect
 
-from ringscope.history.measures import messages
+from ringscope.checking.history.measures import messages
 from ringscope.notebook.sweep import sweep_rows
 
 from .test_access import OpenPage, RunAt, serious

@@ -18,13 +18,13 @@ from tests.browser.workbench import (
     visit,
 )
 from tests.cli.test_grade_program import BROKEN
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 from tests.waiting import PATIENCE
 
-from ringscope.course.official import TESTS
-from ringscope.exports.debug_log import DebugLog
-from ringscope.scenario import load_scenario, shipped
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import TESTS
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import load_scenario, shipped
 
 from .test_access import serious, serious_in_both_themes, tab_to
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from playwright.sync_api import expect
 from tests.browser.diagnostics import serving
-from tests.grader.test_standing import DETECTOR, SENDS
+from tests.grading.submissions.test_current_grade import DETECTOR, SENDS
 
 from ringscope.benchmarks.browser import ask
 

@@ -19,9 +19,9 @@ from click.testing import CliRunner
 from tests.browser.conftest import Tabs, ask
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import read_result_word
-from tests.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
-from tests.tolerance.simple_judge import Clients
-from tests.tolerance.stores import store_variant
+from tests.checking.audit.simple_checker import Clients
+from tests.checking.audit.stores import store_variant
+from tests.peers.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
 
 import ringscope as rs
 from ringscope.cli import main

@@ -20,7 +20,7 @@ from tests.browser.workbench import (
 )
 
 from ringscope.benchmarks.browser import ask
-from ringscope.testcases import NODES_DIR
+from ringscope.support.testcases import NODES_DIR
 
 from .test_access import serious
 from .test_palette import open_palette, step

@@ -19,7 +19,7 @@ from tests.browser.workbench import (
     visit,
 )
 
-from ringscope.runs.saved import whole_page
+from ringscope.analysis.runs.saved_page import whole_page
 from ringscope.simulation.inputs import RunInputs
 
 pytestmark = pytest.mark.slow

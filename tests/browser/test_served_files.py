@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Page, expect
+from tests.analysis.lessons.test_exercises import STEPS, solved
 from tests.browser.diagnostics import serving
 from tests.browser.test_access import serious
 from tests.browser.workbench import expect_text
-from tests.teaching.lessons.test_exercises import STEPS, solved
 
 from ringscope.benchmarks.browser import ask
-from ringscope.scenario.run_id import run_link
+from ringscope.simulation.scenario.run_id import run_link
 
 OpenPage = Callable[..., Page]
 

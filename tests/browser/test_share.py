@@ -18,7 +18,7 @@ from tests.browser.workbench import (
     visit,
 )
 
-from ringscope.runs.saved import whole_page
+from ringscope.analysis.runs.saved_page import whole_page
 from ringscope.simulation.inputs import RunInputs
 
 OpenPage = Callable[..., Page]

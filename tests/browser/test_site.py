@@ -12,10 +12,10 @@ from playwright.sync_api import Browser, Page, Route, expect
 from tests.browser.workbench import expect_text
 
 from ringscope.benchmarks.site import READY, ask_engine, differences, static_host
-from ringscope.exports.debug_log import DebugLog
-from ringscope.scenario import load_scenario, shipped
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.server.static_site.prepared import empty_server
 from ringscope.simulation.run import run
-from ringscope.site.prepared import empty_server
+from ringscope.simulation.scenario import load_scenario, shipped
 
 from . import main_job
 from .test_logs import drop

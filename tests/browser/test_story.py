@@ -8,10 +8,10 @@ import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
 from tests.browser.workbench import expect_text
-from tests.history.runs import STALE_READ
+from tests.checking.history.runs import STALE_READ
 
 from ringscope.benchmarks.lecture import press_until
-from ringscope.scenario import shipped
+from ringscope.simulation.scenario import shipped
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]

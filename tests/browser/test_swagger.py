@@ -7,9 +7,9 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import ROOT
 from tests.browser.diagnostics import serving
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 
-from ringscope.server.commands._guide import GROUPS, MAIN_REQUESTS
+from ringscope.server.commands.guide import GROUPS, MAIN_REQUESTS
 
 JSON = "application/json"
 CONF = {"name": "mine.conf", "mimeType": "", "buffer": b"MAX_NNB: 10\nCRUD_TEST: CREATE\n"}

@@ -6,8 +6,8 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.workbench import expect_tick, open_step, part, status, visit
 
-from ringscope.course.official import TESTS
-from ringscope.scenario import shipped
+from ringscope.checking.course.official import TESTS
+from ringscope.simulation.scenario import shipped
 
 pytestmark = pytest.mark.slow
 

@@ -16,8 +16,8 @@ from tests.browser.legible import expect_legible
 from tests.browser.workbench import expect_tick, visit
 
 from ringscope import events
-from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import parse_scenario
 
 RunAt = Callable[..., str]
 Measured = dict[str, Any]

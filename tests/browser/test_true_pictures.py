@@ -15,14 +15,14 @@ from tests.browser.workbench import open_step, visit
 
 import ringscope as rs
 from ringscope import events
+from ringscope.analysis.lessons.resolve import get_lesson, lesson_files
+from ringscope.analysis.why.store.rounds import RoundTracker
+from ringscope.checking.history.message_tracker import MessageTracker, on_layer
 from ringscope.emulnet.effect import CUT
-from ringscope.faults.network import Cut, Flap, Split
-from ringscope.history.message_tracker import MessageTracker, on_layer
-from ringscope.scenario import shipped
+from ringscope.simulation.faults.network import Cut, Flap, Split
 from ringscope.simulation.inputs import RunInputs
-from ringscope.teaching.lessons.resolve import get_lesson, lesson_files
-from ringscope.testcases import shipped_nodes
-from ringscope.why.store.rounds import RoundTracker
+from ringscope.simulation.scenario import shipped
+from ringscope.support.testcases import shipped_nodes
 
 pytestmark = pytest.mark.slow
 

@@ -3,12 +3,12 @@
 import pytest
 from msgspec.structs import replace
 
-from ringscope.cli import _advice
-from ringscope.cli._advice import AdvicePrinter
+from ringscope.checking.course.report import Cause
+from ringscope.cli import advice as _advice
+from ringscope.cli.advice import AdvicePrinter
 from ringscope.cli.grade_report import confirmation_progress
-from ringscope.course.report import Cause
-from ringscope.grader.confirming.result import Confirmation
-from ringscope.grader.standing import Standing
+from ringscope.grading.submissions.current_grade import Standing
+from ringscope.grading.submissions.official_runs.result import Confirmation
 from ringscope.simulation.run_name import RunName
 
 LIVE = Standing("mine/", 1, [], Cause("STEP", "SEEN"), confirmation=Confirmation("pending"))

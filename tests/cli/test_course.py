@@ -7,17 +7,17 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from tests.checking.audit.stores import store_variant
 from tests.cli.conftest import Invoke, process
-from tests.tolerance.stores import store_variant
 
 import ringscope as rs
+from ringscope.checking.course.report import Check, Report, Section
 from ringscope.cli import grade
 from ringscope.cli.grade import grade_seeds, number_range, processes_for
 from ringscope.cli.grade_report import Rate, by_check, full_marks, print_summary
-from ringscope.course.report import Check, Report, Section
-from ringscope.scenario import COURSE_SCENARIOS, load_scenario, shipped
-from ringscope.scenario.run_id import run_id
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.scenario import COURSE_SCENARIOS, load_scenario, shipped
+from ringscope.simulation.scenario.run_id import run_id
 
 
 @pytest.mark.slow

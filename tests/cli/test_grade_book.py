@@ -14,13 +14,13 @@ from pathlib import Path
 
 import pytest
 from tests.cli.test_grade_program import GOLDEN, hand_in, rows
-from tests.grader.programs.conftest import NEEDS_MAKE
-from tests.grader.programs.test_classes import CANVAS, MOODLE
-from tests.intake.forms import written
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.test_classes import CANVAS, MOODLE
+from tests.support.intake.forms import written
 
-from ringscope.grader.reports.book_folder import BookFolder
-from ringscope.grader.reports.formats import escape_csv_cell
-from ringscope.testcases import NODES_DIR
+from ringscope.grading.books.book_folder import BookFolder
+from ringscope.grading.books.formats import escape_csv_cell
+from ringscope.support.testcases import NODES_DIR
 
 pytestmark = NEEDS_MAKE
 ONCE = "grade-program", "class", "--runs", "1"

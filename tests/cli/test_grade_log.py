@@ -11,16 +11,16 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner
 from tests.cli.conftest import Invoke
-from tests.intake.forms import golden, zipped
+from tests.support.intake.forms import golden, zipped
 
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import TESTS
+from ringscope.checking.course.rubric import RULES
 from ringscope.cli import grade_log as grade_submissions
 from ringscope.cli import main
 from ringscope.cli.formats import FORMATS
-from ringscope.course.official import TESTS
-from ringscope.course.rubric import RULES
-from ringscope.exports.debug_log import DebugLog
-from ringscope.scenario import COURSE_SCENARIOS, load_scenario, shipped
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import COURSE_SCENARIOS, load_scenario, shipped
 
 #: A line that every format has to defuse, in a key that the reason quotes.
 HOSTILE = '<script>alert(1)</script>|=cmd]]>&amp;"\x1b[31m\u202e'

@@ -14,12 +14,12 @@ from unittest.mock import Mock
 import pytest
 from click.testing import CliRunner
 from tests.cli.conftest import Invoke
-from tests.grader.programs.conftest import MAKEFILE, NEEDS_MAKE, PERFECT
-from tests.intake.forms import zipped
+from tests.grading.submissions.programs.conftest import MAKEFILE, NEEDS_MAKE, PERFECT
+from tests.support.intake.forms import zipped
 
 from ringscope.cli import main
-from ringscope.scenario import COURSE_SCENARIOS
-from ringscope.testcases import NODES_DIR
+from ringscope.simulation.scenario import COURSE_SCENARIOS
+from ringscope.support.testcases import NODES_DIR
 
 GOLDEN = Path(__file__).parent.parent / "golden"
 
@@ -75,7 +75,7 @@ def test_grading_that_stops_early_keeps_the_earlier_report_and_results(invoke, m
     assert invoke(*command, "--regrade", "--out", "notes.csv").exit_code == 2
     assert sorted(Path("book/.ringscope-book").iterdir()) == state
 
-    monkeypatch.setattr("ringscope.grader.Batch.grades", Mock(side_effect=KeyboardInterrupt))
+    monkeypatch.setattr("ringscope.grading.Batch.grades", Mock(side_effect=KeyboardInterrupt))
     assert invoke(*command, "--out", "report.csv").exit_code != 0
     assert Path("report.csv").read_text() == report
 
@@ -209,7 +209,7 @@ def test_missing_make_exits_with_2_and_advice_to_install_make(
 def test_grade_program_on_windows_suggests_wsl(
     invoke: Invoke, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ringscope.system.IS_WINDOWS", True)
+    monkeypatch.setattr("ringscope.support.system.IS_WINDOWS", True)
     result = invoke(".")
     assert result.exit_code == 2
     assert "use WSL" in result.output

@@ -12,8 +12,8 @@ import pytest
 from tests.cli.conftest import Invoke, process
 
 from ringscope import __version__
+from ringscope.checking.course.report import Report
 from ringscope.cli.group import COMMANDS, EVERYDAY, main
-from ringscope.course.report import Report
 
 
 @pytest.mark.parametrize(
@@ -49,7 +49,7 @@ def test_internal_error_is_reported_as_a_bug_with_a_traceback_only_on_request(
     def broken(*_: object, **options: object) -> Report:
         raise ValueError("of ours")
 
-    monkeypatch.setattr("ringscope.course.campaign.grade_seed", broken)
+    monkeypatch.setattr("ringscope.checking.result.campaign.grade_seed", broken)
     result = invoke("grade", str(small))
     assert result.exit_code == 2
     assert "this is a bug in Ringscope (ValueError: of ours)" in result.stderr

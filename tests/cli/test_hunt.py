@@ -8,9 +8,9 @@ import pytest
 from tests.cli.conftest import Invoke
 
 import ringscope as rs
+from ringscope.analysis.why.violation import WhyProperty
 from ringscope.cli.group import FAILED, PASSED
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.violation import WhyProperty
 
 ALL_HOLDERS = ("hunt", "--jobs", "1", "--schedules", "16", "--faults", "stranded")
 
@@ -46,7 +46,7 @@ def test_ctrl_c_during_shrinking_saves_the_finding(
     invoke: Invoke, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(
-        "ringscope.hunting.shrink._leave_out", lambda _: signal.raise_signal(signal.SIGINT)
+        "ringscope.analysis.search.shrink._leave_out", lambda _: signal.raise_signal(signal.SIGINT)
     )
     result = invoke(*ALL_HOLDERS, "--promise", "durability", "--json")
     assert result.exit_code == 130

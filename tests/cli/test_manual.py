@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from ringscope._manual import match_pages
 from ringscope.cli import main
+from ringscope.support.manual import match_pages
 
 DOCS = Path(__file__).parents[2] / "docs"
 

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 from tests.cli.conftest import Invoke
 
+from ringscope.checking.properties import PROPERTIES
 from ringscope.cli import parallel
 from ringscope.cli.run import FILES, first_difference
 from ringscope.events import TickEnded
-from ringscope.history.properties import PROPERTIES
 
 #: The only holder of the key comes back without its disk.
 GONE = "MAX_NNB: 1\nTICKS: 150\nAT 40 CREATE k v\nAT 60 FAIL 1\nAT 70 RESTART 1\n"

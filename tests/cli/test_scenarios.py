@@ -11,8 +11,8 @@ from click.testing import CliRunner, Result
 from models.scenarios import scenario_of
 from ringscope.cli import main, scenarios
 from ringscope.cli.group import BadInput
-from ringscope.kernel import uncompiled_notice
 from ringscope.simulation.member_lists import memory_needed
+from ringscope.support.kernel import uncompiled_notice
 
 LARGE = scenario_of(30_000, name="large")
 

@@ -8,9 +8,9 @@ import pytest
 from ringscope.actions.param_types import LinkSet
 from ringscope.emulnet.by_kind import KindEffects
 from ringscope.emulnet.codes import KIND_SHIFT, PEER_BITS
+from ringscope.emulnet.delivery import UNKNOWN
 from ringscope.emulnet.effect import CUT, HELD, IN_FLIGHT, LOST, Effect
 from ringscope.emulnet.emulnet import EmulNet
-from ringscope.emulnet.fates import UNKNOWN
 from ringscope.emulnet.small_net import SmallNet
 from ringscope.emulnet.traffic import hold_events
 from ringscope.events import MessagesHeld, MessagesReleased

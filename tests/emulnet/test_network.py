@@ -5,11 +5,11 @@ import pytest
 
 from ringscope.actions.param_types import LinkSet
 from ringscope.emulnet.codes import encode
+from ringscope.emulnet.delivery import compile_effects
 from ringscope.emulnet.effect import CUT, IN_FLIGHT, LOST, Effect
 from ringscope.emulnet.emulnet import EmulNet
-from ringscope.emulnet.fates import compile_effects
-from ringscope.protocol.store.messages import Reply
-from ringscope.randomness import stream_key
+from ringscope.peers.store.messages import Reply
+from ringscope.support.randomness import stream_key
 
 MESSAGE = Reply(1, True, None)
 

@@ -9,11 +9,11 @@ from hypothesis import strategies as st
 from models.network import Message, NetworkModel
 from ringscope.actions.param_types import LinkSet
 from ringscope.emulnet.codes import encode
+from ringscope.emulnet.delivery import compile_effects
 from ringscope.emulnet.effect import CUT, LOST, Effect
 from ringscope.emulnet.emulnet import EmulNet
-from ringscope.emulnet.fates import compile_effects
 from ringscope.emulnet.layer_queue import NUMBER, SENT, Messages
-from ringscope.protocol.store.messages import Reply, StoreEnvelope
+from ringscope.peers.store.messages import Reply, StoreEnvelope
 
 SIZE = 5
 

@@ -20,27 +20,27 @@ from pathlib import Path
 from random import Random
 
 import ringscope as rs
-from ringscope.exports.run_folder import write_run
-from ringscope.faults.registry import VERBS, parse_action, parse_line
-from ringscope.grader.logs.grade import grade_log_set
-from ringscope.grader.logs.log_sets import find_log_class
-from ringscope.intake import values
-from ringscope.intake.archives import ZipLimits
-from ringscope.intake.decoding import decode
-from ringscope.intake.files import IntakeError
-from ringscope.intake.recognition import kind_of
-from ringscope.intake.students import by_student
-from ringscope.intake.trees import open_tree
-from ringscope.intake.unwrapping import unwrap
-from ringscope.scenario import Scenario, ScenarioError, shipped
-from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
-from ringscope.scenario.recorded import recorded_run
-from ringscope.scenario.run_id import run_id, run_to_conf
-from ringscope.scenario.settings import SETTINGS
-from ringscope.scenario.stored_text import as_stored
-from ringscope.teaching.lessons.conditions import FORMS, LessonError, parse_prediction
-from ringscope.teaching.lessons.lesson_file import parse_lesson
-from ringscope.testcases import TESTCASES_DIR
+from ringscope.analysis.exports.run_folder import write_run
+from ringscope.analysis.lessons.conditions import FORMS, LessonError, parse_prediction
+from ringscope.analysis.lessons.lesson_file import parse_lesson
+from ringscope.grading.students.folders import by_student
+from ringscope.grading.submissions.logs.grade import grade_log_set
+from ringscope.grading.submissions.logs.log_sets import find_log_class
+from ringscope.simulation.faults.registry import VERBS, parse_action, parse_line
+from ringscope.simulation.scenario import Scenario, ScenarioError, shipped
+from ringscope.simulation.scenario.conf_syntax import ErrorCollector, parse_entries
+from ringscope.simulation.scenario.recorded import recorded_run
+from ringscope.simulation.scenario.run_id import run_id, run_to_conf
+from ringscope.simulation.scenario.settings import SETTINGS
+from ringscope.simulation.scenario.stored_text import as_stored
+from ringscope.support.intake import values
+from ringscope.support.intake.archives import ZipLimits
+from ringscope.support.intake.decoding import decode
+from ringscope.support.intake.files import IntakeError
+from ringscope.support.intake.recognition import kind_of
+from ringscope.support.intake.trees import open_tree
+from ringscope.support.intake.unwrapping import unwrap
+from ringscope.support.testcases import TESTCASES_DIR
 
 #: An input of at most 200 kB counts as slow if it takes longer than this many steps of a Python
 #: loop on the same machine, which is a few seconds.
@@ -157,7 +157,7 @@ def targets(folder: Path) -> dict[str, tuple[Callable[[bytes], object], list[byt
     logs += [re.sub(b"(?m)^", margin, logs[1]) for margin in margins]
     logs += [re.sub(b"(.{60})", b"\\1\n", logs[2]), logs[0] + logs[1]]
     started = (folder / "read" / "events.jsonl").read_bytes().partition(b"\n")[0]
-    typed = sorted((Path(__file__).parents[1] / "scenario" / "typed").iterdir())
+    typed = sorted((Path(__file__).parents[1] / "simulation/scenario" / "typed").iterdir())
     confs = [
         re.sub(rb"(?m)^#.*\n", b"", path.read_bytes()) for path in [*shipped().values(), *typed * 4]
     ]

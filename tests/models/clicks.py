@@ -14,9 +14,9 @@ from collections.abc import Iterable, Sequence
 from types import SimpleNamespace
 
 from ringscope.events import OperationEnded
-from ringscope.scenario import Scenario, parse_scenario
-from ringscope.scenario.rules import RULES
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import Scenario, parse_scenario
+from ringscope.simulation.scenario.rules import RULES
 
 QUORUM = 2
 KEYS = ("coffee", "tea")

@@ -12,14 +12,14 @@ from random import Random
 
 import msgspec
 
-from ringscope.emulnet.fates import ORIGINAL, SENT
+from ringscope.checking.properties import new_monitor
+from ringscope.emulnet.delivery import ORIGINAL, SENT
 from ringscope.events import FaultBegan, FaultEnded, OperationEnded, OperationStarted
-from ringscope.history.properties import new_monitor
-from ringscope.protocol.store.messages import Copy
-from ringscope.scenario import Scenario, ScenarioError, parse_scenario
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.peers.store.messages import Copy
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.play import EventDispatcher
+from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 #: Ticks without a fault after which a loss has to be reported, besides `OPERATION_TIMEOUT`.
 GRACE_TICKS = 20

@@ -18,9 +18,10 @@ from dataclasses import dataclass, replace
 from itertools import islice, pairwise, product
 
 from models.judge import check_with_invariants
-from ringscope.hunting.guarantees import first_violation
-from ringscope.scenario import Scenario, parse_scenario
-from ringscope.scenario.rules import NEWEST_RULES
+
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.simulation.scenario import Scenario, parse_scenario
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 #: The tick of the first move.
 BEGIN = 30

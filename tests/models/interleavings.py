@@ -68,7 +68,7 @@ from models.store_steps import (
     step_operation,
     step_replica,
 )
-from ringscope.protocol.store.messages import (
+from ringscope.peers.store.messages import (
     Copy,
     HandOverReply,
     HandOverRequest,

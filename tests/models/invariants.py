@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import combinations
 
 from ringscope import events
-from ringscope.protocol.store.messages import Copy, Promise, QueryRequest, Reply, Version
-from ringscope.protocol.store.node import KeyValueNode
+from ringscope.peers.store.messages import Copy, Promise, QueryRequest, Reply, Version
+from ringscope.peers.store.node import KeyValueNode
 from ringscope.simulation.cluster import Cluster
 
 NO_PROMISE = Promise()

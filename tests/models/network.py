@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ringscope.emulnet.effect import Effect
-from ringscope.randomness import draw, draw_below
+from ringscope.support.randomness import draw, draw_below
 
 ARRIVES, LOST, CUT, HELD = range(4)
 

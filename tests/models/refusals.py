@@ -13,10 +13,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from ringscope.events import CopyStored, OperationEnded
-from ringscope.protocol.ring import Ring
-from ringscope.scenario import Scenario, parse_scenario
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.peers.ring import Ring
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.scenario import Scenario, parse_scenario
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 KEY = "tea"
 #: The first tick of the partition, and the ticks from its end to the end of the run.

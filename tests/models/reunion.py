@@ -18,10 +18,10 @@ from math import ceil, log, log2
 from random import Random
 from typing import NamedTuple
 
-from ringscope.exports.debug_log import DebugLog
-from ringscope.scenario import parse_scenario
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.checking.course.debug_log import DebugLog
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import parse_scenario
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 T_CLEANUP, OPERATION_TIMEOUT = 20, 10
 #: The ticks after the deadline in which the lists must stay correct.

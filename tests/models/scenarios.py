@@ -1,6 +1,6 @@
 """Scenarios from values."""
 
-from ringscope.scenario import Scenario
+from ringscope.simulation.scenario import Scenario
 
 
 def scenario_of(peers: int, **values: object) -> Scenario:

@@ -18,9 +18,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from models.single_copy import Answer, Call
-from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.coordinator import Coordinator, PendingOperation, StoreConfig
-from ringscope.protocol.store.messages import (
+from ringscope.peers.ring import Ring
+from ringscope.peers.store.coordinator import Coordinator, PendingOperation, StoreConfig
+from ringscope.peers.store.messages import (
     TIME,
     Copy,
     HandOverReply,
@@ -35,8 +35,8 @@ from ringscope.protocol.store.messages import (
     get_repair_tick,
     is_repair_version,
 )
-from ringscope.protocol.store.node import KeyValueNode, LateStart
-from ringscope.protocol.store.roster import PeerRoster
+from ringscope.peers.store.node import KeyValueNode, LateStart
+from ringscope.peers.store.roster import PeerRoster
 
 KEY = "tea"
 REPLICAS = (1, 2, 3)

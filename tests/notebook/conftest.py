@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ringscope.notebook import _live_output, dashboard
+from ringscope.notebook import dashboard, live_output
 from ringscope.notebook.serving.client import Client, RefusedError
 
 
@@ -215,6 +215,6 @@ def fake_kernel(monkeypatch):
     monkeypatch.setitem(sys.modules, "IPython", kernel)
     monkeypatch.setitem(sys.modules, "IPython.display", kernel)
     monkeypatch.setattr(dashboard, "is_in_notebook", lambda: True)
-    monkeypatch.setattr(_live_output, "Thread", kernel.new_thread)
-    monkeypatch.setattr(_live_output, "_watcher", _live_output._Watcher())
+    monkeypatch.setattr(live_output, "Thread", kernel.new_thread)
+    monkeypatch.setattr(live_output, "_watcher", live_output._Watcher())
     return kernel

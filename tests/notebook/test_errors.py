@@ -6,7 +6,7 @@ import pytest
 
 import ringscope as rs
 from ringscope.simulation.rerun import QueryError
-from ringscope.tracebacks import brief
+from ringscope.support.tracebacks import brief
 
 SMALL = "MAX_NNB: 4\nTICKS: 50\nAT 20 FAIL 1\n"
 

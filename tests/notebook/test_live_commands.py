@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 import ringscope as rs
-from ringscope.nodes.loading.files import stored_text_of
 from ringscope.notebook.dashboard import Dashboard
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.peers.python.loading.files import stored_text_of
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 SMALL = "MAX_NNB: 3\nTICKS: 40\n"
 

@@ -6,7 +6,7 @@ from html.parser import HTMLParser
 import pytest
 
 import ringscope as rs
-from ringscope.notebook import _live_output, dashboard
+from ringscope.notebook import dashboard, live_output
 from ringscope.notebook.dashboard import Dashboard
 from ringscope.notebook.iframe import iframe_html
 
@@ -39,7 +39,7 @@ def poll(fake_kernel, monkeypatch):
 
     def check_once():
         pauses = [None]  # The second pause raises `IndexError`, which ends the thread's loop.
-        monkeypatch.setattr(_live_output, "sleep", lambda _: pauses.pop())
+        monkeypatch.setattr(live_output, "sleep", lambda _: pauses.pop())
         with pytest.raises(IndexError, match="pop from empty list"):
             fake_kernel.threads[0]()
         return fake_kernel.outputs[0]["text/plain"]

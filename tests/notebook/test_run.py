@@ -19,9 +19,9 @@ import ringscope as rs
 from ringscope.notebook.dashboard import Dashboard
 from ringscope.notebook.run import RunSnapshot
 from ringscope.notebook.tables import Table, table
-from ringscope.scenario.settings import SETTINGS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
+from ringscope.simulation.scenario.settings import SETTINGS
 
 TEXT = (
     "MAX_NNB: 6\nTICKS: 60\nSTARTS_PER_TICK: 6\nAT 20 CREATE tea hot\nAT 25 FAIL 3\n"
@@ -37,7 +37,9 @@ def run() -> rs.Run:
 def test_importing_ringscope_loads_no_heavy_modules() -> None:
     program = "import sys, ringscope as rs; print(*sys.modules); assert 'sweep' in dir(rs)"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
-    assert not {"numpy", "msgspec", "ringscope.scenario"} & set(loaded.stdout.decode().split())
+    assert not {"numpy", "msgspec", "ringscope.simulation.scenario"} & set(
+        loaded.stdout.decode().split()
+    )
 
 
 def test_a_scenario_is_a_name_a_path_or_a_text_and_can_be_varied(tmp_path: Path) -> None:

@@ -6,12 +6,12 @@ import msgspec
 import pytest
 
 import ringscope as rs
-from ringscope.history._damage import DamageChange
-from ringscope.notebook._damaged_keys import Damage, DamagedKey, find_damage
-from ringscope.notebook._still import draw_still
+from ringscope.checking.audit.report import MisreadKey, ToleranceReport
+from ringscope.checking.history.damage import DamageChange
+from ringscope.notebook.damaged_keys import Damage, DamagedKey, find_damage
+from ringscope.notebook.still import draw_still
 from ringscope.simulation.cluster import Cluster
-from ringscope.summary import Summary
-from ringscope.tolerance.report import MisreadKey, ToleranceReport
+from ringscope.support.summary import Summary
 
 #: In tick 10, no running peer has `tea`, which is one of three keys.
 TEA_UNHELD = DamageChange(10, "unheld", ["tea"], [], [0.25], count=1, total=3)

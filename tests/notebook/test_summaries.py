@@ -12,7 +12,7 @@ import pytest
 
 import ringscope as rs
 from ringscope.notebook.tables import Table
-from ringscope.summary import Summary
+from ringscope.support.summary import Summary
 
 SMALL = "MAX_NNB: 4\nTICKS: 50\n"
 

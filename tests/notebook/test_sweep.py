@@ -21,7 +21,7 @@ import ringscope as rs
 from ringscope.cli import main
 from ringscope.events import AnyEvent, PeerFailed
 from ringscope.notebook.sweep import map_on_demand
-from ringscope.parallel.map import ReleaseError
+from ringscope.support.parallel.map import ReleaseError
 
 SMALL = "MAX_NNB: 6\nTICKS: 60\nSTARTS_PER_TICK: 6\nAT 20 CREATE tea hot\nAT 25 FAIL 3\n"
 

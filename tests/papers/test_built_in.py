@@ -16,9 +16,9 @@ import ringscope as rs
 from models.scenarios import scenario_of
 from ringscope.actions.action import Action
 from ringscope.emulnet.codes import decode
-from ringscope.faults.network import Drop
-from ringscope.faults.peers import Fail
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.network import Drop
+from ringscope.simulation.faults.peers import Fail
 
 PEERS = 10
 WINDOWS = 400

@@ -9,9 +9,9 @@ from math import comb
 import pytest
 
 import ringscope as rs
-from ringscope.hunting import RandomSchedules, search
-from ringscope.nodes.loading.code import from_source
-from ringscope.testcases import NODES_DIR
+from ringscope.analysis.search import RandomSchedules, search
+from ringscope.peers.python.loading.code import from_source
+from ringscope.support.testcases import NODES_DIR
 
 #: A text of the example, and a mistake in its place.
 MISTAKES = {

@@ -8,8 +8,8 @@ import numpy as np
 import pytest
 
 import ringscope as rs
-from ringscope.nodes.loading.code import from_source
-from ringscope.testcases import NODES_DIR
+from ringscope.peers.python.loading.code import from_source
+from ringscope.support.testcases import NODES_DIR
 
 SOURCE = (NODES_DIR / "chord.py").read_text("utf-8")
 FORMED = "FOUNDERS = 4", "FOUNDERS = 1000"

@@ -11,8 +11,8 @@ import numpy as np
 import pytest
 
 import ringscope as rs
+from ringscope.analysis.stories.build import build_story
 from ringscope.simulation.inputs import RunInputs
-from ringscope.teaching.story.build import build_story
 
 Gossip = rs.load("gossip").code.cls
 #: As in the papers, a peer has one partner in a round.  All start together.

@@ -25,13 +25,13 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.runs.session import Session, SessionListener
 from ringscope.server.runtime import Runtime
 from ringscope.server.services import Services, create_services
+from ringscope.server.static_site.browser.workers import InlineWorkerPool
 from ringscope.server.storage.stored_run import StoredRun
 from ringscope.server.web import factory
 from ringscope.server.web.factory import Config
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.snapshot import Snapshot
-from ringscope.site.browser.workers import InlineWorkerPool
-from ringscope.system import IS_WINDOWS
+from ringscope.support.system import IS_WINDOWS
 
 SMALL = "MAX_NNB: 4\nTICKS: 60\n"
 #: Ends a process without its having a say.
@@ -139,7 +139,7 @@ def kill(process: int) -> None:
     """Kill a child process and wait for its end, without telling `subprocess`."""
     os.kill(process, KILL)
     if IS_WINDOWS:
-        from ringscope.system.win32 import wait_for_process
+        from ringscope.support.system.win32 import wait_for_process
 
         wait_for_process(process)
     else:

@@ -17,8 +17,10 @@ from ringscope.events import (
     PeerLeft,
     PeerStarted,
 )
-from ringscope.faults.network import Drop, Heal, Partition
-from ringscope.faults.peers import (
+from ringscope.peers.ring import Ring
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.network import Drop, Heal, Partition
+from ringscope.simulation.faults.peers import (
     Fail,
     FailBystander,
     FailHalf,
@@ -28,8 +30,6 @@ from ringscope.faults.peers import (
     Leave,
     Restart,
 )
-from ringscope.protocol.ring import Ring
-from ringscope.simulation.cluster import Cluster
 
 T = TypeVar("T")
 

@@ -1,12 +1,12 @@
 """A last survivor goes on with whoever comes, and what that costs.  Rules 9 waited instead."""
 
 import pytest
-
 from models.judge import ReferenceChecker
-from ringscope.hunting.guarantees import first_violation
-from simulation.test_availability import progress
-from simulation.test_changes import results, scenario
-from simulation.test_terms import LEFT_ALONE
+from tests.simulation.test_availability import progress
+from tests.simulation.test_changes import results, scenario
+from tests.simulation.test_terms import LEFT_ALONE
+
+from ringscope.analysis.search.guarantees import first_violation
 
 
 @pytest.mark.parametrize(

@@ -3,16 +3,16 @@
 from itertools import combinations
 
 import pytest
+from tests.simulation.test_changes import load, results, scenario
 
-from ringscope.history.properties import judge_run
-from ringscope.hunting.guarantees import first_violation
-from ringscope.scenario import ScenarioError
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.stories.build import build_story
+from ringscope.analysis.why.operation import WhyOperation
+from ringscope.checking.properties import judge_run
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run import run
-from ringscope.teaching.story.build import build_story
-from ringscope.why.operation import WhyOperation
-from simulation.test_changes import load, results, scenario
+from ringscope.simulation.scenario import ScenarioError
 
 #: The result of the last operation, and the state at the end as release 0.8 computed it.
 SILENT_UNDER_RULES_7 = {

@@ -4,13 +4,13 @@ from pathlib import Path
 
 import pytest
 
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.checking.properties import judge_run
 from ringscope.events import OperationEnded
-from ringscope.history.properties import judge_run
-from ringscope.hunting.guarantees import first_violation
-from ringscope.scenario import load_scenario, parse_scenario
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import load_scenario, parse_scenario
 
 
 def load(name, **settings):

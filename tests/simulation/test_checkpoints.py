@@ -4,12 +4,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from ringscope.faults.registry import parse_action
-from ringscope.protocol.store.buggy_stores import STORES
-from ringscope.scenario import load_scenario, parse_scenario, shipped
-from ringscope.scenario.rules import RULES
+from ringscope.peers.store.buggy_stores import STORES
 from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints, state_hash
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.registry import parse_action
+from ringscope.simulation.scenario import load_scenario, parse_scenario, shipped
+from ringscope.simulation.scenario.rules import RULES
 
 
 def passed_by(cluster: Cluster, until: int, capacity: int = 10**9) -> Checkpoints:

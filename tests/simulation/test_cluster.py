@@ -21,11 +21,11 @@ from ringscope.events import (
     RunStarted,
     TickEnded,
 )
-from ringscope.faults.network import Drop, Heal, Partition
-from ringscope.faults.peers import Fail, Join, Leave, Restart
-from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.messages import Copy
+from ringscope.peers.ring import Ring
+from ringscope.peers.store.messages import Copy
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.network import Drop, Heal, Partition
+from ringscope.simulation.faults.peers import Fail, Join, Leave, Restart
 
 
 def finish(cluster: Cluster) -> list[AnyEvent]:

@@ -24,10 +24,10 @@ from ringscope.events import (
     PeerFailed,
     PeerStarted,
 )
-from ringscope.faults.palette import FaultForm, palette
-from ringscope.faults.registry import VERBS, parse_line
-from ringscope.faults.steps import StepCrash
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.palette import FaultForm, palette
+from ringscope.simulation.faults.registry import VERBS, parse_line
+from ringscope.simulation.faults.steps import StepCrash
 from ringscope.simulation.snapshot import Snapshot
 from shortcuts import fill_form
 

@@ -20,9 +20,9 @@ from ringscope.events import (
     MessagesSent,
     TickEnded,
 )
-from ringscope.faults.palette import FaultForm, palette
-from ringscope.faults.registry import parse_action
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.palette import FaultForm, palette
+from ringscope.simulation.faults.registry import parse_action
 from shortcuts import fill_form
 
 SIZE, TICKS = 6, 60

@@ -3,14 +3,14 @@
 import pytest
 
 from ringscope.events import ActionRejected, OperationEnded, OperationStarted, PeerFailed
-from ringscope.protocol.store.coordinator import NEVER
-from ringscope.protocol.store.messages import Copy
-from ringscope.scenario import parse_scenario
-from ringscope.scenario.capabilities import STORE_CAPABILITIES
+from ringscope.peers.store.coordinator import NEVER
+from ringscope.peers.store.messages import Copy
 from ringscope.simulation.checkpoints import Checkpoints, state_hash
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.host import LocalHost
 from ringscope.simulation.member_lists import MemberLists
+from ringscope.simulation.scenario import parse_scenario
+from ringscope.simulation.scenario.capabilities import STORE_CAPABILITIES
 
 
 class Mirror:

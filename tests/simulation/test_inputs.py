@@ -5,8 +5,8 @@ import pickle
 import pytest
 
 import ringscope as rs
-from ringscope.faults.registry import parse_line
 from ringscope.simulation.checkpoints import state_hash
+from ringscope.simulation.faults.registry import parse_line
 from ringscope.simulation.inputs import RunInputs
 
 TEXT = "MAX_NNB: 5\nTICKS: 70\nAT 20 CREATE tea hot\n"

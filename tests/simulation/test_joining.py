@@ -4,10 +4,10 @@ import pytest
 
 from models.scenarios import scenario_of
 from ringscope.events import MembersRemoved, PeerStarted
-from ringscope.faults.network import Drop
-from ringscope.faults.peers import Fail, Join, Restart
-from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.network import Drop
+from ringscope.simulation.faults.peers import Fail, Join, Restart
+from ringscope.simulation.scenario import ScenarioError, parse_scenario
 
 
 def complete(cluster: Cluster) -> bool:

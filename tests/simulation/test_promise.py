@@ -2,11 +2,11 @@
 
 import pytest
 
+from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope.checking.properties import judge_run
 from ringscope.events import OperationEnded, OperationStarted
-from ringscope.history.properties import judge_run
-from ringscope.hunting import RandomSchedules, hunt
-from ringscope.scenario import parse_scenario
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import parse_scenario
 
 #: What happened, the scenario, and what clients are told: an operation by its tick, and its end.
 BROKEN = {

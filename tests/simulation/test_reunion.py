@@ -8,10 +8,10 @@ import ringscope as rs
 from models import reunion
 from models.reunion import RandomRun, allowed_ticks, check_runs, outcome_of
 from ringscope.events import MessagesSent, OperationStarted, TickEnded
-from ringscope.protocol.store.recovery import OutageRecovery
-from ringscope.scenario import parse_scenario
+from ringscope.peers.store.recovery import OutageRecovery
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.store_host import StoreHost
+from ringscope.simulation.scenario import parse_scenario
 from zoo.planting import Change, planted
 
 

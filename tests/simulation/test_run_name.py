@@ -8,10 +8,10 @@ import pytest
 from tests.cli.conftest import invoke as invoke
 
 import ringscope as rs
-from ringscope.course.campaign import scenarios_to_grade
+from ringscope.checking.result.campaign import scenarios_to_grade
 from ringscope.simulation.run_name import RunName
-from ringscope.system import IS_WINDOWS
-from ringscope.testcases import NODES_DIR, look_up, shipped, shipped_scenario
+from ringscope.support.system import IS_WINDOWS
+from ringscope.support.testcases import NODES_DIR, look_up, shipped, shipped_scenario
 
 SMALL = "MAX_NNB: 3\nTICKS: 30\n"
 EXAMPLE, READ = NODES_DIR / "gossip.py", shipped()["read"]

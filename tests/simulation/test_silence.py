@@ -5,8 +5,8 @@ from functools import cache
 import pytest
 
 from models.clicks import Story, measure
-from ringscope.hunting.guarantees import first_violation
-from ringscope.scenario.rules import NEWEST_RULES, RULES
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.simulation.scenario.rules import NEWEST_RULES, RULES
 
 SEEDS = range(120)
 #: The share of answered operations by which rules may lag: a new term takes some ticks.

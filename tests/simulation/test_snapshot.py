@@ -2,10 +2,10 @@
 
 import pytest
 
-from ringscope.protocol.membership.lists import DOWN
-from ringscope.scenario import parse_scenario
+from ringscope.peers.membership.lists import DOWN
 from ringscope.simulation import snapshot as snapshots
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.snapshot import NOT_LISTED
 
 EVENTFUL = """MAX_NNB: {peers}

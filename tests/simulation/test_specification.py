@@ -8,17 +8,17 @@ from tests.simulation.test_changes import load, results
 
 from models import judge, refusals
 from models.invariants import INVARIANTS
-from ringscope.history.properties import judge_run
-from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.schedules import DEFAULT_CLASSES, RandomSchedules, quiet_scenario
-from ringscope.protocol.store.hand_over import HandOver
-from ringscope.protocol.store.messages import QueryRequest, make_repair_version
-from ringscope.protocol.store.node import KeyValueNode
-from ringscope.protocol.store.replica import Replica
-from ringscope.scenario import parse_scenario
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import DEFAULT_CLASSES, RandomSchedules, quiet_scenario
+from ringscope.checking.properties import judge_run
+from ringscope.peers.store.hand_over import HandOver
+from ringscope.peers.store.messages import QueryRequest, make_repair_version
+from ringscope.peers.store.node import KeyValueNode
+from ringscope.peers.store.replica import Replica
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import parse_scenario
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 from zoo.planting import Change, planted
 
 PAGE = (Path(__file__).parents[2] / "docs/explanation/protocol.md").read_text("utf-8")

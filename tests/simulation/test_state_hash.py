@@ -7,11 +7,11 @@ from collections.abc import Callable
 
 import pytest
 
-from ringscope.faults.registry import parse_line
-from ringscope.protocol.store.node import KeyValueNode
-from ringscope.scenario import load_scenario, parse_scenario, shipped
+from ringscope.peers.store.node import KeyValueNode
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.registry import parse_line
+from ringscope.simulation.scenario import load_scenario, parse_scenario, shipped
 
 #: Everything that can be under way at once, is at tick 80.
 BUSY = """
@@ -85,7 +85,7 @@ def test_injected_and_written_actions_give_the_same_state_hash() -> None:
 
 ELSEWHERE = """
 from ringscope.simulation.cluster import Cluster
-from ringscope.scenario import parse_scenario
+from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.checkpoints import state_hash
 cluster = Cluster(parse_scenario({text!r}, "busy"))
 while cluster.tick < 80:

@@ -1,18 +1,18 @@
 """A peer that the group went on without serves nothing old, by what a real peer can know."""
 
 import pytest
+from tests.simulation.test_availability import outage, progress
+from tests.simulation.test_changes import at, load, results, scenario
 
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.why.operation import WhyOperation
 from ringscope.events import WaitChanged
-from ringscope.hunting.guarantees import first_violation
-from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.hand_over import MANY_MEMBERS, State
+from ringscope.peers.ring import Ring
+from ringscope.peers.store.hand_over import MANY_MEMBERS, State
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run import run
-from ringscope.why.operation import WhyOperation
-from simulation.test_availability import outage, progress
-from simulation.test_changes import at, load, results, scenario
 
 REBOOT = [f"46 FAIL {peer}" for peer in (2, 3, 4)]
 REBOOT += [f"47 RESTART {peer} KEEP" for peer in (2, 3, 4)]

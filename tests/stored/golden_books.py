@@ -15,9 +15,9 @@ from io import StringIO
 from pathlib import Path
 
 from click.testing import CliRunner
-from tests.grader.relations import classes
-from tests.grader.terms import course
-from tests.intake.forms import written
+from tests.grading.books.relations import classes
+from tests.grading.books.terms import course
+from tests.support.intake.forms import written
 
 from ringscope.cli import main
 

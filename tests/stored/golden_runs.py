@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from hashlib import sha256
 from random import Random
 
-from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.scenario import parse_scenario
 
 #: `make test` repeats the short runs, and the slow lane the long ones.
 SHORT_SEEDS, LONG_SEEDS = range(8), range(100, 130)

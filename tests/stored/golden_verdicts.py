@@ -11,10 +11,10 @@ from typing import NamedTuple
 import msgspec
 from tests.stored.golden_runs import LONG_SEEDS, SHORT_SEEDS, make_conf
 
-from ringscope.course.run_verdict import RunChecker
-from ringscope.scenario import parse_scenario
+from ringscope.checking.result.run_verdict import RunChecker
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario import parse_scenario
 
 RULES = 13
 

@@ -224,7 +224,7 @@ def main(folder: Path, work: Path) -> None:
         work / "heartbeat.py",
         work / "detector.py",
         work / "steady.py",
-        Path(shutil.copytree(ROOT / "tests/cpp/solution", work / "cpp")),
+        Path(shutil.copytree(ROOT / "tests/peers/cpp/solution", work / "cpp")),
     )
     app = create_app(Config(folder / "instance", limits=limits, files=files))
     client = app.test_client()

@@ -16,7 +16,7 @@ from store import NODE, OWN
 
 from ringscope.benchmarks.browser import browsing
 from ringscope.benchmarks.site import READY, ask_engine, static_host
-from ringscope.site.build import build_site
+from ringscope.server.static_site.build import build_site
 
 expect.set_options(timeout=180_000)
 

@@ -8,8 +8,8 @@ from tests.upgrade.examples import read_testcases
 from tests.upgrade.files import _get_scenario
 
 import ringscope as rs
-from ringscope.output import EDITED_SCENARIOS, check_output, scenario_digest
-from ringscope.testcases import LEGACY_NODES_DIR, shipped, shipped_nodes
+from ringscope.support.output import EDITED_SCENARIOS, check_output, scenario_digest
+from ringscope.support.testcases import LEGACY_NODES_DIR, shipped, shipped_nodes
 
 
 def list_edited_scenarios() -> list[str]:

@@ -1,7 +1,7 @@
 """No grade changes by accident. `golden_books.py` says how to renew the records."""
 
 import pytest
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 from tests.stored.golden_books import BOOKS, RECORDS, describe_book
 
 

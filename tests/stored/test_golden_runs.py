@@ -4,7 +4,7 @@ import pytest
 from tests.stored.golden_runs import LONG_SEEDS, PARTS, SHORT_SEEDS, digest_run, make_conf
 from tests.stored.releases import RELEASES
 
-from ringscope.scenario.rules import NEWEST_RULES, RULES
+from ringscope.simulation.scenario.rules import NEWEST_RULES, RULES
 
 FIRST_RELEASES = {release.rules: release for release in reversed(RELEASES)}
 SEEDS = [*SHORT_SEEDS, *(pytest.param(seed, marks=pytest.mark.slow) for seed in LONG_SEEDS)]

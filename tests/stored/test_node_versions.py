@@ -9,10 +9,10 @@ from tests.stored.releases import RELEASES
 from tests.upgrade.examples import read_testcases
 
 import ringscope as rs
-from ringscope.nodes.loading import frozen_class
-from ringscope.nodes.loading.old_rules import EARLIER_EXAMPLES
-from ringscope.scenario.rules import NEWEST_RULES
-from ringscope.testcases import LEGACY_NODES_DIR, NODES_DIR
+from ringscope.peers.python.loading import frozen_class
+from ringscope.peers.python.loading.old_rules import EARLIER_EXAMPLES
+from ringscope.simulation.scenario.rules import NEWEST_RULES
+from ringscope.support.testcases import LEGACY_NODES_DIR, NODES_DIR
 
 SMALL = "MAX_NNB: 3\nTICKS: 20\n"
 GOSSIP_OF_0_11 = "gossip@44313308d313"

@@ -12,14 +12,14 @@ import pytest
 from click.testing import CliRunner
 from tests.server.conftest import application
 
+from ringscope.analysis.lessons.conditions import LessonError
+from ringscope.analysis.lessons.forms import Lesson
+from ringscope.analysis.lessons.lesson_file import parse_lesson
+from ringscope.analysis.lessons.old_rules import NOTE_PREFIX
+from ringscope.analysis.lessons.resolve import resolve_lesson
+from ringscope.analysis.lessons.stored import resolve_stored_lesson
 from ringscope.cli import main
 from ringscope.server.web.factory import Config
-from ringscope.teaching.lessons._forms import Lesson
-from ringscope.teaching.lessons._stored import resolve_stored_lesson
-from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import parse_lesson
-from ringscope.teaching.lessons.old_rules import NOTE_PREFIX
-from ringscope.teaching.lessons.resolve import resolve_lesson
 
 CRASH_OF_ALL_REPLICAS = "AT 30 CREATE tea green\nAT 50 FAIL REPLICAS 3 tea"
 

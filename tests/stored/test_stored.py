@@ -9,8 +9,8 @@ import pytest
 from tests.stored.releases import RELEASES, Release
 
 import ringscope as rs
-from ringscope.teaching.lessons.lesson_file import parse_lesson
-from ringscope.teaching.lessons.resolve import resolve_lesson
+from ringscope.analysis.lessons.lesson_file import parse_lesson
+from ringscope.analysis.lessons.resolve import resolve_lesson
 
 each_release, since_0_8, since_0_9, since_0_10 = (
     pytest.mark.parametrize("release", RELEASES[first:], ids=lambda release: release.folder.name)

@@ -7,16 +7,16 @@ from contextlib import closing
 from textwrap import dedent
 
 import pytest
-from tests.nodes.test_node import scenario
+from tests.peers.python.test_node import scenario
 
 import ringscope as rs
-from ringscope.nodes.cpp.folder import read_solution
-from ringscope.nodes.loading.code import from_source
-from ringscope.nodes.loading.files import find_node
-from ringscope.scenario import parse_scenario
-from ringscope.scenario.with_node import parse_with_node, scenario_of
+from ringscope.peers.cpp.folder import read_solution
+from ringscope.peers.python.loading.code import from_source
+from ringscope.peers.python.loading.files import find_node
 from ringscope.server.storage.served_files import FileOffer, ServedFiles
-from ringscope.testcases import NODES_DIR
+from ringscope.simulation.scenario import parse_scenario
+from ringscope.simulation.scenario.with_node import parse_with_node, scenario_of
+from ringscope.support.testcases import NODES_DIR
 
 # --- names that have a meaning today --------------------------------------------------------------
 

@@ -5,9 +5,9 @@ The expected output and hashes were recorded with release 0.10.0.
 
 import pytest
 from click.testing import CliRunner
-from tests.programs.conftest import own_cache as own_cache
-from tests.programs.conftest import run_program as run_program
-from tests.programs.conftest import write as write
+from tests.peers.programs.conftest import own_cache as own_cache
+from tests.peers.programs.conftest import run_program as run_program
+from tests.peers.programs.conftest import write as write
 from tests.server.conftest import application
 
 import ringscope as rs

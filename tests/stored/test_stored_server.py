@@ -15,11 +15,11 @@ from flask.testing import FlaskClient
 from tests.server.conftest import KILL, application
 from tests.stored.releases import RELEASES
 
-from ringscope.scenario.rules import RULES
 from ringscope.server.storage.open_database import CannotOpenError, open_database
 from ringscope.server.storage.schema import MIGRATIONS
 from ringscope.server.web.factory import Config
-from ringscope.system import IS_WINDOWS
+from ringscope.simulation.scenario.rules import RULES
+from ringscope.support.system import IS_WINDOWS
 
 STORED, EXPECTED = RELEASES[0].folder, RELEASES[0].expected
 
@@ -95,14 +95,14 @@ from pathlib import Path
 
 import ringscope
 
-place = Path(ringscope.__file__).parent / "scenario/rules.py"
-spec = util.spec_from_file_location("ringscope.scenario.rules", place)
+place = Path(ringscope.__file__).parent / "simulation/scenario/rules.py"
+spec = util.spec_from_file_location("ringscope.simulation.scenario.rules", place)
 rules = util.module_from_spec(spec)
 spec.loader.exec_module(rules)
 rules.RULES[8], rules.NEWEST_RULES = "Other keys are drawn.", 8
 sys.modules[spec.name] = rules
 
-from ringscope.scenario import course_driver
+from ringscope.simulation.scenario import course_driver
 
 draw = course_driver.test_pairs
 course_driver.test_pairs = lambda scenario, seed: draw(scenario, seed + (scenario.rules >= 8))

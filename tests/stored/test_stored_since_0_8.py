@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
 from tests.stored.releases import RELEASES
 from tests.stored.store import PHONES, write_class

@@ -18,7 +18,7 @@ ROOT = Path(__file__).parents[2]
 RECORD = Path(__file__).with_name("examples.json")
 PAGE_SUFFIXES = (".md", ".ipynb")
 #: The pages copy some folders of C++ from the tests.
-_PARTS = ("README.md", "docs/", "testcases/", "tests/cpp/")
+_PARTS = ("README.md", "docs/", "testcases/", "tests/peers/cpp/")
 
 
 def extract_release(release: Release, folder: Path) -> Path:

@@ -19,8 +19,8 @@ from tests.test_package import wheel  # noqa: F401
 
 import ringscope as rs
 from ringscope.benchmarks.browser import browsing
-from ringscope.system.files import cache_folders
-from ringscope.testcases import shipped_nodes
+from ringscope.support.system.files import cache_folders
+from ringscope.support.testcases import shipped_nodes
 
 from .wine import PATIENCE, ROOT, VERSION, output_of, require_wine, windows_path, wine_with
 
@@ -233,4 +233,4 @@ def test_library_runs_and_its_dashboard_ends_with_the_script(wine, folder):
 def test_system_tests_pass_on_windows(wine, folder):
     scratch = f"--basetemp={windows_path(folder / 'tests')}"
     pytest_ = "-B", "-m", "pytest", "-p", "no:cacheprovider", scratch
-    wine.run(wine.python, *pytest_, "tests/system", cwd=ROOT)
+    wine.run(wine.python, *pytest_, "tests/support/system", cwd=ROOT)

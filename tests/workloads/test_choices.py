@@ -6,7 +6,7 @@ import pytest
 from tests.server.conftest import application
 
 import ringscope as rs
-from ringscope.nodes.loading.code import from_source
+from ringscope.peers.python.loading.code import from_source
 from ringscope.server.web.factory import Config
 from ringscope.workloads.draws import Draws
 

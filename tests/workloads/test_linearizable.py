@@ -11,9 +11,9 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
+from ringscope.checking.properties.linearizability import check_history
+from ringscope.checking.properties.single_copy import Call
 from ringscope.cli import main
-from ringscope.history.properties.linearizability import check_history
-from ringscope.history.properties.single_copy import Call
 from ringscope.workloads import LinKv, Operation, Store, linearizable
 from ringscope.workloads.answers import answer_text
 from ringscope.workloads.checker import Conditions, TooHardError, describe_too_hard

@@ -11,15 +11,15 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 import ringscope as rs
-from ringscope.exports.recording import EventRecorder
-from ringscope.nodes.loading.code import from_source
-from ringscope.nodes.loading.files import find_node
-from ringscope.runs.engine import RunEngine
-from ringscope.scenario.with_node import parse_with_node, scenario_of
+from ringscope.analysis.exports.recording import EventRecorder
+from ringscope.analysis.runs.engine import RunEngine
+from ringscope.analysis.stories.build import build_story
+from ringscope.analysis.why.operation import WhyOperation
+from ringscope.peers.python.loading.code import from_source
+from ringscope.peers.python.loading.files import find_node
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.teaching.story.build import build_story
-from ringscope.why.operation import WhyOperation
+from ringscope.simulation.scenario.with_node import parse_with_node, scenario_of
 from ringscope.workloads.draws import Draws
 from shortcuts import parse_injected
 

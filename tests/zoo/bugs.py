@@ -7,20 +7,20 @@ function.  What a hunt made of it is in `caught`: the smallest scenario that sho
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
+from ringscope.analysis.search.schedules import DEFAULT_CLASSES
 from ringscope.emulnet.emulnet import EmulNet
-from ringscope.hunting.schedules import DEFAULT_CLASSES
-from ringscope.protocol.membership import gossip, joining, lists
-from ringscope.protocol.ring import _ReplicaSets
-from ringscope.protocol.store.buggy_stores import BUGGY_STORES
-from ringscope.protocol.store.coordinator import Coordinator, PendingOperation
-from ringscope.protocol.store.decommission import Decommission
-from ringscope.protocol.store.hand_over import HandOver
-from ringscope.protocol.store.messages import Promise, QueryRequest
-from ringscope.protocol.store.node import KeyValueNode
-from ringscope.protocol.store.recovery import OutageRecovery
-from ringscope.protocol.store.replica import Replica
-from ringscope.protocol.store.roster import PeerRoster
-from ringscope.protocol.store.stabilisation import Stabiliser
+from ringscope.peers.membership import gossip, joining, lists
+from ringscope.peers.ring import _ReplicaSets
+from ringscope.peers.store.buggy_stores import BUGGY_STORES
+from ringscope.peers.store.coordinator import Coordinator, PendingOperation
+from ringscope.peers.store.decommission import Decommission
+from ringscope.peers.store.hand_over import HandOver
+from ringscope.peers.store.messages import Promise, QueryRequest
+from ringscope.peers.store.node import KeyValueNode
+from ringscope.peers.store.recovery import OutageRecovery
+from ringscope.peers.store.replica import Replica
+from ringscope.peers.store.roster import PeerRoster
+from ringscope.peers.store.stabilisation import Stabiliser
 from ringscope.simulation.active_faults import ActiveFaults
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.store_host import StoreHost

@@ -4,8 +4,8 @@ import sys
 from functools import partial
 from pathlib import Path
 
-from ringscope.hunting import RandomSchedules, hunt
-from ringscope.scenario import parse_scenario
+from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope.simulation.scenario import parse_scenario
 from zoo.bugs import BUGS
 from zoo.planting import planted
 

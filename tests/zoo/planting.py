@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from ringscope.emulnet import layer_queue
-from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.store import stabilisation
+from ringscope.peers.membership.registry import PROTOCOLS
+from ringscope.peers.store import stabilisation
 from ringscope.simulation import member_lists
 
 Function = Callable[..., Any]

@@ -5,8 +5,8 @@ If a bug has to be caught anew because the protocol changed: ``python -m zoo.hun
 
 import pytest
 
-from ringscope.hunting.guarantees import first_violation
-from ringscope.scenario import load_scenario
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.simulation.scenario import load_scenario
 from zoo.bugs import BUGS
 from zoo.hunt import CAUGHT
 from zoo.planting import planted

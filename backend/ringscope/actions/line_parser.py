@@ -7,7 +7,7 @@ from functools import lru_cache
 from itertools import takewhile
 from typing import NamedTuple, Self, TypeVar
 
-from ringscope.intake.values import (
+from ringscope.support.intake.values import (
     QUOTES,
     RANGE_SIGN,
     UnreadableError,
@@ -15,8 +15,8 @@ from ringscope.intake.values import (
     read_whole,
     shown,
 )
-from ringscope.lazy import lazy_pattern
-from ringscope.yielding import yield_hook
+from ringscope.support.lazy import lazy_pattern
+from ringscope.support.yielding import yield_hook
 
 T = TypeVar("T")
 
@@ -74,7 +74,7 @@ class ScenarioError(ValueError):
 
     def _render_traceback_(self) -> list[str]:
         """Return the lines that IPython shows instead of a traceback."""
-        from ringscope.tracebacks import render_briefly
+        from ringscope.support.tracebacks import render_briefly
 
         return render_briefly(self)
 

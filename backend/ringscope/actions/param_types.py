@@ -12,8 +12,8 @@ from typing import Annotated, Any, ClassVar, Literal, NamedTuple
 import msgspec
 
 from ringscope.actions.line_parser import LineParser, ScenarioError, quote_word
-from ringscope.intake.values import read_peers, read_probability, read_range, read_whole
-from ringscope.phrasing import join_words, verb
+from ringscope.support.intake.values import read_peers, read_probability, read_range, read_whole
+from ringscope.support.phrasing import join_words, verb
 
 #: The maximum length of a run in ticks, which also limits every duration on a timeline line.
 MAX_TICKS = 100_000

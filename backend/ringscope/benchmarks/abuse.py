@@ -25,7 +25,7 @@ from urllib.parse import urlsplit
 
 from ringscope.benchmarks.browser import Viewer, ask, start_run, started
 from ringscope.benchmarks.measure import Bench
-from ringscope.parallel.start import package_folders
+from ringscope.support.parallel.start import package_folders
 
 T = TypeVar("T")
 

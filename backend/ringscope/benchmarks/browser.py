@@ -22,13 +22,13 @@ from typing import Any
 
 import msgspec
 
+from ringscope.analysis.runs.saved_page import STATIC_DIR
 from ringscope.benchmarks.measure import Bench, frozen_gc, in_turns
 from ringscope.benchmarks.whole_runs import SEED, create
-from ringscope.history.run_history import HistoryBuilder
-from ringscope.parallel.start import python_command
-from ringscope.runs.saved import STATIC_DIR
+from ringscope.checking.history.run_history import HistoryBuilder
 from ringscope.server.runs.frames import FrameBuilder
 from ringscope.simulation.cluster import Cluster
+from ringscope.support.parallel.start import python_command
 
 #: The timeout for a response from the server, in seconds.
 _TIMEOUT_SECONDS = 60

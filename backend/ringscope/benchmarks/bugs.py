@@ -12,14 +12,14 @@ from itertools import islice
 from random import Random
 from typing import NamedTuple
 
+from ringscope.analysis.search import RandomSchedules, search
+from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.survey import survey
 from ringscope.benchmarks.measure import Bench
 from ringscope.benchmarks.planted import BUGS, SOUND, planted_scenario, planted_source
-from ringscope.hunting import RandomSchedules, search
-from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.survey import survey
-from ringscope.nodes.loading.code import from_source
-from ringscope.scenario import Scenario
-from ringscope.scenario.with_node import scenario_of
+from ringscope.peers.python.loading.code import from_source
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.with_node import scenario_of
 
 #: The maximum number of seeds with which each bug is searched for.
 SEEDS = 5

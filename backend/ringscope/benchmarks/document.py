@@ -19,7 +19,7 @@ from plotly.offline import get_plotlyjs
 
 from ringscope.benchmarks.browser import CannotMeasureError, browsing
 from ringscope.benchmarks.measure import FULL, BenchmarkResults, Measurement, number
-from ringscope.output import check_output
+from ringscope.support.output import check_output
 
 # --- Tables ---------------------------------------------------------------------------------------
 

@@ -32,11 +32,11 @@ from numpy.typing import NDArray
 
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import MembersRemoved, MembersSuspected
-from ringscope.kernel import kernel, uncompiled_notice
-from ringscope.parallel.pool import ProcessPool
-from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.member_lists import memory_needed
+from ringscope.simulation.scenario import parse_scenario
+from ringscope.support.kernel import kernel, uncompiled_notice
+from ringscope.support.parallel.pool import ProcessPool
 
 DEFAULT_FANOUT = 3
 #: The tick at which a settled cluster starts.

@@ -2,11 +2,11 @@
 
 from typing import NamedTuple
 
-from ringscope.nodes.loading.code import from_source
-from ringscope.nodes.loading.files import read_source
-from ringscope.scenario import Scenario
-from ringscope.scenario.with_node import scenario_of
-from ringscope.testcases import NODES_DIR
+from ringscope.peers.python.loading.code import from_source
+from ringscope.peers.python.loading.files import read_source
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.with_node import scenario_of
+from ringscope.support.testcases import NODES_DIR
 
 #: The source file of each correct node, by name.
 SOUND = {"raft": NODES_DIR / "raft.py"} | {

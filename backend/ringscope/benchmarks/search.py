@@ -10,13 +10,13 @@ from collections.abc import Callable
 from concurrent.futures import Executor
 from functools import partial
 
+from ringscope.analysis.search import RandomSchedules, hunt, quiet_scenario
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import AnyEvent, TickEnded
-from ringscope.hunting import RandomSchedules, hunt, quiet_scenario
-from ringscope.nodes.loading.files import find_node
-from ringscope.parallel.pool import ProcessPool
-from ringscope.scenario.with_node import scenario_of
+from ringscope.peers.python.loading.files import find_node
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario.with_node import scenario_of
+from ringscope.support.parallel.pool import ProcessPool
 
 
 def search(bench: Bench) -> None:

@@ -19,10 +19,10 @@ from typing import Any
 import click
 from flask import Flask
 
+from ringscope.analysis.search import RandomSchedules
 from ringscope.benchmarks.browser import browsing
-from ringscope.hunting import RandomSchedules
-from ringscope.scenario import parse_scenario
-from ringscope.site.prepared import empty_server
+from ringscope.server.static_site.prepared import empty_server
+from ringscope.simulation.scenario import parse_scenario
 
 READY = "[data-engine=ready]"
 _COMPARED_TOPICS = ("dbg.log", "grade", "hash")

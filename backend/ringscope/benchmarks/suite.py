@@ -26,7 +26,7 @@ from ringscope.benchmarks import (
 )
 from ringscope.benchmarks.measure import DOCUMENTED, FULL, Bench, BenchmarkResults, Machine, Scale
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError
-from ringscope.kernel import uncompiled_notice
+from ringscope.support.kernel import uncompiled_notice
 
 #: The function and description of each benchmark, by name, in the order in which they run.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {

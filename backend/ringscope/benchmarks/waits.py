@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from ringscope.benchmarks.measure import Bench, in_turns
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError, conf
-from ringscope.parallel.start import python_command
+from ringscope.support.parallel.start import python_command
 
 
 class Wait(NamedTuple):

@@ -20,6 +20,7 @@ from pathlib import Path
 
 import ringscope
 from ringscope.actions.operations import ClientOperation, Create, Read, Update
+from ringscope.analysis.exports.run_folder import write_run
 from ringscope.benchmarks.measure import Bench, frozen_gc
 from ringscope.benchmarks.reference import (
     INSERTS,
@@ -28,14 +29,19 @@ from ringscope.benchmarks.reference import (
     conf,
     rebuild,
 )
-from ringscope.course.campaign import grade_seed
-from ringscope.course.official import combine, grade_run, read_log
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import combine, grade_run, read_log
+from ringscope.checking.result.campaign import grade_seed
 from ringscope.events import AnyEvent, OperationEnded, TickEnded
-from ringscope.exports.debug_log import DebugLog
-from ringscope.exports.run_folder import write_run
-from ringscope.parallel.start import python_command
-from ringscope.scenario import COURSE_SCENARIOS, Scenario, load_scenario, parse_scenario, shipped
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import (
+    COURSE_SCENARIOS,
+    Scenario,
+    load_scenario,
+    parse_scenario,
+    shipped,
+)
+from ringscope.support.parallel.start import python_command
 
 SEED = 425
 

@@ -25,7 +25,7 @@ from ringscope.benchmarks.measure import (
 )
 from ringscope.benchmarks.reference import INSERTS, Reference, ReferenceFailedError, recognise
 from ringscope.cli.group import BadInput, console_on, main
-from ringscope.system import missing_posix
+from ringscope.support.system import missing_posix
 
 
 @main.command()

@@ -12,8 +12,8 @@ def compile_() -> None:
     Installing with pip does this for you, if you have a C++ compiler. So does `make setup` in a
     checkout. With a C++ compiler, commands also start faster.
     """
-    from ringscope.kernel import ahead, uncompiled_notice
     from ringscope.precompile import usual_calls
+    from ringscope.support.kernel import ahead, uncompiled_notice
 
     if notice := uncompiled_notice():
         click.echo(notice, err=True)

@@ -10,12 +10,12 @@ import click
 
 from ringscope.cli.group import BadInput, main
 from ringscope.cli.scenarios import load, takes_runs
-from ringscope.system import missing_posix
+from ringscope.support.system import missing_posix
 
 if TYPE_CHECKING:
-    from ringscope.nodes.cpp.debugger import Stop
-    from ringscope.nodes.loading.sources import NodeSources
-    from ringscope.runs.cpp_replay import Recording
+    from ringscope.analysis.runs.cpp_replay import Recording
+    from ringscope.peers.cpp.debugger import Stop
+    from ringscope.peers.python.loading.sources import NodeSources
     from ringscope.simulation.run_name import RunName
 
 #: This file marks an output folder as written by Ringscope, so it may be overwritten.
@@ -73,10 +73,10 @@ def debug(
     ringscope debug read --node my-mp2/ --message 150s2
     ringscope debug update --node my-mp2/
     """
-    from ringscope.nodes.cpp.build import build
-    from ringscope.nodes.cpp.code import CppCode
-    from ringscope.nodes.cpp.debugger import LAUNCH, debugger_command, write_replay
-    from ringscope.runs.cpp_replay import Recording
+    from ringscope.analysis.runs.cpp_replay import Recording
+    from ringscope.peers.cpp.build import build
+    from ringscope.peers.cpp.code import CppCode
+    from ringscope.peers.cpp.debugger import LAUNCH, debugger_command, write_replay
     from ringscope.simulation.rerun import QueryError
 
     target = _Target(tick, peer, at, message)
@@ -144,7 +144,7 @@ class _Target(NamedTuple):
 
 
 def _choose_debugger(named: str | None) -> str:
-    from ringscope.nodes.cpp.debugger import installed_debugger
+    from ringscope.peers.cpp.debugger import installed_debugger
 
     debugger = named or installed_debugger()
     if debugger is None or not (debugger == "none" or shutil.which(debugger)):
@@ -175,7 +175,7 @@ def _source_folder(sources: "NodeSources", named: Path, out: Path) -> Path:
     `named` is the path that the user gave, and normally leads to the student's own folder. For a
     zip file or an older version of the code, the files are copied into `out` instead.
     """
-    from ringscope.nodes.cpp.folder import folder_of
+    from ringscope.peers.cpp.folder import folder_of
 
     if home := folder_of(sources, named):
         return home.resolve()

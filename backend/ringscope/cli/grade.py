@@ -12,6 +12,10 @@ from typing import TYPE_CHECKING
 import click
 import msgspec
 
+from ringscope.checking.course.report import Check, Report, Section
+from ringscope.checking.result.decision import Result
+from ringscope.checking.result.text import has_only_course_tests, summary_of
+from ringscope.checking.result.verdict import verdict_of, worst_of
 from ringscope.cli import grade_report
 from ringscope.cli.grade_report import (
     confirmation_progress,
@@ -28,22 +32,18 @@ from ringscope.cli.scenarios import (
     print_code_warnings,
     takes_runs,
 )
-from ringscope.course._result import Result
-from ringscope.course._result_text import has_only_course_tests, summary_of
-from ringscope.course.report import Check, Report, Section
-from ringscope.course.verdict import verdict_of, worst_of
-from ringscope.intake.values import UnreadableError, read_range
-from ringscope.parallel.map import map_parallel
-from ringscope.parallel.start import usable_cores
-from ringscope.phrasing import escape_unprintable, pluralize
-from ringscope.testcases import COURSE_SCENARIOS, shipped_scenario
+from ringscope.support.intake.values import UnreadableError, read_range
+from ringscope.support.parallel.map import map_parallel
+from ringscope.support.parallel.start import usable_cores
+from ringscope.support.phrasing import escape_unprintable, pluralize
+from ringscope.support.testcases import COURSE_SCENARIOS, shipped_scenario
 
 if TYPE_CHECKING:
-    from ringscope.cli._advice import AdvicePrinter
-    from ringscope.grader.standing import Standing
-    from ringscope.scenario import Scenario
+    from ringscope.checking.audit.report import ToleranceReport
+    from ringscope.cli.advice import AdvicePrinter
+    from ringscope.grading.submissions.current_grade import Standing
     from ringscope.simulation.run_name import RunName
-    from ringscope.tolerance.report import ToleranceReport
+    from ringscope.simulation.scenario import Scenario
 
 MAX_SEEDS = 1_000_000
 #: With fewer runs than this, starting worker processes costs more time than it saves.
@@ -86,8 +86,8 @@ def grade(
     A C++ folder is also built as it would be submitted, and its Application is run with many seeds.
     These official runs decide the grade.
     """
-    from ringscope.cli._advice import AdvicePrinter
-    from ringscope.course.campaign import list_runs_to_grade, needs_confirmation
+    from ringscope.checking.result.campaign import list_runs_to_grade, needs_confirmation
+    from ringscope.cli.advice import AdvicePrinter
 
     seed = names[0].seed
     if seed is not None and seeds:
@@ -143,7 +143,7 @@ def _point_to_other_solutions(names: "Sequence[RunName]") -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        from ringscope.nodes.cpp.compiler_errors import BuildError
+        from ringscope.peers.cpp.compiler_errors import BuildError
 
         if isinstance(error, BuildError):
             for name in names:
@@ -158,10 +158,10 @@ def _point_to_ungraded_solution(report: Report, *, err: bool) -> None:
     """Say how to grade the solution in the current folder, if `report` has no code of the user."""
     if any(subject.kind == "user" for subject in report.subjects):
         return
-    from ringscope.cli._nearby_solution import find_solution
+    from ringscope.cli.nearby_solution import find_solution
 
     if solution := find_solution():
-        from ringscope.system.shell import command_line
+        from ringscope.support.system.shell import command_line
 
         command = command_line(["ringscope", "grade", solution])
         hint = f"Your code in this folder was not graded. To grade it, run: {command}"
@@ -184,8 +184,8 @@ def _confirm_with_official_runs(
         return reports, []
     from concurrent.futures import ThreadPoolExecutor
 
-    from ringscope.course.campaign import needs_confirmation
-    from ringscope.grader.confirming.grading import decide_grading, folders_of
+    from ringscope.checking.result.campaign import needs_confirmation
+    from ringscope.grading.submissions.official_runs.grading import decide_grading, folders_of
     from ringscope.simulation.determinism import find_memory_dependence
 
     unexamined = _pick_one_per_code(list(filter(needs_confirmation, scenarios)))
@@ -277,7 +277,7 @@ def _print_interrupted(
     C++ solutions are not reported as passed, because their points are provisional until runs with
     the course's own driver confirm them.
     """
-    from ringscope.course.campaign import needs_confirmation
+    from ringscope.checking.result.campaign import needs_confirmation
 
     if has_cpp:
         reason = (
@@ -365,7 +365,7 @@ def grade_seeds(
     The work runs in up to `jobs` processes, or on the Dask cluster at the address `dask`. A caller
     that stops early must close the generator, to end the processes.
     """
-    from ringscope.course.campaign import grade_seed
+    from ringscope.checking.result.campaign import grade_seed
 
     processes = processes_for(scenarios, seeds, jobs)
     batch = max(1, min(4, len(seeds) // (4 * processes)))
@@ -373,7 +373,7 @@ def grade_seeds(
     grade_one = partial(grade_seed, tuple(scenarios), audited_seed=audited_seed)
     has_idle_cores = processes == 1 and jobs != 1 and not dask
     if has_idle_cores and all(scenario.capabilities.is_remote for scenario in scenarios):
-        from ringscope.grader.parallel_grading import grade_at_once
+        from ringscope.grading.submissions.parallel_grading import grade_at_once
 
         grade_one = partial(grade_at_once, scenarios, audited_seed=audited_seed)
     with open_executor(processes, dask) as executor:
@@ -385,7 +385,7 @@ def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
 
     Further runs with the same name are called "NAME (2)", and so on.
     """
-    from ringscope.scenario.run_id import run_id
+    from ringscope.simulation.scenario.run_id import run_id
 
     ids = {}
     counts = Counter[str]()
@@ -458,8 +458,11 @@ def print_current_grades(names: "Sequence[RunName]", err: bool) -> None:
     """
     for name in names:
         if (code := name.scenario.code) and name.scenario.name == code.name:
-            from ringscope.grader.standing import current_grade_of, is_for_the_course
-            from ringscope.scenario import ScenarioError
+            from ringscope.grading.submissions.current_grade import (
+                current_grade_of,
+                is_for_the_course,
+            )
+            from ringscope.simulation.scenario import ScenarioError
 
             if is_for_the_course(code):
                 # Even if grading fails, the requested run may still work.
@@ -476,7 +479,7 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        from ringscope.nodes.cpp.compiler_errors import BuildError
+        from ringscope.peers.cpp.compiler_errors import BuildError
 
         if is_shown and isinstance(error, BuildError) and error.errors:
             location = f"{error.errors[0].file}:{error.errors[0].line}"
@@ -505,10 +508,10 @@ def lesson(files: tuple[Path, ...]) -> None:
     Prints the tick of each step, and the correct answer to each question according to the
     simulation. If a step searches for a failure, it also prints how soon a failure is found.
     """
-    from ringscope.teaching.lessons.conditions import LessonError
-    from ringscope.teaching.lessons.lesson_file import read_lesson
-    from ringscope.teaching.lessons.old_rules import NOTE_PREFIX
-    from ringscope.teaching.lessons.resolve import resolve_lesson
+    from ringscope.analysis.lessons.conditions import LessonError
+    from ringscope.analysis.lessons.lesson_file import read_lesson
+    from ringscope.analysis.lessons.old_rules import NOTE_PREFIX
+    from ringscope.analysis.lessons.resolve import resolve_lesson
 
     for path in files:
         try:
@@ -536,8 +539,8 @@ def _describe_search(conf: str, file: str, step: int) -> str:
 
     Raises `BadInput` if it finds none. `file` and `step` locate the lesson step for that error.
     """
-    from ringscope.hunting import RandomSchedules, search
-    from ringscope.scenario import parse_scenario
+    from ringscope.analysis.search import RandomSchedules, search
+    from ringscope.simulation.scenario import parse_scenario
 
     for tried in search(RandomSchedules(parse_scenario(conf, "hunt")), findings=0):
         if tried.broken:

@@ -16,6 +16,7 @@ import click
 import msgspec
 from click.core import ParameterSource
 
+from ringscope.checking.course.editions import NEWEST_EDITION
 from ringscope.cli.group import (
     BadInput,
     edition_option,
@@ -32,17 +33,16 @@ from ringscope.cli.staff_options import (
     staff_options,
     warn_of_unbound,
 )
-from ringscope.course.editions import NEWEST_EDITION
-from ringscope.output import REPORT_MARKER, check_output
-from ringscope.parallel.start import usable_cores
-from ringscope.phrasing import join_words, pluralize
-from ringscope.system import missing_posix
+from ringscope.support.output import REPORT_MARKER, check_output
+from ringscope.support.parallel.start import usable_cores
+from ringscope.support.phrasing import join_words, pluralize
+from ringscope.support.system import missing_posix
 
 if TYPE_CHECKING:
-    from ringscope.grader._grading_plan import GradingPlan
-    from ringscope.grader.programs._batch_options import BatchOptions
-    from ringscope.grader.reports.book_folder import BookFolder
-    from ringscope.grader.reports.grade_book import GradeBook
+    from ringscope.grading.books.book_folder import BookFolder
+    from ringscope.grading.books.grade_book import GradeBook
+    from ringscope.grading.books.grading_plan import GradingPlan
+    from ringscope.grading.submissions.programs.batch_options import BatchOptions
 
 #: Output formats that can hold the grade of only one student.
 _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
@@ -145,10 +145,10 @@ def _grading_options(command: Callable[..., None]) -> Callable[..., None]:
 
 @contextmanager
 def _errors_as_bad_input() -> Iterator[None]:
-    from ringscope.grader._command_options import OptionConflictError
-    from ringscope.grader.programs.machine_failures import GraderError
-    from ringscope.grader.reports._book_choice import UnclearBookError
-    from ringscope.intake.files import IntakeError
+    from ringscope.grading.books.book_choice import UnclearBookError
+    from ringscope.grading.books.command_options import OptionConflictError
+    from ringscope.grading.submissions.programs.machine_failures import GraderError
+    from ringscope.support.intake.files import IntakeError
 
     try:
         yield
@@ -268,9 +268,9 @@ def grade_program(
         raise click.UsageError(
             "make is not installed on this machine; install make and a C++ compiler"
         )
-    from ringscope.grader._command_options import CommandOptions
-    from ringscope.grader._grading_plan import GradingPlan
-    from ringscope.grader.reports.book_folder import BookFolder
+    from ringscope.grading.books.book_folder import BookFolder
+    from ringscope.grading.books.command_options import CommandOptions
+    from ringscope.grading.books.grading_plan import GradingPlan
 
     command = CommandOptions(**values)
     with _errors_as_bad_input():
@@ -299,8 +299,8 @@ def grade_program(
 
 def _check_format(plan: "GradingPlan", form: str | None) -> None:
     """Refuse the output format `form` before anything runs, if it cannot hold these grades."""
-    from ringscope.grader.reports._platform_columns import IMPORTERS
-    from ringscope.grader.reports.platform_tables import check_importable
+    from ringscope.grading.books.platform_columns import IMPORTERS
+    from ringscope.grading.books.platform_tables import check_importable
 
     if form in IMPORTERS:
         people = (who for work in plan.found.submissions for who in work.student.people)
@@ -325,10 +325,10 @@ def _grade(
     `form` is the output format. For text, and usually for JSON, each grade is written as soon as it
     is known. If there is a `folder`, the grade book is also saved there.
     """
-    from ringscope.grader.programs.batch import Batch
-    from ringscope.grader.reports._platform_columns import IMPORTERS
-    from ringscope.grader.reports.grade_book import BOOK_FORMATS
-    from ringscope.grader.reports.logs_in_book import counting_logs
+    from ringscope.grading.books.grade_book import BOOK_FORMATS
+    from ringscope.grading.books.logs_in_book import counting_logs
+    from ringscope.grading.books.platform_columns import IMPORTERS
+    from ringscope.grading.submissions.programs.batch import Batch
 
     submissions = plan.found.submissions
     if plan.is_notable or form != "json":
@@ -376,7 +376,7 @@ def _warn_of_old_logs(folder: Path, book: "GradeBook") -> None:
 
 
 def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
-    from ringscope.grader._grading_plan import list_exposed_secrets
+    from ringscope.grading.books.grading_plan import list_exposed_secrets
 
     if exposed := list_exposed_secrets(options):
         click.echo(
@@ -388,7 +388,7 @@ def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
 
 def _print_closing(plan: "GradingPlan", book: "GradeBook", form: str, file: TextIO) -> None:
     """Print the summary of a text report to `file`, and the errors and notes to stderr."""
-    from ringscope.grader.reports._platform_columns import IMPORTERS
+    from ringscope.grading.books.platform_columns import IMPORTERS
 
     if form == "text":
         print_summary(book, file)
@@ -451,9 +451,9 @@ def autograder(context: click.Context, /, platform: str, out: Path, **values: An
 
     The autograder runs grade-program on each submission, with the options that you give here.
     """
-    from ringscope.grader._autograder_package import make_autograder
-    from ringscope.grader._command_options import CommandOptions
-    from ringscope.grader.autograder import PLATFORMS
+    from ringscope.grading.autograder import PLATFORMS
+    from ringscope.grading.autograder.options import make_autograder
+    from ringscope.grading.books.command_options import CommandOptions
 
     check_output(out, "autograder")
     target = PLATFORMS[platform]

@@ -8,19 +8,19 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
+from ringscope.checking.course.report import Check, Report, Section, wilson_interval
+from ringscope.checking.result.decision import is_missing_run
+from ringscope.checking.result.text import WORDS, describe_result
+from ringscope.checking.result.verdict import all_checks, list_applying_checks, verdict_of, worst_of
 from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
-from ringscope.course._result import is_missing_run
-from ringscope.course._result_text import WORDS, describe_result
-from ringscope.course.report import Check, Report, Section, wilson_interval
-from ringscope.course.verdict import all_checks, list_applying_checks, verdict_of, worst_of
-from ringscope.phrasing import escape_unprintable, join_words
+from ringscope.support.phrasing import escape_unprintable, join_words
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from ringscope.grader.standing import Standing
-    from ringscope.scenario import Scenario
+    from ringscope.grading.submissions.current_grade import Standing
+    from ringscope.simulation.scenario import Scenario
 
 #: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more
 #: reasons would be repetitive.
@@ -82,8 +82,8 @@ def print_scenarios(
             driver may have changed the points since.
         has_advice: Whether advice was printed. If so, errors in the code are not repeated here.
     """
-    from ringscope.course.campaign import sections_by_scenario, split_report
-    from ringscope.scenario.run_id import run_id
+    from ringscope.checking.result.campaign import sections_by_scenario, split_report
+    from ringscope.simulation.scenario.run_id import run_id
 
     width = max(len(scenario.name) for scenario in scenarios)
     by_seed = [split_report(scenarios, report) for report in reports]

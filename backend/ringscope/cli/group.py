@@ -18,9 +18,9 @@ import click
 
 from ringscope import __version__
 from ringscope.cli.option_types import ReadingCommand, ignore_empty
-from ringscope.nodes.inspection.own_code import is_of_file
-from ringscope.parallel.start import MAX_JOBS, import_and_freeze
-from ringscope.system.files import describe_os_error, is_closed_pipe
+from ringscope.peers.python.inspection.own_code import is_of_file
+from ringscope.support.parallel.start import MAX_JOBS, import_and_freeze
+from ringscope.support.system.files import describe_os_error, is_closed_pipe
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -157,7 +157,7 @@ def warn_of_ignored_options(reason: str, *names: str) -> None:
 
 def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[..., None]]:
     """Return a decorator that adds `--edition`, the version of the course's grading scripts."""
-    from ringscope.course.editions import EDITIONS
+    from ringscope.checking.course.editions import EDITIONS
 
     editions = click.Choice(list(EDITIONS))
     words = "Grade by this edition of the course's grading scripts."
@@ -259,8 +259,8 @@ class LazyGroup(click.Group):
         except Exception as error:
             from concurrent.futures import BrokenExecutor
 
-            from ringscope.parallel.map import ReleaseError
-            from ringscope.scenario import ScenarioError
+            from ringscope.simulation.scenario import ScenarioError
+            from ringscope.support.parallel.map import ReleaseError
 
             if isinstance(error, ScenarioError | ReleaseError | BrokenExecutor):
                 raise BadInput(str(error)) from None

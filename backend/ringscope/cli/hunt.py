@@ -28,16 +28,21 @@ from ringscope.cli.group import (
 from ringscope.cli.option_types import ignore_empty
 from ringscope.cli.parallel import open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
-from ringscope.parallel.start import usable_cores
-from ringscope.phrasing import verb
-from ringscope.testcases import look_up
+from ringscope.support.parallel.start import usable_cores
+from ringscope.support.phrasing import verb
+from ringscope.support.testcases import look_up
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from ringscope.hunting import ExhaustiveSchedules, Finding, RandomSchedules, SearchProgress
-    from ringscope.scenario import Scenario
+    from ringscope.analysis.search import (
+        ExhaustiveSchedules,
+        Finding,
+        RandomSchedules,
+        SearchProgress,
+    )
     from ringscope.simulation.run_name import RunName
+    from ringscope.simulation.scenario import Scenario
 
 #: The default URL of a local server, which is used for links to findings.
 SERVER = "http://127.0.0.1:5000"
@@ -49,7 +54,7 @@ _DEFAULT_OPERATIONS = 50
 
 
 def _quiet_scenario() -> "list[Scenario]":
-    from ringscope.hunting import quiet_scenario
+    from ringscope.analysis.search import quiet_scenario
 
     return [quiet_scenario()]
 
@@ -172,10 +177,10 @@ def hunt(
     ringscope hunt bully.py --allow delay      # ignore one of the node's assumptions
     ringscope hunt --schedules 20000 --count   # count the schedules with a violation
     """
-    from ringscope.course._subject import describe_subjects, subject_of
-    from ringscope.hunting import SearchProgress, search
-    from ringscope.hunting.search import preparing
-    from ringscope.scenario import ScenarioError
+    from ringscope.analysis.search import SearchProgress, search
+    from ringscope.analysis.search.search import preparing
+    from ringscope.checking.course.subject import describe_subjects, subject_of
+    from ringscope.simulation.scenario import ScenarioError
 
     with preparing(seconds) as seconds_left:
         plan = _plan(name, faults, every, ticks, operations, seed, allow)
@@ -220,8 +225,8 @@ def _plan(
     seed: int,
     allow: str | None,
 ) -> "RandomSchedules | ExhaustiveSchedules":
-    from ringscope.hunting import ExhaustiveSchedules, RandomSchedules
-    from ringscope.hunting.schedules import allowing
+    from ringscope.analysis.search import ExhaustiveSchedules, RandomSchedules
+    from ringscope.analysis.search.schedules import allowing
 
     scenario = allowing(load([name])[0], allow or None)
     announce([scenario])
@@ -244,7 +249,7 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
 
     `searched` is the run that the user named. It is used to suggest follow-up commands.
     """
-    from ringscope.scenario.run_id import run_link
+    from ringscope.simulation.scenario.run_id import run_link
 
     name = f"{finding.broken.property}-{finding.schedule}"
     out.mkdir(parents=True, exist_ok=True)
@@ -272,7 +277,7 @@ def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> 
     If `is_asked` (--coverage) or if nothing was violated, also print which situations and code the
     search has reached.
     """
-    from ringscope.hunting.coverage import SHORT_REPORT_GAPS
+    from ringscope.analysis.search.coverage import SHORT_REPORT_GAPS
 
     coverage = tried.coverage
     is_clean = bool(tried.schedules) and not tried.broken

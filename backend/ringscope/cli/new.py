@@ -7,9 +7,9 @@ from pathlib import Path
 import click
 
 from ringscope.cli.group import BadInput, main
-from ringscope.system import missing_posix
-from ringscope.system.shell import command_line
-from ringscope.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_nodes
+from ringscope.support.system import missing_posix
+from ringscope.support.system.shell import command_line
+from ringscope.support.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_nodes
 
 
 @main.command()
@@ -74,7 +74,7 @@ def _copy_program(folder: Path) -> None:
 
 
 def _describe_program(folder: Path | None) -> None:
-    from ringscope.nodes.programs.guess import guess_class
+    from ringscope.peers.programs.guess import guess_class
 
     if folder is None or not folder.is_dir():
         raise BadInput("pass the folder of your program, as in: ringscope new program mp2")

@@ -1,6 +1,6 @@
 """Click parameter types that parse numbers and choices as leniently as a scenario file does.
 
-The parsers themselves are in `ringscope.intake.values`.
+The parsers themselves are in `ringscope.support.intake.values`.
 """
 
 from collections import Counter
@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from ringscope.intake.values import UnreadableError, read_choice, read_number, read_whole
+from ringscope.support.intake.values import UnreadableError, read_choice, read_number, read_whole
 
 #: The key in `Context.meta` of a command's arguments, as the user has typed them.
 TYPED_ARGUMENTS = "ringscope.arguments"

@@ -10,7 +10,7 @@ import click
 
 from ringscope import __version__
 from ringscope.cli.group import BadInput, console_on
-from ringscope.parallel.map import same_release
+from ringscope.support.parallel.map import same_release
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor
@@ -40,7 +40,7 @@ def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor
         with _cluster(dask) as executor:
             yield executor
     elif processes > 1:
-        from ringscope.parallel.pool import ProcessPool
+        from ringscope.support.parallel.pool import ProcessPool
 
         with ProcessPool(processes) as pool:
             for _ in range(pool.processes):

@@ -12,17 +12,17 @@ from rich.table import Table
 from ringscope.cli.formats import print_fixes
 from ringscope.cli.grade_report import Rate
 from ringscope.cli.group import console_on
-from ringscope.grader.causes.summary import list_defects_to_fix
-from ringscope.phrasing import escape_unprintable, pluralize
+from ringscope.grading.advice.summary import list_defects_to_fix
+from ringscope.support.phrasing import escape_unprintable, pluralize
 
 if TYPE_CHECKING:
-    from ringscope.grader.programs.program_grade import (
+    from ringscope.grading.books.grade_book import GradeBook
+    from ringscope.grading.submissions.programs.program_grade import (
         CheckRate,
         ProgramGrade,
         ScenarioRates,
         Spread,
     )
-    from ringscope.grader.reports.grade_book import GradeBook
 
 COLOURS = {"pass": "green", "fail": "red", "lucky": "yellow"}
 #: The maximum number of pairs of similar submissions to print. The grade book lists all of them.

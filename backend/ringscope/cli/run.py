@@ -13,6 +13,9 @@ from typing import TYPE_CHECKING
 import click
 import msgspec
 
+from ringscope.checking.course.report import Report
+from ringscope.checking.result.text import describe_result
+from ringscope.checking.result.verdict import GradingVerdict, verdict_of, worst_of, worst_outcome
 from ringscope.cli.grade import (
     advice_if_unbuilt,
     join_seeds,
@@ -31,22 +34,19 @@ from ringscope.cli.group import (
 )
 from ringscope.cli.parallel import late_progress, open_executor, progress
 from ringscope.cli.scenarios import announce, load, print_chosen_files, takes_runs
-from ringscope.course._result_text import describe_result
-from ringscope.course.report import Report
-from ringscope.course.verdict import GradingVerdict, verdict_of, worst_of, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
-from ringscope.parallel.map import map_parallel
-from ringscope.parallel.start import python_command
+from ringscope.support.parallel.map import map_parallel
+from ringscope.support.parallel.start import python_command
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-    from ringscope.course.run_verdict import RunChecker, RunVerdict
-    from ringscope.history.properties import PropertyChange, PropertyMonitor, PropertySummary
-    from ringscope.scenario import Scenario
+    from ringscope.checking.properties import PropertyChange, PropertyMonitor, PropertySummary
+    from ringscope.checking.result.run_verdict import RunChecker, RunVerdict
     from ringscope.simulation.inputs import RunInputs
-    from ringscope.simulation.play import EventObserver
+    from ringscope.simulation.observed_run import EventObserver
     from ringscope.simulation.run_name import RunName
+    from ringscope.simulation.scenario import Scenario
 
 #: The number of ticks that a peer needs to join after it starts, in a fault-free run.
 _JOIN_TICKS = 3
@@ -177,8 +177,8 @@ class _ObservedRun:
     """
 
     def __init__(self, inputs: "RunInputs", *, is_checked: bool) -> None:
-        from ringscope.history.node_errors import NodeErrors
-        from ringscope.history.observations import Observations
+        from ringscope.checking.history.node_errors import NodeErrors
+        from ringscope.checking.history.observations import Observations
 
         self.has_errors = False
         self._inputs = inputs
@@ -191,12 +191,12 @@ class _ObservedRun:
         # run.
         scenario = inputs.scenario
         if is_checked or scenario.code or _may_need_warning(scenario, inputs.seed):
-            from ringscope.history.properties import new_monitor
+            from ringscope.checking.properties import new_monitor
 
             self._monitor, observers = new_monitor(scenario)
             self._observers += observers
         if self._monitor and is_checked:
-            from ringscope.course import run_verdict
+            from ringscope.checking.result import run_verdict
 
             self._checker = run_verdict.RunChecker(inputs)
             self._observers += self._checker.observers
@@ -204,7 +204,7 @@ class _ObservedRun:
 
     def write(self, folder: Path, *, is_recorded: bool) -> None:
         """Run the scenario, and write its logs into `folder`."""
-        from ringscope.exports.run_folder import write_run
+        from ringscope.analysis.exports.run_folder import write_run
         from ringscope.simulation.determinism import check_after_run
 
         scenario = self._inputs.scenario
@@ -231,7 +231,7 @@ class _ObservedRun:
             _print_warning(short_timeouts[-1].advice)
 
     def _print_node_problems(self) -> None:
-        from ringscope.phrasing import capitalize, name_peers, with_seconds
+        from ringscope.support.phrasing import capitalize, name_peers, with_seconds
 
         tick_ms = self._inputs.scenario.capabilities.tick_ms
         for first, peers in self._seen.all:
@@ -242,7 +242,7 @@ class _ObservedRun:
             click.secho(with_seconds(self._errors.text, tick_ms), fg="red", err=True)
 
     def _print_property_problems(self, changes: "Sequence[PropertyChange]") -> None:
-        from ringscope.history.properties import summarize_properties, violated_liveness
+        from ringscope.checking.properties import summarize_properties, violated_liveness
 
         for violation in violated_liveness(changes):
             # Other liveness conditions do not fail the command, as an unfinished skeleton violates
@@ -260,7 +260,7 @@ class _ObservedRun:
         """Return the verdict on the finished run, or None if it is not checked."""
         if not (self._monitor and self._checker):
             return None
-        from ringscope.history.properties import summarize_properties
+        from ringscope.checking.properties import summarize_properties
 
         found = summarize_properties(self._monitor.changes)
         checked, _ = _check_all_properties(self._inputs, self._checker, found)
@@ -270,7 +270,7 @@ class _ObservedRun:
 def _check_all_properties(
     inputs: "RunInputs", checker: "RunChecker", properties: "Sequence[PropertySummary]"
 ) -> tuple[CheckedRun, Report]:
-    from ringscope.course.run_verdict import RunVerdict
+    from ringscope.checking.result.run_verdict import RunVerdict
 
     report = checker.report(properties, checker.results(), requires_all=True)
     verdict = RunVerdict._of_report(inputs, report, properties, report.facts[0].tolerance)
@@ -296,9 +296,9 @@ def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
     It should if a line of the scenario may have no effect, or the operation timeout may be too
     short.
     """
-    from ringscope.faults.fault import Fault
-    from ringscope.scenario.course_driver import course_timeline
-    from ringscope.scenario.settings import ScenarioSettings
+    from ringscope.simulation.faults.fault import Fault
+    from ringscope.simulation.scenario.course_driver import course_timeline
+    from ringscope.simulation.scenario.settings import ScenarioSettings
 
     joined = scenario.start_tick(scenario.peers) + _JOIN_TICKS
     return (
@@ -347,7 +347,7 @@ def check_seeds(
 
 
 def _check_and_report(scenario: "Scenario", seed: int) -> tuple[CheckedRun, Report]:
-    from ringscope.course.run_verdict import RunChecker
+    from ringscope.checking.result.run_verdict import RunChecker
     from ringscope.simulation.inputs import RunInputs
 
     inputs = RunInputs.of(scenario, seed)
@@ -377,7 +377,7 @@ def _print_summary(name: str, runs: Sequence[CheckedRun]) -> None:
 
 def _summarize_property(results: "Sequence[tuple[int, PropertySummary]]") -> tuple[str, str]:
     """Return how often a property was kept, in Rich markup, and details. `results` are by seed."""
-    from ringscope.phrasing import quoted
+    from ringscope.support.phrasing import quoted
 
     checked = [prop for _, prop in results if not prop.is_unchecked]
     if not checked:
@@ -486,7 +486,7 @@ def verify(context: click.Context, name: "RunName") -> None:
             folders = run_twice(name, Path(scratch))
             difference = first_difference(*(folder / scenario.name for folder in folders))
         if difference and scenario.code:
-            from ringscope.hunting.profiles import profile_of
+            from ringscope.analysis.search.profiles import profile_of
 
             difference += f"; {profile_of(scenario).repeat_advice()}"
     if difference is None:

@@ -8,7 +8,7 @@ import click
 
 from ringscope.cli.group import BadInput, main, membership_option
 from ringscope.cli.scenarios import each_assignment, print_chosen_files
-from ringscope.testcases import shipped
+from ringscope.support.testcases import shipped
 
 
 @main.command()
@@ -185,8 +185,8 @@ def serve(
 
 
 def _token_in(file: BinaryIO) -> str:
-    from ringscope.intake.decoding import decode
-    from ringscope.intake.files import IntakeError
+    from ringscope.support.intake.decoding import decode
+    from ringscope.support.intake.files import IntakeError
 
     try:
         if token := decode(file.read()).text.strip():

@@ -14,14 +14,14 @@ from ringscope.cli.grade import join_seeds, number_range
 from ringscope.cli.group import BadInput, jobs_option, main, warn_of_ignored_options
 from ringscope.cli.parallel import dask_option, open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
-from ringscope.intake.values import RANGE_SIGN, UnreadableError, read_choice, read_list
-from ringscope.output import check_output
-from ringscope.parallel.start import usable_cores
+from ringscope.support.intake.values import RANGE_SIGN, UnreadableError, read_choice, read_list
+from ringscope.support.output import check_output
+from ringscope.support.parallel.start import usable_cores
 
 if TYPE_CHECKING:
-    from ringscope.history.measures import Measure
-    from ringscope.scenario.settings import Setting
+    from ringscope.checking.history.measures import Measure
     from ringscope.simulation.run_name import RunName
+    from ringscope.simulation.scenario.settings import Setting
 
 #: The names of the built-in measures. They are repeated here so that `--help` need not import the
 #: simulation. A test checks that the list is complete.
@@ -87,7 +87,7 @@ def sweep(
     \b
     ringscope sweep singlefailure --measure detection --vary FANOUT=1,2,3 --vary T_FAIL=5,10
     """
-    from ringscope.history import measures as known
+    from ringscope.checking.history import measures as known
     from ringscope.notebook.sweep import (
         DEFAULT_SEEDS,
         SweepStopped,
@@ -124,7 +124,7 @@ def _write(out: Any, columns: list[str], rows: list[list[object]]) -> None:
 
 def _parse_vary(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list[str]]:
     """Parse a `--vary` value such as "FANOUT=1,2,3" into a `Scenario` field and its values."""
-    from ringscope.scenario.settings import OTHER_NAMES, word_of
+    from ringscope.simulation.scenario.settings import OTHER_NAMES, word_of
 
     usage = f"--vary needs a name and its values, as in FANOUT=1,2,3, but you gave {text!r}"
     name, _, listed = text.replace(":", "=", "=" not in text).partition("=")

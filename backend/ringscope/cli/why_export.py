@@ -14,11 +14,11 @@ from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.events import OperationEnded
 
 if TYPE_CHECKING:
+    from ringscope.analysis.why.explanation import Explanation
+    from ringscope.analysis.why.queries import Query
     from ringscope.simulation.inputs import RunInputs
     from ringscope.simulation.rerun import Rerun
     from ringscope.simulation.run_name import RunName
-    from ringscope.why.explanation import Explanation
-    from ringscope.why.queries import Query
 
 
 def _load_run(name: "RunName") -> "RunInputs":
@@ -116,8 +116,8 @@ def why(name: "RunName", full: bool, as_json: bool, **options: Any) -> None:
     ringscope why partition --violated accuracy
     ringscope why read --node my-mp2/ --check read.2
     """
+    from ringscope.analysis.why.operation import explain_each
     from ringscope.simulation.rerun import QueryError
-    from ringscope.why.operation import explain_each
 
     asked = _Questions(**options)
     queries = asked.list_queries()
@@ -173,25 +173,25 @@ class _Questions(NamedTuple):
 
     def list_queries(self) -> "list[Query]":
         """Return the queries for all questions, except for `check` and `failed`."""
-        from ringscope.why.operation import WhyOperation
+        from ringscope.analysis.why.operation import WhyOperation
 
         queries = self._list_member_queries()
         if self.key is not None:
-            from ringscope.why.key_copies import WhyKey
+            from ringscope.analysis.why.key_copies import WhyKey
 
             queries.append(WhyKey(self.key, self.before))
         if self.incident is not None:
-            from ringscope.why.incident import WhyIncident
+            from ringscope.analysis.why.incident import WhyIncident
 
             queries.append(WhyIncident(self.incident))
         if self.operation is not None:
             queries.append(WhyOperation(self.operation))
         if self.message is not None:
-            from ringscope.why.message import WhyMessage
+            from ringscope.analysis.why.message import WhyMessage
 
             queries.append(WhyMessage(self.message))
         if self.violated is not None:
-            from ringscope.why.violation import WhyProperty
+            from ringscope.analysis.why.violation import WhyProperty
 
             queries.append(WhyProperty(self.violated.lower()))
         return queries
@@ -206,14 +206,14 @@ class _Questions(NamedTuple):
             )
         queries: list[Query] = []
         if self.suspect or self.removed:
-            from ringscope.why.detection import WhyDetection
+            from ringscope.analysis.why.detection import WhyDetection
 
             if self.suspect:
                 queries.append(WhyDetection("suspect", self.by, self.suspect, self.before))
             if self.removed:
                 queries.append(WhyDetection("remove", self.by, self.removed, self.before))
         if self.listed:
-            from ringscope.why.listing import WhyListed
+            from ringscope.analysis.why.listing import WhyListed
 
             queries.append(WhyListed(self.by, self.listed, self.before))
         return queries
@@ -243,8 +243,8 @@ def _list_unsuccessful(rerun: "Rerun") -> list[int]:
 
 def _explain_check(inputs: "RunInputs", check: str) -> "Explanation":
     # This import is slow, and only `--check` needs it.
-    from ringscope.grader.standing import causes_of_check
-    from ringscope.why.check import explain_check
+    from ringscope.analysis.why.check import explain_check
+    from ringscope.grading.submissions.current_grade import causes_of_check
 
     return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)
 
@@ -252,8 +252,8 @@ def _explain_check(inputs: "RunInputs", check: str) -> "Explanation":
 def _print_answers(
     answers: Iterable[object], rerun: "Rerun", *, is_full: bool, as_json: bool
 ) -> None:
-    from ringscope.why.explanation import Explanation
-    from ringscope.why.programs import with_output
+    from ringscope.analysis.why.explanation import Explanation
+    from ringscope.analysis.why.programs import with_output
 
     separator = ""
     for answer in answers:
@@ -273,7 +273,7 @@ def _check_ignored_before(answers: Iterable[object], before: int) -> None:
     If all explanations in `answers` end before that tick, the option is harmless, and only a
     warning is printed. Otherwise this raises `BadInput`.
     """
-    from ringscope.why.explanation import Explanation
+    from ringscope.analysis.why.explanation import Explanation
 
     reason = "only questions with --by or --key can be limited to earlier ticks"
     for answer in answers:
@@ -327,8 +327,8 @@ def export(name: "RunName", form: str, first: int, to: int | None, out: Path | N
 
     The formats conf and html always contain the whole run.
     """
-    from ringscope.exports.traces import ExportTooLargeError
-    from ringscope.output import check_output
+    from ringscope.analysis.exports.traces import ExportTooLargeError
+    from ringscope.support.output import check_output
 
     inputs = _load_run(name)
     if form in ("conf", "html"):
@@ -355,10 +355,10 @@ def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Itera
         yield inputs.conf.encode()
         return
     if form == "html":
-        from ringscope.simulation.play import deferred_gc
+        from ringscope.simulation.observed_run import deferred_gc
 
         with deferred_gc():  # This also speeds up the import, which loads about 200 modules.
-            from ringscope.runs.saved import SaveError, whole_page
+            from ringscope.analysis.runs.saved_page import SaveError, whole_page
 
             try:
                 page = whole_page(inputs)
@@ -368,7 +368,7 @@ def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Itera
             gc.freeze()
         yield page.encode()
         return
-    from ringscope.exports.formats import FORMATS
+    from ringscope.analysis.exports.formats import FORMATS
 
     until = inputs.ticks
     last = until if to is None else min(to, until)

@@ -11,10 +11,10 @@ from typing import Any, TypeAlias
 import msgspec
 import numpy as np
 
+from ringscope.emulnet.delivery import ANNOUNCED, CLOGGED, DUE, NUMBER, ORIGINAL, Messages, Outcomes
 from ringscope.emulnet.effect import CUT, HELD, IN_FLIGHT, LOST, Effect
-from ringscope.emulnet.fates import ANNOUNCED, CLOGGED, DUE, NUMBER, ORIGINAL, Messages, Outcomes
 from ringscope.emulnet.message import Envelope
-from ringscope.randomness import draw_below
+from ringscope.support.randomness import draw_below
 
 #: A probability of 1, on the scale of the random draws.
 _CERTAIN = 1 << 31

@@ -9,7 +9,7 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from ringscope.kernel import kernel
+from ringscope.support.kernel import kernel
 
 Codes: TypeAlias = NDArray[np.int64]
 

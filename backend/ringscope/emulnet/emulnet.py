@@ -22,8 +22,7 @@ import numpy as np
 
 from ringscope.emulnet.by_kind import Hits, KindEffects
 from ringscope.emulnet.codes import PEER_BITS, PEER_MASK, Codes, decode
-from ringscope.emulnet.effect import IN_FLIGHT, LOST, Effect
-from ringscope.emulnet.fates import (
+from ringscope.emulnet.delivery import (
     CLOGGED,
     CLOGS,
     CODE,
@@ -34,6 +33,7 @@ from ringscope.emulnet.fates import (
     compile_effects,
     drop_messages,
 )
+from ringscope.emulnet.effect import IN_FLIGHT, LOST, Effect
 from ringscope.emulnet.layer_queue import NO_CODES, Delivery, LayerQueue, PeerMask
 from ringscope.emulnet.message import Envelope
 from ringscope.emulnet.traffic import MessageColumns, membership_traffic, store_traffic

@@ -13,8 +13,7 @@ from numpy.typing import NDArray
 
 from ringscope.emulnet.by_kind import Hits, apply_hits
 from ringscope.emulnet.codes import PEER_MASK, Codes, copy_into
-from ringscope.emulnet.effect import IN_FLIGHT
-from ringscope.emulnet.fates import (
+from ringscope.emulnet.delivery import (
     ANNOUNCED,
     CLOGGED,
     CODE,
@@ -34,7 +33,8 @@ from ringscope.emulnet.fates import (
     delay_messages,
     drop_messages,
 )
-from ringscope.kernel import kernel
+from ringscope.emulnet.effect import IN_FLIGHT
+from ringscope.support.kernel import kernel
 
 PeerMask: TypeAlias = NDArray[np.bool_]
 

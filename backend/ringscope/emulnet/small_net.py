@@ -3,7 +3,8 @@
 Such a run sends about two messages per tick. At that rate, the numpy arrays of `EmulNet` cost three
 times as much as lists. This network behaves like `EmulNet`, but has no membership layer and keeps
 nothing for traces, hashes or explanations. Tests compare the two networks, and the search repeats
-each failing run on `EmulNet`. Only this network can resend old messages (see `hunting.replays`).
+each failing run on `EmulNet`. Only this network can resend old messages (see
+`analysis.search.replays`).
 """
 
 from collections import defaultdict
@@ -13,12 +14,12 @@ from operator import itemgetter
 from typing import Any, TypeAlias
 
 from ringscope.emulnet.by_kind import Hit, Hits
+from ringscope.emulnet.delivery import Column
 from ringscope.emulnet.effect import Effect
 from ringscope.emulnet.emulnet import EmulNet, MessageTest
-from ringscope.emulnet.fates import Column
 from ringscope.emulnet.layer_queue import PeerMask
 from ringscope.emulnet.message import Envelope
-from ringscope.randomness import draw_in_python
+from ringscope.support.randomness import draw_in_python
 
 #: A message in transit, as (arrival tick, is overtaken, sending tick, index in that tick,
 #: envelope). These tuples sort in delivery order.

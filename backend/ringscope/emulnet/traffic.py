@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple, TypeAlias
 
 from ringscope.emulnet.codes import Codes, decode
-from ringscope.emulnet.fates import NUMBER, SENT, Messages
+from ringscope.emulnet.delivery import NUMBER, SENT, Messages
 from ringscope.emulnet.layer_queue import Delivery
 from ringscope.emulnet.message import Envelope
 from ringscope.events import Layer, MessagesHeld, MessagesReleased

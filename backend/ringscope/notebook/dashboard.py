@@ -17,20 +17,20 @@ from numbers import Integral
 from typing import Any, NoReturn
 from uuid import uuid4
 
-from ringscope.course._subject import subject_of
-from ringscope.intake.recognition import clean_name
-from ringscope.nodes.loading.code import NodeCode
-from ringscope.nodes.loading.files import stored_text_of, write_source
-from ringscope.notebook._live_output import LiveOutput, name_still
+from ringscope.checking.course.subject import subject_of
 from ringscope.notebook.iframe import live_iframe_html, mark_as_still
+from ringscope.notebook.live_output import LiveOutput, name_still
 from ringscope.notebook.progress import is_in_notebook
 from ringscope.notebook.run import Run, ScenarioSource, load
 from ringscope.notebook.serving.client import Client, RefusedError
 from ringscope.notebook.serving.process import ServerProcess, get_server
-from ringscope.scenario import Scenario, ScenarioError, parse_scenario
-from ringscope.scenario.conf_syntax import with_final_newline, with_value
-from ringscope.scenario.rules import NEWEST_RULES
-from ringscope.tracebacks import brief
+from ringscope.peers.python.loading.code import NodeCode
+from ringscope.peers.python.loading.files import stored_text_of, write_source
+from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.scenario.conf_syntax import with_final_newline, with_value
+from ringscope.simulation.scenario.rules import NEWEST_RULES
+from ringscope.support.intake.recognition import clean_name
+from ringscope.support.tracebacks import brief
 
 #: A finished run continues for this many ticks, like `EXTRA_BRANCH_TICKS` on the page.
 _EXTRA_TICKS = 500

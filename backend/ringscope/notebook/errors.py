@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import UnionType
 
-from ringscope.tracebacks import brief
+from ringscope.support.tracebacks import brief
 
 
 @contextmanager

@@ -10,8 +10,8 @@ from secrets import token_hex
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
-from ringscope.history.measures import REVISIONS, Measure
-from ringscope.user_classes import closure_values
+from ringscope.checking.history.measures import REVISIONS, Measure
+from ringscope.support.user_classes import closure_values
 
 #: Attributes of a class that do not change what it computes.
 _IGNORED = ("__doc__", "__firstlineno__", "__module__", "__slotnames__")

@@ -6,18 +6,18 @@ from concurrent.futures import Executor
 from contextlib import closing, nullcontext
 from typing import Any, cast
 
-from ringscope.hunting import Findings, RandomSchedules, SchedulePlan, quiet_scenario
-from ringscope.hunting._search_job import RunContext
-from ringscope.hunting.arguments import Names
-from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing
-from ringscope.hunting.search import SearchProgress, preparing, search
+from ringscope.analysis.search import Findings, RandomSchedules, SchedulePlan, quiet_scenario
+from ringscope.analysis.search.arguments import Names
+from ringscope.analysis.search.schedules import DEFAULT_CLASSES, allowing
+from ringscope.analysis.search.search import SearchProgress, preparing, search
+from ringscope.analysis.search.search_job import RunContext
 from ringscope.notebook.errors import briefly, check_executor
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import ScenarioSource, load
-from ringscope.phrasing import pluralize
-from ringscope.scenario.with_node import NodeSource
 from ringscope.simulation.run_name import refuse_empty_name
-from ringscope.tracebacks import brief
+from ringscope.simulation.scenario.with_node import NodeSource
+from ringscope.support.phrasing import pluralize
+from ringscope.support.tracebacks import brief
 
 
 def hunt(
@@ -45,7 +45,7 @@ def hunt(
 
     Args:
         plan: The scenario to start from, in any form that `load` accepts. None means a scenario
-            without any actions. You can also pass a plan from `ringscope.hunting`, such as
+            without any actions. You can also pass a plan from `ringscope.analysis.search`, such as
             `ExhaustiveSchedules`. A plan defines its own schedules, so leave out `node`, `faults`,
             `operations`, `seed`, `rules` and `allow` with it.
         node: The node that all peers run, as a subclass of `Node` or the path of a `.py` file. None

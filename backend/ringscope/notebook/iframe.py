@@ -1,6 +1,6 @@
 """Embed a page in a notebook, as an iframe that fits the window and follows the notebook's theme.
 
-Each iframe comes with a still of the run (see `_still`) and a paragraph of advice. A script hides
+Each iframe comes with a still of the run (see `still`) and a paragraph of advice. A script hides
 them once the page works. So they remain if Jupyter removes the iframe and the script, as it does in
 an untrusted notebook.
 """

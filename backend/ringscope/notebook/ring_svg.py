@@ -6,12 +6,12 @@ from html import escape
 from math import atan2, cos, degrees, pi, sin
 from textwrap import wrap
 
+from ringscope.checking.history.operations import OperationView
+from ringscope.checking.history.plots import AMBER, BLUE, GREY, RED, TEAL
 from ringscope.emulnet.effect import CUT, LOST
-from ringscope.history.operations import OperationView
-from ringscope.history.plots import AMBER, BLUE, GREY, RED, TEAL
-from ringscope.notebook._damaged_keys import NO_DAMAGE, Damage
-from ringscope.phrasing import blank_unprintable, pluralize, verb
+from ringscope.notebook.damaged_keys import NO_DAMAGE, Damage
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
+from ringscope.support.phrasing import blank_unprintable, pluralize, verb
 
 #: The picture's width, and the radii of the circles that the peers and keys lie on, in pixels.
 SIDE = 360

@@ -15,10 +15,27 @@ from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex
 
 import msgspec
 
-from ringscope.course._result_text import WORDS
-from ringscope.course.official import grade_run
-from ringscope.course.report import Check
-from ringscope.course.run_verdict import RunChecker, RunVerdict
+from ringscope.analysis.exports.formats import FORMATS
+from ringscope.analysis.exports.run_folder import write_run
+from ringscope.analysis.exports.tables import MESSAGES, OPERATIONS, SERIES
+from ringscope.analysis.exports.tables import RunTable as Rows
+from ringscope.analysis.runs.engine import RunEngine, is_graded_live
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import grade_run
+from ringscope.checking.course.report import Check
+from ringscope.checking.history.comparison import (
+    ComparedRun,
+    Comparison,
+    changed_settings,
+    compare,
+    divergence_ticks,
+)
+from ringscope.checking.history.measures import COMPARED
+from ringscope.checking.history.plots import PLOTS
+from ringscope.checking.history.run_history import History
+from ringscope.checking.properties import PropertySummary, faults, summarize_properties
+from ringscope.checking.result.run_verdict import RunChecker, RunVerdict
+from ringscope.checking.result.text import WORDS
 from ringscope.events import (
     FOR_OBSERVERS,
     AnyEvent,
@@ -32,44 +49,27 @@ from ringscope.events import (
     TickEnded,
     to_json_value,
 )
-from ringscope.exports.debug_log import DebugLog
-from ringscope.exports.formats import FORMATS
-from ringscope.exports.run_folder import write_run
-from ringscope.exports.tables import MESSAGES, OPERATIONS, SERIES
-from ringscope.exports.tables import RunTable as Rows
-from ringscope.history.comparison import (
-    ComparedRun,
-    Comparison,
-    changed_settings,
-    compare,
-    divergence_ticks,
-)
-from ringscope.history.measures import COMPARED
-from ringscope.history.plots import PLOTS
-from ringscope.history.properties import PropertySummary, faults, summarize_properties
-from ringscope.history.run_history import History
-from ringscope.intake.decoding import NotedText
-from ringscope.kernel import COMPILED, uncompiled_notice
-from ringscope.notebook._loading import load_with_notes, with_lines
 from ringscope.notebook.errors import briefly, check_types
+from ringscope.notebook.loading import load_with_notes, with_lines
 from ringscope.notebook.tables import table, table_of, with_summary
-from ringscope.output import check_output
-from ringscope.phrasing import quoted
-from ringscope.runs.engine import RunEngine, is_graded_live
-from ringscope.scenario import Scenario, ScenarioError
-from ringscope.scenario.scenario import check_is_scenario
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import check_after_run, check_determinism
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import deferred_gc
+from ringscope.simulation.observed_run import deferred_gc
 from ringscope.simulation.rerun import Rerun
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario.scenario import check_is_scenario
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
-from ringscope.tracebacks import brief
+from ringscope.support.intake.decoding import NotedText
+from ringscope.support.kernel import COMPILED, uncompiled_notice
+from ringscope.support.output import check_output
+from ringscope.support.phrasing import quoted
+from ringscope.support.tracebacks import brief
 
 if TYPE_CHECKING:
+    from ringscope.analysis.why.explanation import Explanation
     from ringscope.notebook.ring_svg import SvgPicture
-    from ringscope.summary import Summary
-    from ringscope.why.explanation import Explanation
+    from ringscope.support.summary import Summary
 
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
 _CHANGE_NAMES = dict(zip(_CHANGES, ("joined", "suspected", "trusted", "removed"), strict=True))
@@ -242,8 +242,8 @@ class Run:
 
     def _repr_html_(self) -> str | None:
         """Return the run's dashboard in a sandboxed iframe, which cannot access the notebook."""
-        from ringscope.notebook._still import draw_still
         from ringscope.notebook.iframe import iframe_html
+        from ringscope.notebook.still import draw_still
 
         try:
             summary = repr(self)
@@ -357,7 +357,7 @@ class Run:
     def series(self) -> Any:
         """A table with one row per tick that counts messages, members and copies of keys.
 
-        `ringscope.history.run_history.Series` describes the columns.
+        `ringscope.checking.history.run_history.Series` describes the columns.
         """
         return self._table(SERIES)
 
@@ -522,14 +522,14 @@ class Run:
                 happened.
             TypeError: If the arguments do not form exactly one question.
         """
-        from ringscope.notebook._question import Question
-        from ringscope.why.check import explain_check
+        from ringscope.analysis.why.check import explain_check
+        from ringscope.notebook.question import Question
 
         question = Question(what, suspect, removed, by, before, violated, listed, key, check)
         question.validate()
         if check is None:
             return self._answer(question.to_query())
-        from ringscope.grader.standing import (
+        from ringscope.grading.submissions.current_grade import (
             causes_of_check,  # This import is slow and rarely needed.
         )
 
@@ -537,7 +537,7 @@ class Run:
         return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))
 
     def _answer(self, query: Any) -> Explanation:
-        from ringscope.why.programs import with_output
+        from ringscope.analysis.why.programs import with_output
 
         return self._drawn(with_output(query.answer(self._rerun), self._rerun))
 
@@ -656,7 +656,7 @@ class Run:
                 )
 
     def _page(self) -> str:
-        from ringscope.runs.saved import SaveError, whole_page
+        from ringscope.analysis.runs.saved_page import SaveError, whole_page
 
         with briefly(SaveError):
             return whole_page(self._inputs)
@@ -715,7 +715,7 @@ class RunSnapshot:
 
     def ring(self) -> SvgPicture:
         """Return an SVG picture of the peers and keys on the hash ring."""
-        from ringscope.notebook._damaged_keys import find_damage
+        from ringscope.notebook.damaged_keys import find_damage
         from ringscope.notebook.ring_svg import ring
 
         ticks = self.snapshot.tick

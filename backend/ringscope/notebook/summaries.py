@@ -3,17 +3,17 @@
 from collections import Counter
 from collections.abc import Sequence
 
-from ringscope.course._result_text import WORDS, ResultLine, describe_check, describe_result
-from ringscope.course._subject import describe_tested
-from ringscope.course.official import grading_note
-from ringscope.course.report import Check, Report
-from ringscope.course.run_verdict import PROVISIONAL, RunVerdict
-from ringscope.course.verdict import all_checks, verdict_of, worst_of
-from ringscope.history.properties import PropertySummary
-from ringscope.phrasing import verb
-from ringscope.scenario import Scenario
+from ringscope.checking.course.official import grading_note
+from ringscope.checking.course.report import Check, Report
+from ringscope.checking.course.subject import describe_tested
+from ringscope.checking.properties import PropertySummary
+from ringscope.checking.result.run_verdict import PROVISIONAL, RunVerdict
+from ringscope.checking.result.text import WORDS, ResultLine, describe_check, describe_result
+from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
 from ringscope.simulation.inputs import RunInputs
-from ringscope.summary import Summary
+from ringscope.simulation.scenario import Scenario
+from ringscope.support.phrasing import verb
+from ringscope.support.summary import Summary
 
 _DOES_NOT_APPLY = "does not apply"
 #: The word for each value of `Check.passed`. Capitals make a failure easy to find without colour.
@@ -63,7 +63,7 @@ def with_advice(summary: Summary, losing: Sequence[RunInputs]) -> Summary:
     """Return `summary` with *Fix next* below its cause, if a user's code has `losing` runs."""
     if not any(run.scenario.code for run in losing):
         return summary
-    from ringscope.notebook._advice import advise  # Importing the grader is slow.
+    from ringscope.notebook.advice import advise  # Importing the grader is slow.
 
     paragraphs = list(summary.paragraphs)
     paragraphs.insert(_LEADING_PARAGRAPHS, "\n".join(advise(losing)))

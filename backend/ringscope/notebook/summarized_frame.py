@@ -5,7 +5,7 @@ from typing import Any
 
 import pandas as pd
 
-from ringscope.summary import Summary
+from ringscope.support.summary import Summary
 
 
 class _AcceptsAnyFrame(type):

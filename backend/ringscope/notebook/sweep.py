@@ -14,38 +14,44 @@ from typing import Any, BinaryIO, TypeVar, cast
 
 from msgspec.structs import replace
 
-from ringscope.course._result_text import describe_result
-from ringscope.course.campaign import (
+from ringscope.analysis.runs.sweep import (
+    combinations,
+    measure_run,
+    merge_columns,
+    note_empty,
+    note_varied,
+)
+from ringscope.checking.course.report import Check, Report, Section
+from ringscope.checking.history.measures import Measure, Numbers
+from ringscope.checking.result.campaign import (
     GradedScenario,
     grade_seed,
     list_scenarios_to_grade,
     merge_reports,
     needs_confirmation,
 )
-from ringscope.course.report import Check, Report, Section
-from ringscope.course.verdict import all_checks, verdict_of, worst_of
+from ringscope.checking.result.text import describe_result
+from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
 from ringscope.events import to_json_value
-from ringscope.history.measures import Measure, Numbers
-from ringscope.intake.decoding import NotedText
-from ringscope.intake.values import UnreadableError, read_choice, read_range, read_whole
 from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
 from ringscope.notebook.summaries import summarize_grading, with_advice
 from ringscope.notebook.tables import table, with_result, with_summary
-from ringscope.output import check_output
-from ringscope.parallel.map import map_parallel
-from ringscope.runs.sweep import combinations, measure_run, merge_columns, note_empty, note_varied
-from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError, shipped
-from ringscope.scenario.rules import OLDEST_RULES
-from ringscope.scenario.run_id import run_id
-from ringscope.scenario.settings import MAX_SEED, ScenarioSettings
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import refuse_empty_name
-from ringscope.summary import Summary
-from ringscope.tracebacks import brief
+from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, ScenarioError, shipped
+from ringscope.simulation.scenario.rules import OLDEST_RULES
+from ringscope.simulation.scenario.run_id import run_id
+from ringscope.simulation.scenario.settings import MAX_SEED, ScenarioSettings
+from ringscope.support.intake.decoding import NotedText
+from ringscope.support.intake.values import UnreadableError, read_choice, read_range, read_whole
+from ringscope.support.output import check_output
+from ringscope.support.parallel.map import map_parallel
+from ringscope.support.summary import Summary
+from ringscope.support.tracebacks import brief
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
@@ -360,8 +366,8 @@ def grade(
         ScenarioError: If a scenario or a seed is invalid.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
-    from ringscope.course._subject import subject_of
-    from ringscope.course.verdict import verdict_of
+    from ringscope.checking.course.subject import subject_of
+    from ringscope.checking.result.verdict import verdict_of
 
     refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
     check_executor(executor)
@@ -440,7 +446,7 @@ def _map_on(
     """
     if executor is not None or len(runs) <= BATCH:
         return map_runs(work, runs, nullcontext(executor))
-    from ringscope.parallel.pool import reused_pool
+    from ringscope.support.parallel.pool import reused_pool
 
     return map_runs(work, runs, reused_pool(code))
 

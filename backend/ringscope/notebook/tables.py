@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from ringscope.phrasing import join_words, pluralize
+from ringscope.support.phrasing import join_words, pluralize
 
 if TYPE_CHECKING:
-    from ringscope.summary import Summary
+    from ringscope.support.summary import Summary
 
 
 class Table(dict[str, list[object]]):

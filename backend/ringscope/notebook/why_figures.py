@@ -3,15 +3,15 @@
 from contextlib import closing
 from typing import NamedTuple
 
-from ringscope.history.operations import OperationTracker, OperationView
-from ringscope.notebook._damaged_keys import Damage, find_damage
+from ringscope.analysis.runs.engine import RunEngine
+from ringscope.analysis.why.explanation import Explanation
+from ringscope.analysis.why.other_run import conf_without
+from ringscope.checking.history.operations import OperationTracker, OperationView
+from ringscope.notebook.damaged_keys import Damage, find_damage
 from ringscope.notebook.ring_svg import ring
-from ringscope.runs.engine import RunEngine
-from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.snapshot import Snapshot
-from ringscope.why.explanation import Explanation
-from ringscope.why.other_run import conf_without
 
 
 class _Moment(NamedTuple):

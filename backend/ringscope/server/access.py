@@ -7,8 +7,8 @@ that the browser has generated. Everything that a guest creates belongs to that 
 from collections.abc import Callable
 from typing import Literal, NamedTuple
 
-from ringscope.scenario import Scenario
 from ringscope.server.problems import ProblemError, unauthorized
+from ringscope.simulation.scenario import Scenario
 
 #: Who may call a command without the token. `owner` means the guest who owns the run or the log
 #: grading that the command refers to.

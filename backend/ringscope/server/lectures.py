@@ -10,12 +10,12 @@ from threading import Condition
 
 import msgspec
 
+from ringscope.analysis.lessons.forms import QuizQuestion
 from ringscope.server.ids import new_code
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, invalid, not_found, too_many
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.lecture_storage import LectureStorage, StoredLecture, StoredPoll
-from ringscope.teaching.lessons._forms import QuizQuestion
 
 #: How long a request waits for a change. Some proxies close a request after 30 seconds.
 _WAIT_SECONDS = 25.0

@@ -4,16 +4,16 @@ import re
 from dataclasses import dataclass
 
 from ringscope.actions.action import Action
-from ringscope.course.official import MAX_MEMBERSHIP_PEERS
-from ringscope.faults.peers import Join
-from ringscope.faults.registry import VERBS
-from ringscope.intake.values import RANGE_SIGN, normalize
-from ringscope.lazy import lazy_pattern
-from ringscope.scenario import MAX_FILE, Scenario, ScenarioError
-from ringscope.scenario.run_id import parse_all_injected
+from ringscope.checking.course.official import MAX_MEMBERSHIP_PEERS
 from ringscope.server.problems import invalid, too_many
+from ringscope.simulation.faults.peers import Join
+from ringscope.simulation.faults.registry import VERBS
 from ringscope.simulation.inputs import RunInputs
-from ringscope.yielding import in_slices
+from ringscope.simulation.scenario import MAX_FILE, Scenario, ScenarioError
+from ringscope.simulation.scenario.run_id import parse_all_injected
+from ringscope.support.intake.values import RANGE_SIGN, normalize
+from ringscope.support.lazy import lazy_pattern
+from ringscope.support.yielding import in_slices
 
 #: The largest integer that JavaScript represents exactly.
 MAX_WEB_SEED = 2**53 - 1

@@ -7,13 +7,13 @@ from pathlib import Path
 
 from ringscope.server.access import Caller
 from ringscope.server.jobs.confirmations import Confirmations
+from ringscope.server.jobs.current_grades import CurrentGrades
 from ringscope.server.jobs.custom_lessons import CustomLessons
 from ringscope.server.jobs.gradings import GradingJobs
 from ringscope.server.jobs.hunts import HuntJobs
 from ringscope.server.jobs.log_gradings import LogGradings
 from ringscope.server.jobs.node_checks import NodeChecks
 from ringscope.server.jobs.program_gradings import ProgramGradingJobs
-from ringscope.server.jobs.standings import CurrentGrades
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.lectures import Lectures
 from ringscope.server.limits import ServerLimits

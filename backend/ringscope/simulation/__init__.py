@@ -7,5 +7,6 @@ reaches the peers' code only through a `Host` (see `hosts`). `rerun` recomputes 
 
 `RunInputs.run` passes a run's events to observers once, and `RunInputs.rerun` looks at past ticks
 or repeats the run without one of its faults. To advance a run step by step, with its history and
-grade, use `runs.engine.RunEngine`. `course.run_verdict.RunChecker` gives the verdict on a run.
+grade, use `analysis.runs.engine.RunEngine`. `checking.result.run_verdict.RunChecker` gives the
+verdict on a run.
 """

@@ -10,20 +10,26 @@ from typing import TYPE_CHECKING, NamedTuple
 import msgspec
 import numpy as np
 
+from ringscope.emulnet.delivery import Column, link_masks
 from ringscope.emulnet.effect import Effect, FaultImpact
 from ringscope.emulnet.emulnet import EmulNet, MessageTest
-from ringscope.emulnet.fates import Column, link_masks
 from ringscope.emulnet.layer_queue import PeerMask as Mask
 from ringscope.events import AnyEvent, FaultBegan, FaultEnded, FaultStruck
-from ringscope.faults.fault import FaultContext, LastingFault, NetworkFault, Peers, SpeedFault
-from ringscope.faults.network import find_selective_heal
-from ringscope.faults.peers import Skew
-from ringscope.faults.steps import Countdown, StepCrash
-from ringscope.protocol.store.coordinator import NEVER
-from ringscope.randomness import stream_key
+from ringscope.peers.store.coordinator import NEVER
+from ringscope.simulation.faults.fault import (
+    FaultContext,
+    LastingFault,
+    NetworkFault,
+    Peers,
+    SpeedFault,
+)
+from ringscope.simulation.faults.network import find_selective_heal
+from ringscope.simulation.faults.peers import Skew
+from ringscope.simulation.faults.steps import Countdown, StepCrash
+from ringscope.support.randomness import stream_key
 
 if TYPE_CHECKING:
-    from ringscope.nodes.interruption import CrashPoint
+    from ringscope.peers.python.interruption import CrashPoint
 
 #: The links of a fault are not listed if it divides the peers into more locations than this, as it
 #: can on the ring of a large cluster.

@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 import numpy as np
 
-from ringscope.protocol.ring import Ring
+from ringscope.peers.ring import Ring
 from ringscope.simulation.cluster import Cluster
 
 

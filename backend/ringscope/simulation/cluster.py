@@ -43,21 +43,21 @@ from ringscope.events import (
     RunStarted,
     TickEnded,
 )
-from ringscope.faults.fault import Fault
-from ringscope.protocol.membership.lists import DOWN, JOINING, LEAVING, MEMBER
-from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.messages import QueryRequest, StoreEnvelope
-from ringscope.protocol.store.node import KeyValueNode
-from ringscope.randomness import RandomStream, draw_in_python, stream_key
-from ringscope.scenario import Scenario, course_driver
-from ringscope.scenario.rules import engine_name
-from ringscope.scenario.scenario import check_is_scenario
+from ringscope.peers.membership.lists import DOWN, JOINING, LEAVING, MEMBER
+from ringscope.peers.ring import Ring
+from ringscope.peers.store.messages import QueryRequest, StoreEnvelope
+from ringscope.peers.store.node import KeyValueNode
 from ringscope.simulation.active_faults import ActiveFaults
+from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.hosts import host_class
 from ringscope.simulation.hosts.host import Host, HostedNode, Inbox, Ports
 from ringscope.simulation.member_lists import TickResults
+from ringscope.simulation.scenario import Scenario, course_driver
+from ringscope.simulation.scenario.rules import engine_name
+from ringscope.simulation.scenario.scenario import check_is_scenario
 from ringscope.simulation.snapshot import KeyView, KeyViewCache, PeerState, Snapshot, take_snapshot
-from ringscope.time_limit import check_time
+from ringscope.support.randomness import RandomStream, draw_in_python, stream_key
+from ringscope.support.time_limit import check_time
 
 if TYPE_CHECKING:
     from ringscope.simulation.replies import ReplyWatcher

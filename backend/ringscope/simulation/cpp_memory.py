@@ -5,8 +5,8 @@ Under the course's driver it is not, so the official grade may differ. To detect
 beginning of a run with different addresses and scrambled memory, and compare what the peers do. If
 valgrind is installed, we use it to find the line that is to blame.
 
-If points are lost, `grader/confirming/_memory_advice.py` uses such runs to find out whether a
-memory error is the reason.
+If points are lost, `grading/submissions/official_runs/memory_advice.py` uses such runs to find out
+whether a memory error is the reason.
 """
 
 import re
@@ -19,18 +19,18 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple, TypeAlias
 
 from ringscope.events import NodeFailed
-from ringscope.nodes.cpp import wire
-from ringscope.nodes.cpp.cache import recall, remember
-from ringscope.nodes.cpp.code import CppCode
-from ringscope.nodes.cpp.lines import CodeLocation
-from ringscope.nodes.cpp.messages import CppMessage, named_parts
-from ringscope.nodes.cpp.process import Launch
-from ringscope.nodes.values import shorten
-from ringscope.phrasing import blank_unprintable
-from ringscope.scenario import Scenario, ScenarioError
+from ringscope.peers.cpp import wire
+from ringscope.peers.cpp.cache import recall, remember
+from ringscope.peers.cpp.code import CppCode
+from ringscope.peers.cpp.lines import CodeLocation
+from ringscope.peers.cpp.messages import CppMessage, named_parts
+from ringscope.peers.cpp.process import Launch
+from ringscope.peers.python.values import shorten
 from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import deferred_gc
+from ringscope.simulation.observed_run import deferred_gc
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.support.phrasing import blank_unprintable
 
 #: The number of peer turns to check. It is small because the check runs for every build.
 CHECKED_TURNS = 2_000

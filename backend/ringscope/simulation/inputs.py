@@ -17,15 +17,15 @@ from msgspec.structs import astuple, replace
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.events import Layer
-from ringscope.faults.peers import Join
-from ringscope.faults.registry import parse_line
-from ringscope.scenario import Scenario, parse_scenario
-from ringscope.scenario.conf_syntax import with_value
-from ringscope.scenario.course_driver import course_timeline
-from ringscope.scenario.rules import NEWEST_RULES
-from ringscope.scenario.run_id import run_id, run_to_conf
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.play import EventDispatcher, EventObserver, run_with_observers
+from ringscope.simulation.faults.peers import Join
+from ringscope.simulation.faults.registry import parse_line
+from ringscope.simulation.observed_run import EventDispatcher, EventObserver, run_with_observers
+from ringscope.simulation.scenario import Scenario, parse_scenario
+from ringscope.simulation.scenario.conf_syntax import with_value
+from ringscope.simulation.scenario.course_driver import course_timeline
+from ringscope.simulation.scenario.rules import NEWEST_RULES
+from ringscope.simulation.scenario.run_id import run_id, run_to_conf
 
 if TYPE_CHECKING:
     from ringscope.simulation.rerun import Rerun

@@ -1,6 +1,6 @@
 """Store the member lists of all peers in arrays, and run the membership protocol on them.
 
-A protocol defines one turn of one peer (see `ringscope.protocol.membership`). The kernel
+A protocol defines one turn of one peer (see `ringscope.peers.membership`). The kernel
 `run_ticks` gives the running peers their turns and records how their member lists change.
 `MemberLists` owns the arrays, calls the kernel, and turns the changes into events.
 
@@ -18,7 +18,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ringscope.emulnet.codes import KIND_SHIFT, PEER_BITS, PEER_MASK, Codes, copy_into
-from ringscope.emulnet.fates import (
+from ringscope.emulnet.delivery import (
     CODE,
     SENT,
     CompiledEffects,
@@ -33,11 +33,10 @@ from ringscope.events import (
     MembersSuspected,
     MembersTrusted,
 )
-from ringscope.kernel import borrowed, kernel, kernel_with
-from ringscope.protocol.membership import lists
-from ringscope.protocol.membership.gossip import has_at_most
-from ringscope.protocol.membership.joining import seek_group
-from ringscope.protocol.membership.lists import (
+from ringscope.peers.membership import lists
+from ringscope.peers.membership.gossip import has_at_most
+from ringscope.peers.membership.joining import seek_group
+from ringscope.peers.membership.lists import (
     ABSENT,
     DOWN,
     JOINING,
@@ -59,11 +58,12 @@ from ringscope.protocol.membership.lists import (
     Rows,
     send,
 )
-from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.ring import Placement, Ring, listed_peers
-from ringscope.protocol.store.messages import SavedMembers
-from ringscope.randomness import stream_key
-from ringscope.scenario import Scenario
+from ringscope.peers.membership.registry import PROTOCOLS
+from ringscope.peers.ring import Placement, Ring, listed_peers
+from ringscope.peers.store.messages import SavedMembers
+from ringscope.simulation.scenario import Scenario
+from ringscope.support.kernel import borrowed, kernel, kernel_with
+from ringscope.support.randomness import stream_key
 
 #: The index of the membership layer in `EmulNet`.
 MEMBERSHIP = 0

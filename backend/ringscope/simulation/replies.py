@@ -11,8 +11,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain
 from typing import Any, TypeAlias
 
+from ringscope.emulnet.delivery import ORIGINAL, SENT
 from ringscope.emulnet.emulnet import EmulNet
-from ringscope.emulnet.fates import ORIGINAL, SENT
 from ringscope.emulnet.message import Envelope
 from ringscope.events import (
     AnyEvent,
@@ -25,9 +25,9 @@ from ringscope.events import (
     _OperationMessagesSent,
     _RepliesChanged,
 )
-from ringscope.protocol.store.coordinator import PendingOperation
-from ringscope.protocol.store.messages import QueryRequest, Reply, WriteRequest, declining
-from ringscope.protocol.store.node import KeyValueNode
+from ringscope.peers.store.coordinator import PendingOperation
+from ringscope.peers.store.messages import QueryRequest, Reply, WriteRequest, declining
+from ringscope.peers.store.node import KeyValueNode
 from ringscope.simulation.hosts.host import HostedNode, Inbox
 
 _Inboxes: TypeAlias = Mapping[int, Inbox]

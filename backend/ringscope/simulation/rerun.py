@@ -21,10 +21,10 @@ from ringscope.events import (
     OperationStarted,
     PeerLeft,
 )
-from ringscope.protocol.membership.lists import DOWN
-from ringscope.scenario import Scenario
+from ringscope.peers.membership.lists import DOWN
 from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL, Checkpoints
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.scenario import Scenario
 
 #: A checkpoint is saved if a fault is due within this many ticks. This is more than one interval,
 #: so that the last messages before the fault also come after a checkpoint.
@@ -37,7 +37,7 @@ class QueryError(ValueError):
 
     def _render_traceback_(self) -> list[str]:
         """Return the lines that IPython shows instead of a traceback."""
-        from ringscope.tracebacks import render_briefly
+        from ringscope.support.tracebacks import render_briefly
 
         return render_briefly(self)
 
@@ -81,7 +81,8 @@ class RerunCache:
 
     Attributes:
         operations: The client operations of the ticks computed so far, by transaction number.
-        alternatives: If not None, `why.alternatives` caches its results here between queries.
+        alternatives: If not None, `analysis.why.alternatives` caches its results here between
+            queries.
     """
 
     def __init__(self, checkpoints: Checkpoints | None = None) -> None:

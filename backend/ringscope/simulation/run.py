@@ -4,10 +4,10 @@ from collections.abc import Iterable
 
 from ringscope.actions.action import Action
 from ringscope.events import Layer
-from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.play import EventObserver
+from ringscope.simulation.observed_run import EventObserver
+from ringscope.simulation.scenario import Scenario
 
 
 def run(

@@ -12,15 +12,15 @@ from os import PathLike
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, cast
 
-from ringscope.scenario import Scenario, ScenarioError, parse_scenario
-from ringscope.scenario.recorded import load_run
-from ringscope.scenario.rules import NEWEST_RULES
-from ringscope.scenario.settings import SETTINGS
 from ringscope.simulation.inputs import RunInputs
-from ringscope.testcases import NODES_DIR, Named, is_node_file, look_up, shipped_scenario
+from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.scenario.recorded import load_run
+from ringscope.simulation.scenario.rules import NEWEST_RULES
+from ringscope.simulation.scenario.settings import SETTINGS
+from ringscope.support.testcases import NODES_DIR, Named, is_node_file, look_up, shipped_scenario
 
 if TYPE_CHECKING:
-    from ringscope.nodes.loading.code import NodeCode
+    from ringscope.peers.python.loading.code import NodeCode
 
 
 class ConfText(NamedTuple):
@@ -100,7 +100,7 @@ class RunName:
 
     @cached_property
     def _code(self) -> "NodeCode":
-        from ringscope.scenario.with_node import node_code
+        from ringscope.simulation.scenario.with_node import node_code
 
         return node_code(cast(Code, self.node or self.source))
 
@@ -111,7 +111,7 @@ class RunName:
             if _is_example_name(source) and not self.node:
                 return self._scenario_of_example()
             return load_run(source.path, self._code if self.node else None, is_by_name=is_by_name)
-        from ringscope.scenario.with_node import (
+        from ringscope.simulation.scenario.with_node import (
             node_code,
             parse_with_node,
             scenario_of,
@@ -133,9 +133,9 @@ class RunName:
 
     def _scenario_of_example(self) -> Scenario:
         """Return an example's own `SCENARIO`, which may differ between its versions."""
-        from ringscope.nodes.loading.files import find_node
-        from ringscope.nodes.loading.old_rules import find_versions
-        from ringscope.scenario.with_node import scenario_of
+        from ringscope.peers.python.loading.files import find_node
+        from ringscope.peers.python.loading.old_rules import find_versions
+        from ringscope.simulation.scenario.with_node import scenario_of
 
         code = self._code
         versions = find_versions(self._code)
@@ -164,7 +164,7 @@ class RunName:
 
     def course_tests(self) -> "list[RunName]":
         """Return a `RunName` for each course test that applies to the code that the peers run."""
-        from ringscope.scenario.with_node import course_scenarios
+        from ringscope.simulation.scenario.with_node import course_scenarios
 
         tests = course_scenarios(cast("NodeCode", self.scenario.code))
         return [self.with_source(shipped_scenario(test.name)) for test in tests]
@@ -194,7 +194,7 @@ class RunName:
         The arguments in `more` are appended. `others` are further runs whose scenarios are listed
         too.
         """
-        from ringscope.system.shell import command_line
+        from ringscope.support.system.shell import command_line
 
         return command_line(["ringscope", verb, *self.words(*others), *more])
 

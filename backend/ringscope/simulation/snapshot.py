@@ -12,11 +12,11 @@ from numpy.typing import NDArray
 
 from ringscope.emulnet.emulnet import EmulNet
 from ringscope.emulnet.traffic import MessageColumns
-from ringscope.nodes.look_view import LookView
-from ringscope.protocol.membership.lists import ABSENT, DOWN
-from ringscope.protocol.ranges import FULL_CIRCLE
-from ringscope.protocol.ring import Positions, Ring
-from ringscope.protocol.store.messages import Copy
+from ringscope.peers.membership.lists import ABSENT, DOWN
+from ringscope.peers.python.look_view import LookView
+from ringscope.peers.ranges import FULL_CIRCLE
+from ringscope.peers.ring import Positions, Ring
+from ringscope.peers.store.messages import Copy
 from ringscope.simulation.active_faults import ActiveFaults, FaultView
 from ringscope.simulation.hosts.host import Host, HostedNode
 from ringscope.simulation.member_lists import MemberLists

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
 
-from ringscope.phrasing import join_words
+from ringscope.support.phrasing import join_words
 from ringscope.workloads.answers import shown_answer
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.shipped import UniqueIds

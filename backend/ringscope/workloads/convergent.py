@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from copy import deepcopy
 from typing import Any
 
-from ringscope.phrasing import capitalize, join_words
+from ringscope.support.phrasing import capitalize, join_words
 from ringscope.workloads.answers import answer_text, element_order
 from ringscope.workloads.checker import Checker, Conditions, Mistake, describe_result
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError

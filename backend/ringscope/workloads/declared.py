@@ -13,10 +13,10 @@ from typing import Any, Literal, NamedTuple, Union, get_args, get_origin
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import LineParser, ScenarioError
 from ringscope.actions.request import Request
-from ringscope.intake.values import shown, suggest
-from ringscope.lazy import lazy_pattern
-from ringscope.phrasing import join_words
-from ringscope.user_classes import own_copies, own_members
+from ringscope.support.intake.values import shown, suggest
+from ringscope.support.lazy import lazy_pattern
+from ringscope.support.phrasing import join_words
+from ringscope.support.user_classes import own_copies, own_members
 from ringscope.workloads.always_true import ClassSource
 from ringscope.workloads.shipped import SUBJECTS, WORKLOADS, Natural, UniqueIds
 from ringscope.workloads.vacuous import can_fail

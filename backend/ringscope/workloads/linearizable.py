@@ -21,7 +21,7 @@ from copy import copy
 from dataclasses import replace
 from math import inf
 
-from ringscope.phrasing import capitalize
+from ringscope.support.phrasing import capitalize
 from ringscope.workloads.answers import answer_text, shown_answer
 from ringscope.workloads.checker import (
     Checker,

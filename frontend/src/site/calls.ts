@@ -52,7 +52,7 @@ export function command(client: string, name: string, payload: object): Promise<
   });
 }
 
-/** Call one of the static site's own commands in `ringscope.site.browser.commands`. Throws `ApiError` on failure. */
+/** Call one of the static site's own commands in `ringscope.server.static_site.browser.commands`. Throws `ApiError` on failure. */
 export async function siteCommand<T>(name: "save_node" | "read_node" | "open_demo", payload: object): Promise<T> {
   const answer = await command("", name, payload);
   if (isProblem(answer)) throw new ApiError(answer);

@@ -1,5 +1,5 @@
 /**
- * Lets Python (`ringscope.site.browser.kernel`) call kernels, the engine's inner loops, in their JavaScript form.
+ * Lets Python (`ringscope.server.static_site.browser.kernel`) call kernels, the engine's inner loops, in their JavaScript form.
  *
  * Arguments are passed as JSON. An array is passed by its address in Python's memory, so it is not copied.
  */

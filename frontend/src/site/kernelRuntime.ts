@@ -1,5 +1,5 @@
 /**
- * Python's integers and a subset of numpy, for the kernels that `ringscope.site.javascript` translates to JavaScript.
+ * Python's integers and a subset of numpy, for the kernels that `ringscope.server.static_site.javascript` translates to JavaScript.
  *
  * An integer is a `number` as long as that is exact, and a `bigint` otherwise. An operation throws if it would lose
  * precision or is not implemented.

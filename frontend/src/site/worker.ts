@@ -47,7 +47,7 @@ onmessage = async ({ data: { files, copy, journal }, ports: [port] }: MessageEve
     python.unpackArchive(files["packages.zip"]!, "zip", { extractDir: "/engine/packages" });
     python.runPython("import sys; sys.path[0] = '/engine/packages'");
     const engine: PyProxy = await python
-      .pyimport("ringscope.site.browser.start")
+      .pyimport("ringscope.server.static_site.browser.start")
       .load_engine()
       .callPromising(copy, journal);
     const methods: Record<string, PyCallable> = {};

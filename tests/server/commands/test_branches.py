@@ -8,8 +8,8 @@ import pytest
 from flask.testing import FlaskClient
 from tests.server.conftest import SMALL, application
 
-from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.server.web.factory import Config
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 Json = dict[str, Any]
 

@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 from flask.testing import FlaskClient
-from tests.intake.forms import zipped
 from tests.server.conftest import application
 from tests.server.test_access import GUEST, OTHER, STAFF
 from tests.stored.releases import RELEASES, Release
 from tests.stored.test_stored_server import change
+from tests.support.intake.forms import zipped
 
 from ringscope.server.jobs import log_grader
 from ringscope.server.limits import ServerLimits

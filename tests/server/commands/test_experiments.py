@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from flask.testing import FlaskClient
 
-from ringscope.history.measures import COMPARED, staleness
+from ringscope.checking.history.measures import COMPARED, staleness
 from ringscope.notebook.sweep import sweep_rows
 from ringscope.server.jobs.experiments import ExperimentProgress
 from ringscope.server.jobs.worker_pool import WorkerPool

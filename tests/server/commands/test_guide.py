@@ -6,7 +6,7 @@ import pytest
 from tests.server.conftest import PATIENCE, SMALL
 
 from ringscope.server.commands import ROUTES
-from ringscope.server.commands._guide import MAIN_GROUP, MAIN_REQUESTS
+from ringscope.server.commands.guide import MAIN_GROUP, MAIN_REQUESTS
 
 MULTIPART = "multipart/form-data"
 

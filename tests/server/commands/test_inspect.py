@@ -5,7 +5,7 @@ import json
 import pytest
 from flask.testing import FlaskClient
 
-from ringscope.exports.formats import FORMATS
+from ringscope.analysis.exports.formats import FORMATS
 
 TEXT = (
     "MAX_NNB: 6\nTICKS: 80\nSTARTS_PER_TICK: 6\nAT 20 CREATE tea hot\nAT 25 FAIL 3\n"

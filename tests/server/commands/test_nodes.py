@@ -19,12 +19,12 @@ from tests.server.conftest import (
     stored,
 )
 
-from ringscope.nodes.loading.code import LOADED
+from ringscope.peers.python.loading.code import LOADED
 from ringscope.server.limits import MAX_LOCAL_NODES
 from ringscope.server.web.auth import parse_site
 from ringscope.server.web.factory import Config
-from ringscope.system.files import move_over
-from ringscope.testcases import shipped_nodes
+from ringscope.support.system.files import move_over
+from ringscope.support.testcases import shipped_nodes
 
 SOURCE = '''"""Has a mood."""
 from ringscope import Node

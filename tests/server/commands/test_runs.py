@@ -13,8 +13,8 @@ from flask.testing import FlaskClient
 from tests.server.conftest import SMALL, application
 from werkzeug.test import TestResponse
 
+from ringscope.analysis.runs.info import RunInfo
 from ringscope.events import AnyEvent, RunStarted
-from ringscope.runs.info import RunInfo
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 

@@ -11,13 +11,13 @@ from flask.testing import FlaskClient
 from tests.server.conftest import application
 from tests.waiting import wait_until
 
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.saved import SavedRun, saved_page
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.saved_page import SavedRun, saved_page
 from ringscope.server.commands import past
 from ringscope.server.runs import explanations
 from ringscope.server.runs.manager import RunManager
 from ringscope.server.web.factory import Config
-from ringscope.system.files import holding_lock
+from ringscope.support.system.files import holding_lock
 
 
 def start(client: FlaskClient, text: str) -> str:
@@ -81,7 +81,7 @@ def test_saved_page_contains_the_whole_run_unless_the_run_is_too_long(
 @pytest.mark.slow
 def test_saving_a_page_waits_while_make_builds_its_script(client, tmp_path, monkeypatch) -> None:
     (folder := tmp_path / "offline").mkdir()
-    monkeypatch.setattr("ringscope.runs.saved.STATIC_DIR", tmp_path)
+    monkeypatch.setattr("ringscope.analysis.runs.saved_page.STATIC_DIR", tmp_path)
     monkeypatch.setattr(explanations, "saved_page", partial(saved_page, static=tmp_path))
     is_building = Mock(wraps=past.is_saved_page_building)
     monkeypatch.setattr(past, "is_saved_page_building", is_building)

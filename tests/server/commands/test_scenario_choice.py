@@ -6,15 +6,15 @@ from xml.etree import ElementTree
 
 import pytest
 from click.testing import CliRunner
+from tests.checking.audit.stores import store_variant
 from tests.server.conftest import PATIENCE, application
-from tests.tolerance.stores import store_variant
 
 from ringscope.cli import main
 from ringscope.server.commands import ROUTES
 from ringscope.server.commands.scenario_choice import has_lost_line_ends
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
-from ringscope.testcases import COURSE_SCENARIOS, shipped
+from ringscope.support.testcases import COURSE_SCENARIOS, shipped
 
 CONF = "MAX_NNB: 3\nTICKS: 40\n# a crash\nAT 20 FAIL 3\n"
 CURL = "application/x-www-form-urlencoded"  # what curl calls any body

@@ -7,8 +7,8 @@ import pytest
 from flask.testing import FlaskClient
 from tests.server.conftest import SMALL
 
-from ringscope.faults.palette import palette
-from ringscope.teaching.lessons.resolve import ORDER
+from ringscope.analysis.lessons.resolve import ORDER
+from ringscope.simulation.faults.palette import palette
 from shortcuts import fill_form
 
 

@@ -13,9 +13,9 @@ from flask.testing import FlaskClient
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ringscope.intake.recognition import clean_name
-from ringscope.scenario.recorded import load_run
-from ringscope.teaching.lessons.lesson_file import parse_lesson
+from ringscope.analysis.lessons.lesson_file import parse_lesson
+from ringscope.simulation.scenario.recorded import load_run
+from ringscope.support.intake.recognition import clean_name
 
 pytestmark = pytest.mark.slow
 

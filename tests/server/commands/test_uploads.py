@@ -8,15 +8,15 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 from flask.testing import FlaskClient
-from tests.intake.forms import COPIES, golden, written
+from tests.support.intake.forms import COPIES, golden, written
 
+from ringscope.analysis.lessons.lesson_file import read_lesson
+from ringscope.analysis.lessons.resolve import lesson_files
 from ringscope.cli import main
 from ringscope.cli.serve import _token_in
-from ringscope.nodes.loading.files import read_source
-from ringscope.scenario import ScenarioError
-from ringscope.scenario.recorded import load_run
-from ringscope.teaching.lessons.lesson_file import read_lesson
-from ringscope.teaching.lessons.resolve import lesson_files
+from ringscope.peers.python.loading.files import read_source
+from ringscope.simulation.scenario import ScenarioError
+from ringscope.simulation.scenario.recorded import load_run
 
 CONF = "MAX_NNB: 3\nTICKS: 20\nAT 9 CREATE café noir\n"
 encodings = pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])

@@ -6,12 +6,12 @@ import io
 import zipfile
 
 import pytest
-from tests.grader.programs.conftest import GOLDEN, NEEDS_MAKE
-from tests.grader.programs.test_script_edition import IGNORES_CRASH
+from tests.grading.submissions.programs.conftest import GOLDEN, NEEDS_MAKE
+from tests.grading.submissions.programs.test_script_edition import IGNORES_CRASH
 from tests.server.conftest import application
 from tests.waiting import PATIENCE
 
-from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grading.submissions.assignment import AssignmentSettings
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 

@@ -15,10 +15,10 @@ from tests.server.conftest import serving
 from tests.waiting import PATIENCE, wait_until
 
 import ringscope
-from ringscope.kernel import extension
 from ringscope.notebook.serving.process import _report_compilation
-from ringscope.system.files import holding_lock
-from ringscope.testcases import TESTCASES_DIR
+from ringscope.support.kernel import extension
+from ringscope.support.system.files import holding_lock
+from ringscope.support.testcases import TESTCASES_DIR
 
 pytestmark = [
     pytest.mark.slow,

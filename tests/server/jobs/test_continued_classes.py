@@ -6,7 +6,7 @@ import json
 from operator import itemgetter
 
 import pytest
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import application
 from tests.server.jobs.test_class_settings import (
     DELETE,

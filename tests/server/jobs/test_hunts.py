@@ -10,13 +10,13 @@ from flask.testing import FlaskClient
 from tests.server.conftest import application
 from tests.waiting import ENDLESS_SECONDS, PATIENCE, wait_until
 
-from ringscope.hunting.guarantees import first_violation
-from ringscope.scenario import parse_scenario
+from ringscope.analysis.search.guarantees import first_violation
 from ringscope.server.jobs.hunts import HuntJobs, hunt_failures
 from ringscope.server.jobs.task import TaskContext
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.server.wire.hunts import Hunt
+from ringscope.simulation.scenario import parse_scenario
 
 QUIET = "MAX_NNB: 3\nTICKS: 40\n"
 

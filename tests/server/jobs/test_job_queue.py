@@ -15,8 +15,8 @@ from ringscope.server.jobs.gradings import grade_seeds
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
+from ringscope.server.static_site.browser.workers import InlineWorkerPool
 from ringscope.server.web.factory import Config
-from ringscope.site.browser.workers import InlineWorkerPool
 
 CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nTICKS: 120\n"
 

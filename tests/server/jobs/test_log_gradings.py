@@ -18,16 +18,16 @@ from tests.server.conftest import PATIENCE, application, serving
 from werkzeug.datastructures import FileStorage
 from werkzeug.test import TestResponse, encode_multipart
 
-from ringscope.exports.debug_log import DebugLog
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.info import RunInfo
-from ringscope.scenario import load_scenario
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunInfo
+from ringscope.checking.course.debug_log import DebugLog
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.server.wire.submissions import LogGrading, LogLines, LogSetGrade
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import load_scenario
 from ringscope.simulation.snapshot import Snapshot
-from ringscope.system.signals import time_limit
+from ringscope.support.system.signals import time_limit
 
 TESTCASES = Path(__file__).parents[3] / "testcases"
 BOMB = b"\0" * 3_000_000
@@ -448,7 +448,7 @@ def test_slow_regular_expression_in_one_submission_does_not_affect_the_others(
     # Only the first set gets a short limit, which a correct log would have to race against.
     seconds = iter([0.3, PATIENCE])
     monkeypatch.setattr(
-        "ringscope.grader.logs.grade.time_limit", lambda _: time_limit(next(seconds))
+        "ringscope.grading.submissions.logs.grade.time_limit", lambda _: time_limit(next(seconds))
     )
     bad, good = graded(client, ("bad/create.log", hostile), ("good/create.log", correct)).sets
     assert "took longer than" in str(bad.error)

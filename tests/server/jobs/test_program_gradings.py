@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from flask.testing import FlaskClient
 from tests.cli.test_grade_program import BROKEN
-from tests.grader.programs.conftest import GOLDEN, MAKEFILE, NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import GOLDEN, MAKEFILE, NEEDS_MAKE
 from tests.server.conftest import application
 from tests.waiting import PATIENCE
 

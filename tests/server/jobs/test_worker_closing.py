@@ -3,7 +3,7 @@
 import pytest
 
 from ringscope.server.jobs import worker_process
-from ringscope.server.jobs.standings import grade_node
+from ringscope.server.jobs.current_grades import grade_node
 from ringscope.server.jobs.task_kinds import TaskKind
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 

@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 from tests.server.conftest import SMALL, VirtualTime
 
-from ringscope.history.message_tracker import MessageQuery
+from ringscope.checking.history.message_tracker import MessageQuery
 from ringscope.server.jobs.gradings import grade_seeds
 from ringscope.server.jobs.task_kinds import TaskKind
 from ringscope.server.jobs.worker_pool import WorkerPool

@@ -7,8 +7,8 @@ import pytest
 from msgspec.structs import replace
 from tests.server.conftest import RecordingListener, VirtualTime, session_of, stored
 
-from ringscope.course.report import Section
-from ringscope.runs.engine import RunGrade
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.checking.course.report import Section
 from ringscope.server.problems import conflict
 from ringscope.server.runs.broadcast import Broadcaster
 from ringscope.server.runs.frames import EncodedFrames

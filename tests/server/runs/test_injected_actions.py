@@ -15,18 +15,18 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from tests.server.conftest import RecordingListener, VirtualTime, session_of, stored
 
-from ringscope.course.official import grade_run
+from ringscope.analysis.exports.run_folder import write_run
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import grade_run
 from ringscope.events import ActionApplied, ActionRejected, AnyEvent
-from ringscope.exports.debug_log import DebugLog
-from ringscope.exports.run_folder import write_run
-from ringscope.scenario import Scenario, parse_scenario
-from ringscope.scenario.run_id import run_id
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
 from ringscope.server.runs.exports import write_log
 from ringscope.server.runs.session import Session
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.run import run
+from ringscope.simulation.scenario import Scenario, parse_scenario
+from ringscope.simulation.scenario.run_id import run_id
 
 peers = st.integers(1, 12)
 until = st.sampled_from(["", " UNTIL 90", " UNTIL 200"])

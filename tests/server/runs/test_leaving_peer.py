@@ -4,8 +4,8 @@ import pytest
 from tests.server.commands.test_branches import post
 
 from ringscope.events import ActionRejected, PeerFailed
-from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.scenario import parse_scenario
 
 #: Peer 3 stops in tick 103.
 LEAVE = "MAX_NNB: 6\nTICKS: 120\nAT 40 CREATE a 1\nAT 100 LEAVE 3\n"

@@ -5,9 +5,9 @@ import random
 import pytest
 from tests.server.conftest import RecordingListener, VirtualTime, session_of, stored
 
-from ringscope.scenario import shipped
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runs.session import Session
+from ringscope.simulation.scenario import shipped
 
 #: Past states that are read of each scenario.
 STATES = 25

@@ -10,10 +10,10 @@ import pytest
 from tests.server.conftest import SMALL, application
 from tests.server.test_access import GUEST, OTHER, STAFF, ids, start
 
-from ringscope.scenario import Scenario
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
-from ringscope.yielding import yielding
+from ringscope.simulation.scenario import Scenario
+from ringscope.support.yielding import yielding
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,11 @@ import msgspec
 import pytest
 from tests.server.conftest import RecordingListener, VirtualTime, kill, session_of, stored
 
-from ringscope.exports.formats import FORMATS
-from ringscope.history.message_tracker import MessageQuery
+from ringscope.analysis.exports.formats import FORMATS
+from ringscope.analysis.why.detection import WhyDetection
+from ringscope.analysis.why.message import WhyMessage
+from ringscope.analysis.why.operation import WhyOperation
+from ringscope.checking.history.message_tracker import MessageQuery
 from ringscope.server.jobs.task import Task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
@@ -17,9 +20,6 @@ from ringscope.server.runs.exports import export, list_events, write_log
 from ringscope.server.runs.session import Session
 from ringscope.server.runs.tasks import hashes_at, snapshot_at
 from ringscope.server.runtime import ClientDisconnectedError
-from ringscope.why.detection import WhyDetection
-from ringscope.why.message import WhyMessage
-from ringscope.why.operation import WhyOperation
 
 TEXT = """MAX_NNB: 8
 TICKS: 90

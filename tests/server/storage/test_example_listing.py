@@ -2,10 +2,10 @@
 
 import pytest
 
-from ringscope.nodes.loading.files import load_node
-from ringscope.scenario.with_node import scenario_of
+from ringscope.peers.python.loading.files import load_node
 from ringscope.server.storage.library import _example_info, _file_info
-from ringscope.testcases import shipped_nodes
+from ringscope.simulation.scenario.with_node import scenario_of
+from ringscope.support.testcases import shipped_nodes
 
 
 @pytest.mark.slow

@@ -3,11 +3,11 @@ from pathlib import Path
 
 import pytest
 
-from ringscope.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
 from ringscope.server.storage.library import ScenarioLibrary, _summary
 from ringscope.server.storage.storage import Storage
+from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
 
 
 @pytest.fixture

@@ -95,7 +95,7 @@ def test_scenario_depends_on_the_file_of_its_node_even_if_that_never_loaded(tmp_
 
 LOAD = """
 import os, pathlib, sys
-from ringscope.nodes.loading.files import load_node
+from ringscope.peers.python.loading.files import load_node
 load_node(pathlib.Path("own.py"))
 if sys.argv[1:]:
     os.kill(os.getpid(), 9)

@@ -8,8 +8,8 @@ import pytest
 from msgspec.structs import replace
 from tests.server.conftest import full_disk, stored
 
-from ringscope.course.report import Section
-from ringscope.runs.engine import RunGrade
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.checking.course.report import Section
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.open_database import CannotOpenError
 from ringscope.server.storage.storage import Storage

@@ -14,15 +14,15 @@ from typing import NamedTuple
 import pytest
 import schemathesis
 from schemathesis.specs.openapi import checks
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 from tests.server.conftest import PATIENCE, application
 from tests.stored.store import OWN, PHONES, QUESTION, ROOT
 
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.server.web.openapi import openapi
-from ringscope.system import IS_WINDOWS
-from ringscope.testcases import TESTCASES_DIR
+from ringscope.support.system import IS_WINDOWS
+from ringscope.support.testcases import TESTCASES_DIR
 
 pytestmark = pytest.mark.slow
 

@@ -3,13 +3,13 @@
 import pytest
 from flask import Flask
 
-from ringscope.server.web import _manual_pages
+from ringscope.server.web import manual_pages
 from ringscope.server.web.pages import pages
 
 
 @pytest.fixture
 def get(tmp_path, monkeypatch):
-    monkeypatch.setattr(_manual_pages, "MANUAL_DIR", tmp_path / "manual")
+    monkeypatch.setattr(manual_pages, "MANUAL_DIR", tmp_path / "manual")
     app = Flask(__name__)
     app.register_blueprint(pages())
     return lambda path: app.test_client().get(path, buffered=True)

@@ -9,8 +9,8 @@ import subprocess
 from itertools import product
 
 import pytest
-from tests.cpp.conftest import SOLUTION
-from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grading.submissions.programs.conftest import NEEDS_MAKE
+from tests.peers.cpp.conftest import SOLUTION
 from tests.server.conftest import FewProcesses, application
 from tests.server.test_access import GUEST, STAFF, lesson
 from tests.server.web.test_every_route import Made, form, valid_requests
@@ -20,7 +20,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.web.auth import parse_site
 from ringscope.server.web.factory import Config
 from ringscope.simulation.cluster import Cluster
-from ringscope.testcases import TESTCASES_DIR
+from ringscope.support.testcases import TESTCASES_DIR
 
 pytestmark = [pytest.mark.slow, NEEDS_MAKE]
 

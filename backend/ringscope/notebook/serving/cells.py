@@ -20,7 +20,7 @@ import msgspec
 from flask import Blueprint, Flask, request
 from flask_socketio import SocketIO, join_room
 
-from ringscope.notebook._still import Still, draw_still
+from ringscope.notebook.still import Still, draw_still
 from ringscope.server.problems import ProblemError, not_found
 from ringscope.server.services import Services
 from ringscope.simulation.snapshot import Snapshot

@@ -8,8 +8,8 @@ from http.client import HTTPConnection, HTTPException
 from typing import Any
 
 from ringscope.notebook.errors import briefly
-from ringscope.scenario import ScenarioError
-from ringscope.tracebacks import brief
+from ringscope.simulation.scenario import ScenarioError
+from ringscope.support.tracebacks import brief
 
 
 class RefusedError(ScenarioError):

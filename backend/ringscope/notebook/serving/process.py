@@ -12,10 +12,10 @@ from urllib.parse import urlsplit
 
 from ringscope.notebook.errors import briefly
 from ringscope.notebook.serving.client import Client
-from ringscope.parallel.start import python_command
 from ringscope.server.web.auth import parse_site
-from ringscope.system.processes import kill_group, start_connected
-from ringscope.tracebacks import brief
+from ringscope.support.parallel.start import python_command
+from ringscope.support.system.processes import kill_group, start_connected
+from ringscope.support.tracebacks import brief
 
 #: A server that is still running this long after it was told to stop is killed.
 _STOP_SECONDS = 10

@@ -5,15 +5,15 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from ringscope.scenario.node_settings import find_node_and_rules
-from ringscope.scenario.rules import NEWEST_RULES
+from ringscope.analysis.lessons.forms import Lesson, QuizQuestion
 from ringscope.server.commands.scenarios import LessonName, LessonText
 from ringscope.server.commands.table import rest
 from ringscope.server.lectures import Ballot, Lecture
 from ringscope.server.problems import invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.lecture_storage import StoredPoll
-from ringscope.teaching.lessons._forms import Lesson, QuizQuestion
+from ringscope.simulation.scenario.node_settings import find_node_and_rules
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 ShortCode = Annotated[str, Meta(description="code at the end of the short address")]
 LectureTitle = Annotated[str, Meta(max_length=1000)]

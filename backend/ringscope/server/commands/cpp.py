@@ -5,7 +5,6 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from ringscope.output import replace_file
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import rest
 from ringscope.server.jobs.cpp_inspection import (
@@ -17,6 +16,7 @@ from ringscope.server.jobs.cpp_inspection import (
 from ringscope.server.problems import invalid
 from ringscope.server.services import Services
 from ringscope.simulation.run_name import RunName
+from ringscope.support.output import replace_file
 
 #: How many earlier `.conf` files are kept for `ringscope debug`.
 _KEPT_CONFS = 20

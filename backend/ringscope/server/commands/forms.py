@@ -17,8 +17,8 @@ from werkzeug.exceptions import RequestEntityTooLarge
 from werkzeug.formparser import FormDataParser, MultiPartParser
 from werkzeug.sansio import multipart
 
-from ringscope.intake.decoding import find_encoding
 from ringscope.server.problems import ProblemError, bad_request
+from ringscope.support.intake.decoding import find_encoding
 
 MULTIPART = "multipart/form-data"
 _CHUNK_BYTES = 1 << 16

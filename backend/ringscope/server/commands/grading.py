@@ -6,22 +6,20 @@ from typing import Annotated, Any, Literal, get_args
 
 from msgspec import UNSET, Meta, UnsetType
 
-from ringscope.course.campaign import (
+from ringscope.checking.course.editions import EDITION_OF_LOGS, EditionName
+from ringscope.checking.course.official import TESTS, Assignment
+from ringscope.checking.result.campaign import (
     is_solution,
     list_scenarios_to_grade,
     runs_to_grade,
     scenarios_to_grade,
 )
-from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.course.junit import grading_as_junit
-from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.assignment import CountedAttempt
-from ringscope.grader.logs.grade import Rubric
-from ringscope.grader.proposal import Proposal
-from ringscope.grader.reports.corrections import Correction
-from ringscope.grader.reports.mark_sheet import StaffChoices
-from ringscope.phrasing import pluralize
-from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError
+from ringscope.checking.result.junit import grading_as_junit
+from ringscope.grading.books.corrections import Correction
+from ringscope.grading.books.mark_sheet import StaffChoices
+from ringscope.grading.books.proposal import Proposal
+from ringscope.grading.submissions.assignment import CountedAttempt
+from ringscope.grading.submissions.logs.grade import Rubric
 from ringscope.server.commands.forms import add_note
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
@@ -48,6 +46,8 @@ from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading
 from ringscope.server.wire.gradings import Grading
 from ringscope.server.wire.submissions import LogGrading, LogLines
+from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, ScenarioError
+from ringscope.support.phrasing import pluralize
 
 LineNumber = Annotated[int, Meta(ge=1, le=2**53)]
 #: The longest time that a request may wait for a grading, in seconds.

@@ -5,7 +5,6 @@ from typing import Annotated
 
 from msgspec import Meta
 
-from ringscope.scenario import ScenarioError
 from ringscope.server.access import check_code
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
@@ -23,6 +22,7 @@ from ringscope.server.commands.uploads import ONE_CONF
 from ringscope.server.problems import invalid
 from ringscope.server.services import Services
 from ringscope.server.wire.hunts import Hunt
+from ringscope.simulation.scenario import ScenarioError
 
 HuntId = Annotated[str, Meta(description="id of the search")]
 

@@ -62,22 +62,22 @@ class ApiIndex(msgspec.Struct, frozen=True):
 @rest("GET /api")
 def list_requests(server: Services) -> Annotated[bytes, ApiIndex]:
     """List all endpoints of the REST API, with example commands."""
-    from ringscope.server.commands import _guide
+    from ringscope.server.commands import guide
 
     root = request.script_root
     manual = f"{root}/manual/index.html"
     about = (
-        f"{' '.join(_guide.INTRODUCTION.split())} "
+        f"{' '.join(guide.INTRODUCTION.split())} "
         "In the examples, $api stands for this address. You can pass a scenario by name (in "
         "`scenario`), as text (in `text` or as the body) or as a file (in `file`). "
         f"Try the requests at {root}/openapi/swagger, or read the manual at {manual}. "
         f"{root}/openapi/openapi.json describes all types."
     )
     requests = [
-        _request_info(route, _guide.get_request(route), _guide.get_group(route).name)
-        for route in _guide.list_routes()
+        _request_info(route, guide.get_request(route), guide.get_group(route).name)
+        for route in guide.list_routes()
     ]
-    groups = {group.name: group.description for group in _guide.GROUPS}
+    groups = {group.name: group.description for group in guide.GROUPS}
     index = ApiIndex(about, _EXAMPLES, requests, groups, manual)
     return msgspec.json.format(msgspec.json.encode(index)) + b"\n"
 

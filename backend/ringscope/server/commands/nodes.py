@@ -10,11 +10,12 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
-from ringscope.grader.standing import Standing
-from ringscope.nodes.loading.files import find_node
-from ringscope.runs.info import RunInfo
-from ringscope.scenario import ScenarioError
-from ringscope.server.commands._current_files import check_files_of_run, check_served_node
+from ringscope.analysis.lessons.exercise import Exercise, exercises
+from ringscope.analysis.lessons.step_check import StepResult
+from ringscope.analysis.runs.info import RunInfo
+from ringscope.grading.submissions.current_grade import Standing
+from ringscope.peers.python.loading.files import find_node
+from ringscope.server.commands.current_files import check_files_of_run, check_served_node
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
 from ringscope.server.jobs.node_checks import check_exercise_step, check_node_determinism
@@ -22,8 +23,7 @@ from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import new_run
 from ringscope.server.wire.scenarios import ServedFileList
-from ringscope.teaching.lessons.exercise import Exercise, exercises
-from ringscope.teaching.lessons.step_check import StepResult
+from ringscope.simulation.scenario import ScenarioError
 
 
 @rest("GET /api/files")

@@ -9,18 +9,26 @@ from typing import Annotated, Any
 from msgspec import Meta
 from msgspec.structs import replace
 
+from ringscope.analysis.exports.formats import FORMATS
+from ringscope.analysis.exports.traces import ExportTooLargeError
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunState
+from ringscope.analysis.runs.saved_page import check_size, is_saved_page_building
+from ringscope.analysis.why.detection import WhyDetection
+from ringscope.analysis.why.explanation import Explanation
+from ringscope.analysis.why.incident import WhyIncident
+from ringscope.analysis.why.key_copies import WhyKey
+from ringscope.analysis.why.listing import WhyListed
+from ringscope.analysis.why.message import WhyMessage
+from ringscope.analysis.why.operation import WhyOperation
+from ringscope.analysis.why.queries import Query
+from ringscope.analysis.why.violation import WhyProperty
+from ringscope.checking.history.message_tracker import MessageQuery, MessageWindow
+from ringscope.checking.history.plots import PLOTS
+from ringscope.checking.history.run_history import History
+from ringscope.checking.properties.key_histories import KeyHistories
 from ringscope.events import Layer
-from ringscope.exports.formats import FORMATS
-from ringscope.exports.traces import ExportTooLargeError
-from ringscope.history.message_tracker import MessageQuery, MessageWindow
-from ringscope.history.plots import PLOTS
-from ringscope.history.properties.key_histories import KeyHistories
-from ringscope.history.run_history import History
-from ringscope.intake.values import UnreadableError, folded, read_choice
-from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.info import RunState
-from ringscope.runs.saved import check_size, is_saved_page_building
+from ringscope.peers.membership.registry import PROTOCOLS
 from ringscope.server.commands.runs import RunId, TickNumber
 from ringscope.server.commands.table import rest
 from ringscope.server.jobs.task import Task
@@ -31,15 +39,7 @@ from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import is_replay
 from ringscope.server.wire.runs import StateHash
 from ringscope.simulation.snapshot import Snapshot
-from ringscope.why.detection import WhyDetection
-from ringscope.why.explanation import Explanation
-from ringscope.why.incident import WhyIncident
-from ringscope.why.key_copies import WhyKey
-from ringscope.why.listing import WhyListed
-from ringscope.why.message import WhyMessage
-from ringscope.why.operation import WhyOperation
-from ringscope.why.queries import Query
-from ringscope.why.violation import WhyProperty
+from ringscope.support.intake.values import UnreadableError, folded, read_choice
 
 #: The default and the maximum number of messages in one response.
 DEFAULT_MESSAGES = 5_000

@@ -6,9 +6,9 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from ringscope.course.editions import EditionName
-from ringscope.grader.assignment import Language
-from ringscope.grader.programs.program_grade import CountedRun
+from ringscope.checking.course.editions import EditionName
+from ringscope.grading.submissions.assignment import Language
+from ringscope.grading.submissions.programs.program_grade import CountedRun
 from ringscope.server.commands.grading import (
     MAX_WAIT,
     Attempt,

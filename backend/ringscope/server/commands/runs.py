@@ -5,8 +5,8 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from ringscope.history.comparison import Comparison
-from ringscope.runs.info import RunInfo
+from ringscope.analysis.runs.info import RunInfo
+from ringscope.checking.history.comparison import Comparison
 from ringscope.server.access import check_code
 from ringscope.server.commands.scenario_choice import (
     ConfName,

@@ -9,15 +9,17 @@ import msgspec
 from msgspec import Meta
 
 from ringscope import __version__
-from ringscope.faults.palette import ConfWord, FaultForm, palette
-from ringscope.intake.decoding import decode, read_file
-from ringscope.intake.files import IntakeError
-from ringscope.intake.recognition import clean_name, kind_of
-from ringscope.intake.unwrapping import unwrap
-from ringscope.phrasing import capitalize
-from ringscope.runs.saved import is_saved_page_building
-from ringscope.scenario.scenario import conf_words
-from ringscope.scenario.stored_text import as_saved
+from ringscope.analysis.lessons.conditions import LessonError
+from ringscope.analysis.lessons.forms import (
+    EditedLesson,
+    Lesson,
+    LessonInfo,
+    LessonSource,
+    format_source,
+)
+from ringscope.analysis.lessons.lesson_file import MAX_LESSON_BYTES, parse_source
+from ringscope.analysis.lessons.resolve import get_lesson, lesson_files, lesson_infos
+from ringscope.analysis.runs.saved_page import is_saved_page_building
 from ringscope.server.commands.scenario_choice import (
     LOST_LINE_ENDS_MESSAGE,
     ConfName,
@@ -39,17 +41,15 @@ from ringscope.server.jobs.custom_lessons import invalid_lesson
 from ringscope.server.problems import ProblemError, bad_request, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.wire.scenarios import CheckedConf, ConfProblem, RecognizedFile, ScenarioInfo
-from ringscope.teaching.lessons._forms import (
-    EditedLesson,
-    Lesson,
-    LessonInfo,
-    LessonSource,
-    format_source,
-)
-from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import MAX_LESSON_BYTES, parse_source
-from ringscope.teaching.lessons.resolve import get_lesson, lesson_files, lesson_infos
-from ringscope.yielding import yielding
+from ringscope.simulation.faults.palette import ConfWord, FaultForm, palette
+from ringscope.simulation.scenario.scenario import conf_words
+from ringscope.simulation.scenario.stored_text import as_saved
+from ringscope.support.intake.decoding import decode, read_file
+from ringscope.support.intake.files import IntakeError
+from ringscope.support.intake.recognition import clean_name, kind_of
+from ringscope.support.intake.unwrapping import unwrap
+from ringscope.support.phrasing import capitalize
+from ringscope.support.yielding import yielding
 
 ScenarioName = Annotated[str, Meta(description="name of the scenario, without .conf")]
 LessonText = Annotated[

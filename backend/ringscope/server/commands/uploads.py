@@ -9,15 +9,15 @@ from flask import Request, g
 from werkzeug.datastructures import FileStorage, MultiDict
 from werkzeug.exceptions import RequestEntityTooLarge
 
-from ringscope.grader.logs.grade import RUBRICS, Rubric
-from ringscope.intake.decoding import decode
-from ringscope.intake.files import IntakeError
-from ringscope.intake.recognition import clean_name, file_stem
+from ringscope.grading.submissions.logs.grade import RUBRICS, Rubric
 from ringscope.server.commands.forms import MULTIPART, add_note, drop_empty_fields
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
 from ringscope.server.storage.library import NAME_RULE
-from ringscope.testcases import is_node_name
+from ringscope.support.intake.decoding import decode
+from ringscope.support.intake.files import IntakeError
+from ringscope.support.intake.recognition import clean_name, file_stem
+from ringscope.support.testcases import is_node_name
 
 
 def _number(text: str) -> float:

@@ -4,7 +4,8 @@
 2. Small runs start at once. Larger runs, and worker processes that simulate, call `wait`.
 3. When the worker has finished, the server loads the machine code, and open runs continue with it.
 
-The static site replaces `ringscope.kernel`, so this module imports it only inside functions.
+The static site replaces `ringscope.support.kernel`, so this module imports it only inside
+functions.
 
 A small run has up to 20 peers. C++ always waits. Searches and grading jobs wait in the background,
 and uploaded logs are graded at once. `make run` also builds the page for saved runs in the
@@ -25,7 +26,7 @@ from ringscope.server.jobs.task_kinds import TaskKind
 from ringscope.server.jobs.worker_process import Worker
 from ringscope.server.problems import ProblemError
 from ringscope.server.runtime import Runtime, always_wanted
-from ringscope.system.files import cache_folders, is_writable
+from ringscope.support.system.files import cache_folders, is_writable
 
 _log = logging.getLogger(__name__)
 
@@ -51,13 +52,13 @@ class CompileProgress(msgspec.Struct, frozen=True):
 
 @task()
 def _compile(context: TaskContext) -> Iterator[CompileProgress]:
-    from ringscope.kernel import ahead, uncompiled_notice
     from ringscope.precompile import usual_calls
+    from ringscope.support.kernel import ahead, uncompiled_notice
 
     if notice := uncompiled_notice():
         _log.warning("%s", notice)
         return
-    from ringscope.kernel import progress
+    from ringscope.support.kernel import progress
 
     # The compiler reports through a callback, which cannot yield, so it runs in another thread.
     reports = SimpleQueue[CompileProgress | None]()
@@ -83,8 +84,8 @@ class Compilation:
 
     def start(self) -> None:
         """Load the machine code, or begin to compile it in the background if it is missing."""
-        from ringscope.kernel import Kernel, ahead
         from ringscope.precompile import usual_calls
+        from ringscope.support.kernel import Kernel, ahead
 
         calls = usual_calls()
         # Without a folder to write to, another process could not pass its results on.
@@ -120,8 +121,8 @@ class Compilation:
             self.progress = None
 
     def _load(self) -> None:
-        from ringscope.kernel import Kernel, ahead, extension
         from ringscope.precompile import usual_calls
+        from ringscope.support.kernel import Kernel, ahead, extension
 
         extension.reload()
         if ahead.is_compiled(calls := usual_calls()):

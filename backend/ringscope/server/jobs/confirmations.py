@@ -11,11 +11,11 @@ from threading import Lock
 
 from msgspec.structs import replace
 
-from ringscope.grader.confirming.grading import confirm_current_grade
-from ringscope.grader.confirming.result import Confirmation
-from ringscope.grader.standing import Standing
-from ringscope.nodes.loading.code import NodeCode
-from ringscope.nodes.loading.files import find_node
+from ringscope.grading.submissions.current_grade import Standing
+from ringscope.grading.submissions.official_runs.grading import confirm_current_grade
+from ringscope.grading.submissions.official_runs.result import Confirmation
+from ringscope.peers.python.loading.code import NodeCode
+from ringscope.peers.python.loading.files import find_node
 from ringscope.server.access import refuse_code
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool

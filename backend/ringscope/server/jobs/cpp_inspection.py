@@ -5,8 +5,8 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from ringscope.nodes.cpp.variables import PeerVariables
-from ringscope.nodes.loading.files import find_node
+from ringscope.peers.cpp.variables import PeerVariables
+from ringscope.peers.python.loading.files import find_node
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs

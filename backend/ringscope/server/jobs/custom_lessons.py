@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ringscope.analysis.lessons.conditions import LessonError
+from ringscope.analysis.lessons.lesson_file import parse_lesson
+from ringscope.analysis.lessons.resolve import resolve_lesson
+from ringscope.analysis.lessons.stored import resolve_stored_lesson
 from ringscope.server.access import Caller, check_code
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, invalid
-from ringscope.teaching.lessons._stored import resolve_stored_lesson
-from ringscope.teaching.lessons.conditions import LessonError
-from ringscope.teaching.lessons.lesson_file import parse_lesson
-from ringscope.teaching.lessons.resolve import resolve_lesson
 
 if TYPE_CHECKING:  # Worker processes import this module, and do not need these.
     from ringscope.server.storage.served_files import ServedFiles

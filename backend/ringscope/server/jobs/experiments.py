@@ -5,15 +5,15 @@ from typing import Any
 
 import msgspec
 
-from ringscope.history.measures import COMPARED, hops, staleness
-from ringscope.intake.decoding import NotedText
-from ringscope.runs.sweep import combinations, measure_run, note_varied
-from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.analysis.runs.sweep import combinations, measure_run, note_varied
+from ringscope.checking.history.measures import COMPARED, hops, staleness
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.support.intake.decoding import NotedText
 
 _MEASURES = (*COMPARED, staleness)
 #: Settings that cannot be varied. The seed is varied anyway, and `NODE` would select code to run.

@@ -7,14 +7,12 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course._result_text import list_answers, summary_of
-from ringscope.course._subject import Subject
-from ringscope.course.campaign import grade_seed, needs_confirmation
-from ringscope.course.report import Report
-from ringscope.course.verdict import verdict_of
-from ringscope.intake.values import UnreadableError, read_range
-from ringscope.nodes.loading.code import NodeCode
-from ringscope.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
+from ringscope.checking.course.report import Report
+from ringscope.checking.course.subject import Subject
+from ringscope.checking.result.campaign import grade_seed, needs_confirmation
+from ringscope.checking.result.text import list_answers, summary_of
+from ringscope.checking.result.verdict import verdict_of
+from ringscope.peers.python.loading.code import NodeCode
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.task import TaskContext, task
@@ -25,6 +23,8 @@ from ringscope.server.runtime import Runtime
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.wire.gradings import Grading
 from ringscope.simulation.determinism import first_complaint
+from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, parse_scenario
+from ringscope.support.intake.values import UnreadableError, read_range
 
 if TYPE_CHECKING:  # Worker processes import this module, and do not need these.
     from ringscope.server.storage.library import ScenarioLibrary
@@ -77,7 +77,7 @@ def confirm_reports(
         reports: The provisional reports, one per seed.
         folders: Maps each solution's id (`name@digest`) to the path of its source code.
     """
-    from ringscope.grader.confirming.grading import decide_grading
+    from ringscope.grading.submissions.official_runs.grading import decide_grading
 
     parsed = [parse_scenario(text, name) for name, text in scenarios]
     paths = {reference: Path(folder) for reference, folder in folders.items()}

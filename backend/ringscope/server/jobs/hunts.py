@@ -4,12 +4,11 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from ringscope.course._subject import subject_of
-from ringscope.hunting import RandomSchedules, search
-from ringscope.hunting.coverage import initial_coverage
-from ringscope.hunting.guarantees import read_promise
-from ringscope.hunting.schedules import allowing, check_assumptions
-from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.analysis.search import RandomSchedules, search
+from ringscope.analysis.search.coverage import initial_coverage
+from ringscope.analysis.search.guarantees import read_promise
+from ringscope.analysis.search.schedules import allowing, check_assumptions
+from ringscope.checking.course.subject import subject_of
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.task import TaskContext, task
@@ -19,6 +18,7 @@ from ringscope.server.problems import invalid, not_found
 from ringscope.server.runtime import Runtime
 from ringscope.server.wire.hunts import Assumption, Hunt
 from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 
 #: A search stops when it has this many findings.
 _MAX_FINDINGS = 5

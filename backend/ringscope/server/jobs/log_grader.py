@@ -14,31 +14,27 @@ from typing import NamedTuple
 
 import msgspec
 
-from ringscope.course._subject import describe_uploads
-from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.course.official import EMPTY, Assignment
-from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
-from ringscope.grader.logs.evidence import LogSet
-from ringscope.grader.logs.grade import GradedLogSet, Rubric, grade_log_set
-from ringscope.grader.logs.log_sets import LogClass
-from ringscope.grader.logs.logged_run import LoggedRun, logged_run
-from ringscope.grader.maximum import compute_maxima
-from ringscope.grader.reports.grade_book import GradeBook
-from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.intake.archives import ZipLimits
-from ringscope.intake.files import IntakeError, UserFile
-from ringscope.intake.roster import Roster
-from ringscope.phrasing import escape_undecoded
-from ringscope.runs.engine import RunGrade
-from ringscope.scenario import parse_scenario
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.checking.course.editions import EDITION_OF_LOGS, EditionName
+from ringscope.checking.course.official import EMPTY, Assignment
+from ringscope.checking.course.subject import describe_uploads
+from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grading.students.roster import Roster
+from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt
+from ringscope.grading.submissions.logs.evidence import LogSet
+from ringscope.grading.submissions.logs.grade import GradedLogSet, Rubric, grade_log_set
+from ringscope.grading.submissions.logs.log_sets import LogClass
+from ringscope.grading.submissions.logs.logged_run import LoggedRun, logged_run
+from ringscope.grading.submissions.maximum import compute_maxima
 from ringscope.server.ids import new_id
-from ringscope.server.jobs._class_book import ClassBook, Files
-from ringscope.server.jobs._continued_class import EarlierRow, match_pages, match_rows
+from ringscope.server.jobs.class_book import ClassBook, Files
+from ringscope.server.jobs.continued_class import EarlierRow, match_pages, match_rows
 from ringscope.server.jobs.staff_choices import to_store
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid
-from ringscope.server.storage._class_books import ContinuedClass, KeptBook
+from ringscope.server.storage.class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import (
     ArchivedLog,
@@ -48,6 +44,10 @@ from ringscope.server.storage.log_storage import (
     log_id,
 )
 from ringscope.server.wire.submissions import LogGrading, LogOf, LogSetGrade
+from ringscope.simulation.scenario import parse_scenario
+from ringscope.support.intake.archives import ZipLimits
+from ringscope.support.intake.files import IntakeError, UserFile
+from ringscope.support.phrasing import escape_undecoded
 
 #: The approximate size of the pieces in which a log is compressed and stored.
 _CHUNK_BYTES = 1 << 18

@@ -6,15 +6,14 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
-from ringscope.grader.logs.grade import Rubric
-from ringscope.grader.proposal import Proposal
-from ringscope.grader.reports.mark_sheet import StaffChoices
-from ringscope.phrasing import escape_undecoded
+from ringscope.checking.course.editions import EDITION_OF_LOGS, EditionName
+from ringscope.grading.books.mark_sheet import StaffChoices
+from ringscope.grading.books.proposal import Proposal
+from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt
+from ringscope.grading.submissions.logs.grade import Rubric
 from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
-from ringscope.server.jobs._continued_class import JOB_SEPARATOR, continue_class
+from ringscope.server.jobs.continued_class import JOB_SEPARATOR, continue_class
 from ringscope.server.jobs.log_grader import LogUpload, grade_logs
 from ringscope.server.jobs.omitted_corrections import (
     Decision,
@@ -36,7 +35,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, unauthorized
-from ringscope.server.storage._class_books import ContinuedClass, KeptBook
+from ringscope.server.storage.class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.database import DamagedDataError
 from ringscope.server.storage.library import ScenarioLibrary
@@ -47,6 +46,7 @@ from ringscope.server.storage.log_storage import (
     LogStorage,
 )
 from ringscope.server.wire.submissions import LogLines, StoredClass
+from ringscope.support.phrasing import escape_undecoded
 
 #: An upload's settings are compared with this many classes, even if they have no corrections.
 _RECENT_CLASSES = 20

@@ -16,10 +16,10 @@ from typing import Literal
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports.corrections import Correction
-from ringscope.grader.reports.earlier_grading import ChangedGrade, EarlierGrading
-from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grading.books.corrections import Correction
+from ringscope.grading.books.earlier_grading import ChangedGrade, EarlierGrading
+from ringscope.grading.books.mark_sheet import MarkSheet
+from ringscope.grading.books.memory import GradingMemory
 from ringscope.server.jobs.staff_choices import describe_omitted, load_class, recall, with_choices
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import conflict

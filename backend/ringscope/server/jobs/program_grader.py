@@ -10,38 +10,38 @@ from typing import Literal, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
-from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, Language
-from ringscope.grader.logs.evidence import LogSet
-from ringscope.grader.logs.grade import GradedLogSet
-from ringscope.grader.programs._batch_options import BatchOptions
-from ringscope.grader.programs._script_edition import find_script_edition
-from ringscope.grader.programs._submission import FoundClass
-from ringscope.grader.programs.batch import Batch, log_path
-from ringscope.grader.programs.janitor import Janitor
-from ringscope.grader.programs.machine_failures import GraderError
-from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
-from ringscope.grader.programs.program_grade import CountedRun
-from ringscope.grader.programs.staff_mp1 import name_with_staff_mp1
-from ringscope.grader.programs.submissions import read_skeleton
-from ringscope.grader.reports.earlier_grading import EarlierGrading
-from ringscope.grader.reports.grade_book import GradeBook
-from ringscope.grader.reports.logs_in_book import counting_logs
-from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grader.reports.nearby_books import preview_class
-from ringscope.intake.files import DiskFile, IntakeError, is_of_the_machine
-from ringscope.intake.recognition import clean_name
-from ringscope.intake.trees import FileTree, uploaded_tree
-from ringscope.phrasing import join_words
-from ringscope.server.jobs._class_book import ClassBook
+from ringscope.checking.course.editions import EDITIONS, NEWEST_EDITION, EditionName
+from ringscope.checking.course.official import TESTS, Assignment
+from ringscope.grading.books.earlier_grading import EarlierGrading
+from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.logs_in_book import counting_logs
+from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grading.books.nearby_books import preview_class
+from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt, Language
+from ringscope.grading.submissions.logs.evidence import LogSet
+from ringscope.grading.submissions.logs.grade import GradedLogSet
+from ringscope.grading.submissions.programs.batch import Batch, log_path
+from ringscope.grading.submissions.programs.batch_options import BatchOptions
+from ringscope.grading.submissions.programs.discovery import read_skeleton
+from ringscope.grading.submissions.programs.janitor import Janitor
+from ringscope.grading.submissions.programs.machine_failures import GraderError
+from ringscope.grading.submissions.programs.own_tests import OwnTests, read_own_tests
+from ringscope.grading.submissions.programs.program_grade import CountedRun
+from ringscope.grading.submissions.programs.script_edition import find_script_edition
+from ringscope.grading.submissions.programs.staff_mp1 import name_with_staff_mp1
+from ringscope.grading.submissions.programs.submission import FoundClass
+from ringscope.server.jobs.class_book import ClassBook
 from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, invalid
-from ringscope.server.storage._class_books import ContinuedClass, KeptBook
+from ringscope.server.storage.class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload
+from ringscope.support.intake.files import DiskFile, IntakeError, is_of_the_machine
+from ringscope.support.intake.recognition import clean_name
+from ringscope.support.intake.trees import FileTree, uploaded_tree
+from ringscope.support.phrasing import join_words
 
 #: How many file names stand for a skeleton that was uploaded as separate files.
 _MAX_NAMES = 3

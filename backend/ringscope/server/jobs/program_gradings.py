@@ -11,12 +11,12 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grader.programs.janitor import remove
-from ringscope.grader.reports.grade_book import GradeBook
-from ringscope.grader.reports.platform_tables import platform_tables
+from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.platform_tables import platform_tables
+from ringscope.grading.submissions.programs.janitor import remove
 from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
-from ringscope.server.jobs._continued_class import JOB_SEPARATOR
+from ringscope.server.jobs.continued_class import JOB_SEPARATOR
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.log_gradings import LogGradings, UploadedFile, save_files
 from ringscope.server.jobs.omitted_corrections import StaffDecisions
@@ -34,7 +34,7 @@ from ringscope.server.problems import (
     unauthorized,
 )
 from ringscope.server.runtime import Runtime
-from ringscope.server.storage._class_books import KeptBook
+from ringscope.server.storage.class_books import KeptBook
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, LogStorage
 from ringscope.server.wire.submissions import ProgramGrading
 

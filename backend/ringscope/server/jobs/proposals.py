@@ -3,15 +3,15 @@
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from ringscope.grader.proposal import Proposal, propose_settings
-from ringscope.grader.reports.mark_sheet import StaffChoices
-from ringscope.intake.files import IntakeError
+from ringscope.grading.books.mark_sheet import StaffChoices
+from ringscope.grading.books.proposal import Proposal, propose_settings
 from ringscope.server.jobs.log_grader import zip_limits
 from ringscope.server.jobs.omitted_corrections import StaffDecisions
 from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid
+from ringscope.support.intake.files import IntakeError
 
 
 @task("logs")

@@ -8,28 +8,28 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grader.logs.grade import GradedLogSet
-from ringscope.grader.reports._memory import GradingMemory
-from ringscope.grader.reports._remember import remember
-from ringscope.grader.reports.corrections import Correction, read_corrections
-from ringscope.grader.reports.earlier_grading import (
+from ringscope.grading.books.corrections import Correction, read_corrections
+from ringscope.grading.books.earlier_grading import (
     EarlierGrading,
     describe_changed_grades,
     describe_improved_grades,
 )
-from ringscope.grader.reports.grade_book import GradeBook
-from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grader.reports.person_mark import CountedWork
-from ringscope.grader.reports.platform_tables import check_columns, platform_tables
-from ringscope.intake.files import IntakeError
-from ringscope.intake.roster import Roster, read_roster
-from ringscope.phrasing import blank_unprintable
-from ringscope.server.jobs._student_links import list_links, list_pages
+from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grading.books.memory import GradingMemory
+from ringscope.grading.books.person_mark import CountedWork
+from ringscope.grading.books.platform_tables import check_columns, platform_tables
+from ringscope.grading.books.remember import remember
+from ringscope.grading.students.roster import Roster, read_roster
+from ringscope.grading.submissions.logs.grade import GradedLogSet
+from ringscope.server.jobs.student_links import list_links, list_pages
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import conflict, invalid
 from ringscope.server.storage.class_summary import summarize_class
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire.submissions import CorrectedWork, LogGrading, LogSetGrade
+from ringscope.support.intake.files import IntakeError
+from ringscope.support.phrasing import blank_unprintable
 
 CHANGED_MEANWHILE_MESSAGE = (
     "this class was changed in another window, or by somebody else; reload it, and then repeat "

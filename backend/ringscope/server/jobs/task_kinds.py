@@ -2,8 +2,8 @@
 
 from typing import NamedTuple
 
-from ringscope.phrasing import verb
 from ringscope.server.limits import ServerLimits
+from ringscope.support.phrasing import verb
 
 #: Extra processes for reading past states, because a comparison needs one for each of its runs.
 _COMPARISON_PROCESSES = 2

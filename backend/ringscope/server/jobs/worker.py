@@ -19,7 +19,6 @@ from contextlib import contextmanager, suppress
 from importlib import import_module
 from typing import Any
 
-from ringscope.scenario import ScenarioError
 from ringscope.server.jobs.channel import (
     END,
     PROBLEM,
@@ -34,9 +33,10 @@ from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.log_format import start_log
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, problem_error
 from ringscope.server.storage.database import DISK_FULL_ERRNOS, StorageFullError
-from ringscope.system import processes
-from ringscope.system.limits import limit_this_process
-from ringscope.system.signals import KEY_SIGNALS
+from ringscope.simulation.scenario import ScenarioError
+from ringscope.support.system import processes
+from ringscope.support.system.limits import limit_this_process
+from ringscope.support.system.signals import KEY_SIGNALS
 
 _log = logging.getLogger(__name__)
 

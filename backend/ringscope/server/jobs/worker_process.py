@@ -7,7 +7,6 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
-from ringscope.parallel.start import python_command
 from ringscope.server.jobs.channel import (
     END,
     LIMITS,
@@ -23,8 +22,9 @@ from ringscope.server.jobs.task_kinds import TaskKind
 from ringscope.server.problems import ProblemError, conflict, problem_error
 from ringscope.server.runtime import ClientDisconnectedError, always_wanted
 from ringscope.server.wire.common import Problem
-from ringscope.system.limits import limit_exceeded
-from ringscope.system.processes import describe_exit, start_connected
+from ringscope.support.parallel.start import python_command
+from ringscope.support.system.limits import limit_exceeded
+from ringscope.support.system.processes import describe_exit, start_connected
 
 T = TypeVar("T")
 

@@ -18,7 +18,7 @@ from typing import Protocol
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.runs.engine import RunGrade
+from ringscope.analysis.runs.engine import RunGrade
 from ringscope.server.problems import ProblemError, internal_error
 from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runs.replays import ReplayedLog

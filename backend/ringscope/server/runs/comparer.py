@@ -7,17 +7,16 @@ the same tick, kind and key.
 from collections.abc import Callable, Sequence
 from threading import Lock
 
-from ringscope.history.comparison import (
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.checking.history.comparison import (
     ComparedRun,
     Comparison,
     changed_settings,
     compare,
     divergence_ticks,
 )
-from ringscope.history.measures import Numbers
-from ringscope.history.run_history import History
-from ringscope.runs.engine import RunGrade
-from ringscope.scenario.run_id import all_actions
+from ringscope.checking.history.measures import Numbers
+from ringscope.checking.history.run_history import History
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import is_large
@@ -25,6 +24,7 @@ from ringscope.server.problems import conflict, too_many
 from ringscope.server.runs.session import Session
 from ringscope.server.runs.tasks import hashes_at, measure, outcome_at
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario.run_id import all_actions
 
 #: How long a comparison waits for the previous comparison to finish, in seconds.
 _MAX_WAIT_SECONDS = 20.0

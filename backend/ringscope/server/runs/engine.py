@@ -9,15 +9,15 @@ from collections.abc import Iterator, Sequence
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.history.properties.key_histories import KeyHistories
-from ringscope.history.run_history import History
-from ringscope.runs.engine import RunEngine, RunGrade
-from ringscope.runs.info import RunState
+from ringscope.analysis.runs.engine import RunEngine, RunGrade
+from ringscope.analysis.runs.info import RunState
+from ringscope.checking.audit.report import ToleranceReport
+from ringscope.checking.history.run_history import History
+from ringscope.checking.properties.key_histories import KeyHistories
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.runs.frames import EncodedFrames, FrameBuilder
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
-from ringscope.tolerance.report import ToleranceReport
 
 _json = msgspec.json.Encoder().encode
 
@@ -36,7 +36,7 @@ class _LiveEngine(RunEngine):
 
     def grade_so_far(self, tick: int, injected: bool) -> RunGrade:
         """Return the grade at once. If it needs an audit, only schedule that audit."""
-        from ringscope.tolerance._experiments import NotReadyError
+        from ringscope.checking.audit.experiments import NotReadyError
 
         tick = min(tick, self.cluster.tick)  # A session counts the ticks of a batch in advance.
         try:

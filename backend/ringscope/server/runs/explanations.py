@@ -5,23 +5,23 @@ from collections.abc import Iterator
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.exports.traces import ExportTooLargeError
-from ringscope.grader.standing import causes_of_check
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.saved import SaveError, save_run, saved_page
+from ringscope.analysis.exports.traces import ExportTooLargeError
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.saved_page import SaveError, save_run, saved_page
+from ringscope.analysis.stories.build import build_story, story_to_toml
+from ringscope.analysis.why.check import explain_check
+from ringscope.analysis.why.explanation import Explanation
+from ringscope.analysis.why.other_run import with_other_run
+from ringscope.analysis.why.programs import with_output
+from ringscope.analysis.why.queries import Query
+from ringscope.grading.submissions.current_grade import causes_of_check
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import conflict, invalid
-from ringscope.server.runs._given_grade import complete_given_grade
+from ringscope.server.runs.given_grade import complete_given_grade
 from ringscope.server.runs.tasks import cached_rerun
 from ringscope.server.storage.stored_run import StoredRun
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
-from ringscope.teaching.story.build import build_story, story_to_toml
-from ringscope.why.check import explain_check
-from ringscope.why.explanation import Explanation
-from ringscope.why.other_run import with_other_run
-from ringscope.why.programs import with_output
-from ringscope.why.queries import Query
 
 _json = msgspec.json.Encoder().encode
 

@@ -5,6 +5,9 @@ from io import StringIO
 
 import msgspec
 
+from ringscope.analysis.exports.formats import FORMATS
+from ringscope.analysis.exports.traces import ExportTooLargeError
+from ringscope.checking.course.debug_log import DebugLog
 from ringscope.events import (
     FOR_OBSERVERS,
     MembersJoined,
@@ -14,9 +17,6 @@ from ringscope.events import (
     _ClientEvent,
     to_json_value,
 )
-from ringscope.exports.debug_log import DebugLog
-from ringscope.exports.formats import FORMATS
-from ringscope.exports.traces import ExportTooLargeError
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid

@@ -3,8 +3,8 @@
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.history.run_history import HistoryBuilder
-from ringscope.runs.info import RunState
+from ringscope.analysis.runs.info import RunState
+from ringscope.checking.history.run_history import HistoryBuilder
 from ringscope.server.wire.runs import Frame
 from ringscope.simulation.cluster import Cluster
 

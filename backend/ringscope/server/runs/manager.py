@@ -16,20 +16,19 @@ from typing import Protocol
 
 from msgspec.structs import replace
 
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.info import RunInfo, RunState
-from ringscope.scenario import ScenarioError
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunInfo, RunState
 from ringscope.server.access import check_code
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits, is_large
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
-from ringscope.server.runs._given_grade import is_from_earlier_release
-from ringscope.server.runs._undo import remove_actions
+from ringscope.server.runs.given_grade import is_from_earlier_release
 from ringscope.server.runs.replays import ReplayCache, ReplayedLog
 from ringscope.server.runs.session import Session
 from ringscope.server.runs.session_pool import SessionPool
+from ringscope.server.runs.undo import remove_actions
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.log_storage import is_replay
@@ -38,7 +37,8 @@ from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import RunEntry, StoredRun, check_label, family
 from ringscope.server.wire.common import Problem
 from ringscope.simulation.inputs import RunInputs
-from ringscope.yielding import yielding
+from ringscope.simulation.scenario import ScenarioError
+from ringscope.support.yielding import yielding
 
 
 class RunPublisher(Protocol):

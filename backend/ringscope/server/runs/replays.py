@@ -5,12 +5,13 @@ from collections.abc import Iterator
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.course.expected_failures import with_expected_failures
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunInfo, RunState
+from ringscope.analysis.stories.build import build_log_story
+from ringscope.checking.course.expected_failures import with_expected_failures
+from ringscope.checking.history.run_history import History
 from ringscope.events import OperationStarted
-from ringscope.grader.logs.replay import Replay
-from ringscope.history.run_history import History
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.info import RunInfo, RunState
+from ringscope.grading.submissions.logs.replay import Replay
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.runs.frames import EncodedFrames
@@ -18,7 +19,6 @@ from ringscope.server.runtime import Runtime
 from ringscope.server.storage.log_storage import LogStorage, StoredReplay
 from ringscope.server.wire.runs import Frame
 from ringscope.simulation.snapshot import Snapshot
-from ringscope.teaching.story.build import build_log_story
 
 _json = msgspec.json.Encoder().encode
 

@@ -22,18 +22,18 @@ from typing import Protocol, TypeVar
 
 from msgspec.structs import replace
 
-from ringscope.history.properties.key_histories import KeyHistories
-from ringscope.history.run_history import History
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.info import RunInfo, RunState
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunInfo, RunState
+from ringscope.checking.history.run_history import History
+from ringscope.checking.properties.key_histories import KeyHistories
 from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import MAX_STEP, ServerLimits, is_large
 from ringscope.server.problems import ProblemError, conflict, invalid
 from ringscope.server.runs import engine, explanations, tasks
-from ringscope.server.runs._given_grade import complete_given_grade
 from ringscope.server.runs.frames import EncodedFrames
+from ringscope.server.runs.given_grade import complete_given_grade
 from ringscope.server.runs.pacer import Pacer
 from ringscope.server.runtime import SLICE_SECONDS, Runtime, always_wanted
 from ringscope.server.storage.stored_run import StoredRun, check_speed

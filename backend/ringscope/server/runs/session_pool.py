@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from ringscope.runs.info import RunState
+from ringscope.analysis.runs.info import RunState
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, too_many
 from ringscope.server.runs.session import Session

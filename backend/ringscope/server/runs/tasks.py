@@ -10,16 +10,16 @@ from contextlib import closing, contextmanager
 
 import msgspec
 
-from ringscope.history.measures import COMPARED
-from ringscope.history.run_history import History
-from ringscope.runs.engine import RunEngine, RunGrade
+from ringscope.analysis.runs.engine import RunEngine, RunGrade
+from ringscope.checking.history.measures import COMPARED
+from ringscope.checking.history.run_history import History
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import conflict
 from ringscope.server.wire.runs import Frame
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import Rerun
-from ringscope.yielding import yielding
+from ringscope.support.yielding import yielding
 
 #: How many ticks are computed before other requests get a chance to run.
 _TICKS_AT_ONCE = 4

@@ -11,14 +11,14 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import asdict
 
-from ringscope.course.official import Assignment
-from ringscope.phrasing import blank_unprintable
+from ringscope.checking.course.official import Assignment
 from ringscope.server.access import Caller
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict
 from ringscope.server.storage.class_summary import ClassSummary, summarize_class
 from ringscope.server.storage.database import DamagedDataError, Database
 from ringscope.server.wire.submissions import StoredClass
+from ringscope.support.phrasing import blank_unprintable
 
 #: Without this index, SQLite would read through the grades to reach the columns after them.
 _CLASSES = "classes JOIN log_gradings INDEXED BY sizes_of_gradings USING (id)"

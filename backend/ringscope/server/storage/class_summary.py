@@ -9,9 +9,9 @@ from collections.abc import Sequence
 
 import msgspec
 
-from ringscope.course.official import Assignment
-from ringscope.grader.assignment import list_common_kinds
-from ringscope.intake.folder_names import personal_part
+from ringscope.checking.course.official import Assignment
+from ringscope.grading.students.folder_names import personal_part
+from ringscope.grading.submissions.assignment import list_common_kinds
 
 
 class ClassSummary(msgspec.Struct, frozen=True):

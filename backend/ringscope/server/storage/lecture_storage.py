@@ -4,8 +4,8 @@ from collections import Counter
 
 import msgspec
 
+from ringscope.analysis.lessons.forms import QuizQuestion
 from ringscope.server.storage.database import Database
-from ringscope.teaching.lessons._forms import QuizQuestion
 
 
 class StoredPoll(msgspec.Struct):

@@ -13,17 +13,9 @@ from unicodedata import normalize
 from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.course._subject import Subject, subject_of
-from ringscope.intake.recognition import clean_name
-from ringscope.nodes.loading.code import reference_of
-from ringscope.nodes.loading.files import read_source
-from ringscope.phrasing import pluralize
-from ringscope.scenario.conf_syntax import with_value
-from ringscope.scenario.node_settings import node_settings
-from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
-from ringscope.scenario.run_id import run_id
-from ringscope.scenario.scenario import Scenario, find_errors, parse_scenario
-from ringscope.scenario.stored_text import as_stored
+from ringscope.checking.course.subject import Subject, subject_of
+from ringscope.peers.python.loading.code import reference_of
+from ringscope.peers.python.loading.files import read_source
 from ringscope.server.limits import ServerLimits, timeline_of
 from ringscope.server.problems import (
     ProblemError,
@@ -38,8 +30,16 @@ from ringscope.server.storage.served_files import ServedFiles
 from ringscope.server.storage.storage import Storage
 from ringscope.server.wire.scenarios import CheckedConf, ConfProblem, ScenarioGroup, ScenarioInfo
 from ringscope.simulation.inputs import RunInputs
-from ringscope.testcases import COURSE_SCENARIOS, is_node_file, is_node_name, shipped
-from ringscope.yielding import yielding
+from ringscope.simulation.scenario.conf_syntax import with_value
+from ringscope.simulation.scenario.node_settings import node_settings
+from ringscope.simulation.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
+from ringscope.simulation.scenario.run_id import run_id
+from ringscope.simulation.scenario.scenario import Scenario, find_errors, parse_scenario
+from ringscope.simulation.scenario.stored_text import as_stored
+from ringscope.support.intake.recognition import clean_name
+from ringscope.support.phrasing import pluralize
+from ringscope.support.testcases import COURSE_SCENARIOS, is_node_file, is_node_name, shipped
+from ringscope.support.yielding import yielding
 
 NAME_RULE = (
     "a name must have 1 to 64 characters: letters of any language, digits, spaces or the signs "

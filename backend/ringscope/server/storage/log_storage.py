@@ -11,13 +11,13 @@ from typing import NamedTuple
 
 import msgspec
 
-from ringscope.grader.logs.logged_run import LoggedRun
-from ringscope.grader.reports.corrections import Correction
-from ringscope.runs.engine import RunGrade
-from ringscope.server.storage._class_books import KeptBook
-from ringscope.server.storage._damage_check import check_gzipped_json
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.grading.books.corrections import Correction
+from ringscope.grading.submissions.logs.logged_run import LoggedRun
+from ringscope.server.storage.class_books import KeptBook
 from ringscope.server.storage.class_storage import ClassOrigin, ClassStorage, no_class_capacity
 from ringscope.server.storage.class_summary import ClassSummary
+from ringscope.server.storage.damage_check import check_gzipped_json
 from ringscope.server.storage.database import Database
 
 _PREFIX = "log-"

@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope import __version__
-from ringscope.runs.info import RunInfo
+from ringscope.analysis.runs.info import RunInfo
 from ringscope.server.storage.database import Database
 from ringscope.server.storage.stored_run import RunEntry, StoredRun
 

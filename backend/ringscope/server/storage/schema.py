@@ -13,10 +13,10 @@ from pathlib import Path
 
 import msgspec
 
-from ringscope.scenario import ScenarioError
-from ringscope.scenario.stored_text import as_stored, stored_line
 from ringscope.server.storage.class_summary import ClassSummary, summarize_class
 from ringscope.server.storage.database import Database
+from ringscope.simulation.scenario import ScenarioError
+from ringscope.simulation.scenario.stored_text import as_stored, stored_line
 
 _log = logging.getLogger(__name__)
 

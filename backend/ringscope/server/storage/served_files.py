@@ -15,24 +15,24 @@ from threading import RLock
 from time import monotonic
 from typing import NamedTuple
 
-from ringscope.history.properties import properties_of
-from ringscope.nodes.cpp.folder import REPLACED
-from ringscope.nodes.loading.code import NodeCode, reference_of
-from ringscope.nodes.loading.files import (
+from ringscope.analysis.lessons.resolve import clear_lesson_caches
+from ringscope.checking.properties import properties_of
+from ringscope.peers.cpp.folder import REPLACED
+from ringscope.peers.python.loading.code import NodeCode, reference_of
+from ringscope.peers.python.loading.files import (
     has_node,
     load_node,
     offering,
     stored_text_of,
     write_source,
 )
-from ringscope.scenario import Scenario, ScenarioError
-from ringscope.scenario.conf_syntax import with_value
-from ringscope.scenario.scenario import cached_scenario, read_conf
-from ringscope.scenario.with_node import course_scenarios
 from ringscope.server.wire.scenarios import ServedFile, ServedFileList
 from ringscope.simulation.run_name import RunName
-from ringscope.teaching.lessons.resolve import clear_lesson_caches
-from ringscope.testcases import is_node_file, is_solution, shipped, shipped_nodes
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario.conf_syntax import with_value
+from ringscope.simulation.scenario.scenario import cached_scenario, read_conf
+from ringscope.simulation.scenario.with_node import course_scenarios
+from ringscope.support.testcases import is_node_file, is_solution, shipped, shipped_nodes
 
 _log = logging.getLogger(__name__)
 

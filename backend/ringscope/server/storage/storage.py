@@ -20,11 +20,11 @@ from typing import Any, TypeAlias, TypeVar
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.info import RunInfo
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunInfo
 from ringscope.server.ids import new_code
 from ringscope.server.problems import too_many
-from ringscope.server.storage._damage_check import check_database
+from ringscope.server.storage.damage_check import check_database
 from ringscope.server.storage.database import (
     REPAIR_ADVICE,
     DamagedDataError,

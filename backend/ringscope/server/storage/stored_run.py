@@ -5,7 +5,7 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
-from ringscope.runs.info import RunInfo, RunState, run_info
+from ringscope.analysis.runs.info import RunInfo, RunState, run_info
 from ringscope.server.ids import new_id, now
 from ringscope.server.problems import invalid
 from ringscope.simulation.inputs import RunInputs

@@ -12,13 +12,13 @@ from ipaddress import ip_network
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
-from ringscope.parallel.start import import_and_freeze
 from ringscope.server.web.auth import Site, is_loopback, is_valid_token, parse_site
 from ringscope.server.web.proxies import hosted_address
-from ringscope.system import missing_posix
-from ringscope.system.limits import lacks_hard_limits
-from ringscope.system.signals import KEY_SIGNALS
-from ringscope.testcases import is_node_file
+from ringscope.support.parallel.start import import_and_freeze
+from ringscope.support.system import missing_posix
+from ringscope.support.system.limits import lacks_hard_limits
+from ringscope.support.system.signals import KEY_SIGNALS
+from ringscope.support.testcases import is_node_file
 
 if TYPE_CHECKING:
     from flask import Flask
@@ -80,7 +80,7 @@ def serve(
             there is no scenario.
         node_folders: Folders with more nodes to offer.
         exit_with_parent: Whether to stop when the socket to the parent process closes. On POSIX
-            that socket is standard input. See `system.processes.start_connected`.
+            that socket is standard input. See `support.system.processes.start_connected`.
         log_level: With "info", every request is logged.
         guest_programs: Whether the programs that guests upload are built and run too.
         secrets: Files that uploaded programs must not be able to read, such as the token file.
@@ -179,10 +179,10 @@ def _parse_addresses(
 
 
 def _create_app(config: "Config") -> "Flask":
-    from ringscope.scenario import ScenarioError
     from ringscope.server.problems import ProblemError
     from ringscope.server.storage.open_database import CannotOpenError, DamagedFileError
     from ringscope.server.web.factory import create_app
+    from ringscope.simulation.scenario import ScenarioError
 
     try:
         return create_app(config)
@@ -204,7 +204,7 @@ def _warn_about_access(public: Site | None, token: str | None, port: int) -> Non
 
 def _compile(server: "Services") -> None:
     """Start compiling the simulation in the background, or say why it stays uncompiled."""
-    from ringscope.kernel import uncompiled_notice
+    from ringscope.support.kernel import uncompiled_notice
 
     server.workers.compile()
     if not server.workers.compilation.progress and (notice := uncompiled_notice()):
@@ -229,7 +229,7 @@ def _start_first_run(server: "Services", demo: str | None, files: Sequence[Path]
 def _list_greeting_lines(
     server: "Services", local_url: str, public: Site | None, path: str
 ) -> Iterator[str]:
-    from ringscope.teaching.lessons.exercise import exercises
+    from ringscope.analysis.lessons.exercise import exercises
 
     yield f"Ringscope is at {local_url}{path}"
     if public:

@@ -15,8 +15,8 @@ from itertools import count
 from typing import TYPE_CHECKING, Any
 
 from ringscope.server.web.auth import IS_CONNECTED, Environ, StartResponse, Wsgi
-from ringscope.system.limits import MAX_CLIENT_SOCKETS, allowed_connections
-from ringscope.system.processes import parent
+from ringscope.support.system.limits import MAX_CLIENT_SOCKETS, allowed_connections
+from ringscope.support.system.processes import parent
 
 if TYPE_CHECKING:
     from ringscope.server.web.clients import ConnectionLimiter

@@ -4,7 +4,7 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ringscope.runs.saved import STATIC_DIR
+from ringscope.analysis.runs.saved_page import STATIC_DIR
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runtime import Runtime
 from ringscope.server.services import create_services

@@ -10,7 +10,7 @@ import msgspec
 from ringscope import __version__
 from ringscope.actions.action import Action
 from ringscope.server.commands import Route
-from ringscope.server.commands._guide import INTRODUCTION, get_path, list_routes
+from ringscope.server.commands.guide import INTRODUCTION, get_path, list_routes
 from ringscope.server.wire.common import Problem
 
 _SCHEMAS = "#/components/schemas/"

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from flask import Blueprint, Response, request, send_from_directory
 
-from ringscope.runs.saved import STATIC_DIR
+from ringscope.analysis.runs.saved_page import STATIC_DIR
 from ringscope.server.web.proxies import address_script
 
 _HINT = """<!doctype html>
@@ -79,7 +79,7 @@ def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
     @blueprint.get("/manual/")
     @blueprint.get("/manual/<path:name>")
     def manual(name: str = "") -> Response:
-        from ringscope.server.web._manual_pages import send_manual_file
+        from ringscope.server.web.manual_pages import send_manual_file
 
         return send_manual_file(name)
 

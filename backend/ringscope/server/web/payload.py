@@ -8,9 +8,9 @@ from typing import Any, TypeVar
 import msgspec
 from msgspec import inspect
 
-from ringscope.intake.typed_values import read_as
-from ringscope.intake.values import UnreadableError
 from ringscope.server.problems import bad_request
+from ringscope.support.intake.typed_values import read_as
+from ringscope.support.intake.values import UnreadableError
 
 S = TypeVar("S", bound=msgspec.Struct)
 

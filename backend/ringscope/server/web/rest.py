@@ -17,7 +17,7 @@ from flask import Flask, Response, request
 from werkzeug.exceptions import HTTPException
 from werkzeug.routing import Rule
 
-from ringscope.runs.engine import RunGrade
+from ringscope.analysis.runs.engine import RunGrade
 from ringscope.server.access import Caller
 from ringscope.server.commands import ROUTES, Route, execute
 from ringscope.server.commands.forms import StrictRequest, note_empty_field

@@ -8,8 +8,8 @@ import msgspec
 from flask import Flask, Response
 from flask_swagger_ui import get_swaggerui_blueprint
 
-from ringscope.server.commands._guide import GROUPS, get_group, get_path, get_request, list_routes
 from ringscope.server.commands.forms import MULTIPART
+from ringscope.server.commands.guide import GROUPS, get_group, get_path, get_request, list_routes
 from ringscope.server.commands.table import Route
 from ringscope.server.commands.uploads import SCENARIO_FIELDS, Upload
 

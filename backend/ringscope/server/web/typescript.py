@@ -15,12 +15,11 @@ from msgspec.inspect import Field, StructType, Type, multi_type_info
 
 from ringscope.actions.operations import OPERATIONS, OperationKind
 from ringscope.actions.param_types import FieldKind
-from ringscope.emulnet.effect import FaultImpact
-from ringscope.events import Outcome, _ClientEvent
-from ringscope.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
-from ringscope.history.mark_words import Lane, MarkKind
-from ringscope.history.operations import MAX_PATH
-from ringscope.history.properties import (
+from ringscope.analysis.runs.info import RunOrigin, RunState
+from ringscope.checking.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
+from ringscope.checking.history.mark_words import Lane, MarkKind
+from ringscope.checking.history.operations import MAX_PATH
+from ringscope.checking.properties import (
     NODE_LIVENESS,
     NODE_PROPERTIES,
     PROPERTIES,
@@ -28,9 +27,10 @@ from ringscope.history.properties import (
     assumptions,
     faults,
 )
-from ringscope.history.properties.property import VerdictKind
-from ringscope.nodes.look_view import MAX_CELLS, MAX_DETAILED
-from ringscope.runs.info import RunOrigin, RunState
+from ringscope.checking.properties.property import VerdictKind
+from ringscope.emulnet.effect import FaultImpact
+from ringscope.events import Outcome, _ClientEvent
+from ringscope.peers.python.look_view import MAX_CELLS, MAX_DETAILED
 from ringscope.server.commands import EVENTS, ROUTES, Route
 from ringscope.server.runs.pacer import MAX_PACE, USUAL_QUIET_TICKS
 from ringscope.server.web.openapi import action_schema

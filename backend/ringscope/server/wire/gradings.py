@@ -4,10 +4,10 @@ from collections.abc import Sequence
 
 import msgspec
 
-from ringscope.course._result_text import ResultLine
-from ringscope.course._subject import Subject
-from ringscope.course.report import Report
-from ringscope.course.verdict import GradingVerdict
+from ringscope.checking.course.report import Report
+from ringscope.checking.course.subject import Subject
+from ringscope.checking.result.text import ResultLine
+from ringscope.checking.result.verdict import GradingVerdict
 from ringscope.server.wire.common import GradingState
 
 

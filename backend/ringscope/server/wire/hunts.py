@@ -4,9 +4,9 @@ from collections.abc import Sequence
 
 import msgspec
 
-from ringscope.course._subject import Subject
-from ringscope.hunting import Finding
-from ringscope.nodes.branches.gaps import CodeCoverage
+from ringscope.analysis.search import Finding
+from ringscope.checking.course.subject import Subject
+from ringscope.peers.python.branches.gaps import CodeCoverage
 from ringscope.server.wire.common import GradingState
 
 

@@ -2,9 +2,9 @@
 
 import msgspec
 
-from ringscope.history.run_history import History
-from ringscope.runs.engine import RunGrade
-from ringscope.runs.info import RunInfo, RunState
+from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunInfo, RunState
+from ringscope.checking.history.run_history import History
 from ringscope.server.wire.common import Problem
 from ringscope.server.wire.scenarios import ServedFileList
 from ringscope.simulation.snapshot import Snapshot

@@ -5,8 +5,8 @@ from typing import Literal
 
 import msgspec
 
-from ringscope.intake.recognition import FileKind
-from ringscope.scenario.node_settings import NodeSetting
+from ringscope.simulation.scenario.node_settings import NodeSetting
+from ringscope.support.intake.recognition import FileKind
 
 #: Where a scenario comes from:
 #: - `course`: one of the course's seven scenarios.

@@ -4,16 +4,16 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from ringscope.course.official import Assignment
-from ringscope.course.report import Check, Section
-from ringscope.grader.assignment import AssignmentSettings
-from ringscope.grader.causes.summary import ToMend
-from ringscope.grader.file_use import FileUse
-from ringscope.grader.reports.corrections import Correction
-from ringscope.grader.reports.earlier_grading import ChangedGrade
-from ringscope.grader.reports.grade_book import GradeBook
-from ringscope.grader.reports.mark_sheet import MarkSheet
-from ringscope.grader.reports.platform_tables import PlatformTable
+from ringscope.checking.course.official import Assignment
+from ringscope.checking.course.report import Check, Section
+from ringscope.grading.advice.summary import ToMend
+from ringscope.grading.books.corrections import Correction
+from ringscope.grading.books.earlier_grading import ChangedGrade
+from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.mark_sheet import MarkSheet
+from ringscope.grading.books.platform_tables import PlatformTable
+from ringscope.grading.submissions.assignment import AssignmentSettings
+from ringscope.grading.submissions.file_use import FileUse
 from ringscope.server.wire.common import GradingState
 
 

@@ -8,10 +8,10 @@ add a kind of peer, write a subclass of `Host` and add it to `_HOSTS`.
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ringscope.scenario import Scenario
-from ringscope.scenario.capabilities import PeerKind
-from ringscope.scenario.rules import CATCH_UP, FAITHFUL_SYSTEM
 from ringscope.simulation.hosts.store_host import StoreHost
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.capabilities import PeerKind
+from ringscope.simulation.scenario.rules import CATCH_UP, FAITHFUL_SYSTEM
 
 
 def _store_host(scenario: Scenario) -> type:

@@ -12,13 +12,13 @@ from ringscope.emulnet.layer_queue import PeerMask
 from ringscope.emulnet.message import Envelope
 from ringscope.emulnet.traffic import hold_events
 from ringscope.events import AnyEvent
-from ringscope.faults.fault import Fault
-from ringscope.faults.peers import Crash
-from ringscope.protocol.membership.lists import DOWN
-from ringscope.scenario import Scenario
-from ringscope.scenario.rules import COURSE_BUFFER
+from ringscope.peers.membership.lists import DOWN
+from ringscope.simulation.faults.fault import Fault
+from ringscope.simulation.faults.peers import Crash
 from ringscope.simulation.hosts.host import Host, Inbox, NodeT
 from ringscope.simulation.member_lists import MemberLists, TickResults
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.rules import COURSE_BUFFER
 
 
 class CourseHost(Host[NodeT]):

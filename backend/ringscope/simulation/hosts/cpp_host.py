@@ -22,30 +22,30 @@ from typing import Any, NamedTuple, cast
 from ringscope.actions.operations import ClientOperation
 from ringscope.emulnet.message import Envelope
 from ringscope.events import AnyEvent, MembershipEvent, MembersJoined, NodeFailed
-from ringscope.nodes.cpp import wire
-from ringscope.nodes.cpp._reply import (
+from ringscope.peers.cpp import wire
+from ringscope.peers.cpp.code import CppCode
+from ringscope.peers.cpp.messages import CppMessage
+from ringscope.peers.cpp.peer import CppPeer
+from ringscope.peers.cpp.process import Launch, Process, ProcessEndedError
+from ringscope.peers.cpp.reply import (
     CallReport,
     find_answer,
     only_crashes,
     payloads_of,
     split_reply,
 )
-from ringscope.nodes.cpp.code import CppCode
-from ringscope.nodes.cpp.messages import CppMessage
-from ringscope.nodes.cpp.peer import CppPeer
-from ringscope.nodes.cpp.process import Launch, Process, ProcessEndedError
-from ringscope.nodes.cpp.results import LoggedClients
-from ringscope.nodes.cpp.runaway import RunawayWatch
-from ringscope.nodes.cpp.variables import PeerVariables
-from ringscope.nodes.runaway import Failures
-from ringscope.protocol.membership.lists import ABSENT, DOWN, JOINING, MEMBER
-from ringscope.protocol.store.coordinator import NEVER
-from ringscope.scenario import Scenario, course_driver
-from ringscope.scenario.rules import FINE_CLOCK
-from ringscope.scenario.with_node import limit_scale
+from ringscope.peers.cpp.results import LoggedClients
+from ringscope.peers.cpp.runaway import RunawayWatch
+from ringscope.peers.cpp.variables import PeerVariables
+from ringscope.peers.membership.lists import ABSENT, DOWN, JOINING, MEMBER
+from ringscope.peers.python.runaway import Failures
+from ringscope.peers.store.coordinator import NEVER
 from ringscope.simulation.hosts.course_host import CourseHost
 from ringscope.simulation.hosts.host import Host, Inbox, Ports, get_lists_class
 from ringscope.simulation.hosts.node_lists import NodeLists
+from ringscope.simulation.scenario import Scenario, course_driver
+from ringscope.simulation.scenario.rules import FINE_CLOCK
+from ringscope.simulation.scenario.with_node import limit_scale
 
 #: The course's tests accept a coordinator's "fail" up to this many ticks after the request.
 _COURSE_ANSWER_TICKS = course_driver.TEST_TICKS[3] - course_driver.TEST_TICKS[2]

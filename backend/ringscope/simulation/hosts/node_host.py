@@ -15,26 +15,26 @@ from ringscope.events import (
     OperationForwarded,
     OperationStarted,
 )
-from ringscope.nodes.branches.recorder import RECORDER
-from ringscope.nodes.clients import NodeClients
-from ringscope.nodes.layout import CheckedLayout
-from ringscope.nodes.loading.code import NodeCode
-from ringscope.nodes.look_view import LookView
-from ringscope.nodes.looking import look_views
-from ringscope.nodes.node import Node
-from ringscope.nodes.printing import reporting_prints
-from ringscope.nodes.runaway import Allowance, Failures
-from ringscope.nodes.runner import NodeRunner
-from ringscope.nodes.vacuity import VacuityTracker
-from ringscope.nodes.values import describe
-from ringscope.protocol.ring import Ring
-from ringscope.protocol.store.messages import QueryRequest
-from ringscope.scenario import Scenario
-from ringscope.scenario.capabilities import features_under
-from ringscope.scenario.with_node import limit_scale
+from ringscope.peers.python.branches.recorder import RECORDER
+from ringscope.peers.python.clients import NodeClients
+from ringscope.peers.python.layout import CheckedLayout
+from ringscope.peers.python.loading.code import NodeCode
+from ringscope.peers.python.look_view import LookView
+from ringscope.peers.python.looking import look_views
+from ringscope.peers.python.node import Node
+from ringscope.peers.python.printing import reporting_prints
+from ringscope.peers.python.runaway import Allowance, Failures
+from ringscope.peers.python.runner import NodeRunner
+from ringscope.peers.python.vacuity import VacuityTracker
+from ringscope.peers.python.values import describe
+from ringscope.peers.ring import Ring
+from ringscope.peers.store.messages import QueryRequest
 from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports, get_lists_class
-from ringscope.simulation.hosts.node_claims import ConditionChecker
+from ringscope.simulation.hosts.node_conditions import ConditionChecker
 from ringscope.simulation.hosts.node_lists import NodeLists, known_ring
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.capabilities import features_under
+from ringscope.simulation.scenario.with_node import limit_scale
 
 
 class NodeHost(LocalHost[NodeRunner]):

@@ -11,11 +11,11 @@ from ringscope.events import (
     MembersSuspected,
     MembersTrusted,
 )
-from ringscope.nodes.node import Node
-from ringscope.protocol.membership.lists import ABSENT, JOINING, MEMBER, REMOVED
-from ringscope.protocol.ring import Ring
-from ringscope.scenario import Scenario
+from ringscope.peers.membership.lists import ABSENT, JOINING, MEMBER, REMOVED
+from ringscope.peers.python.node import Node
+from ringscope.peers.ring import Ring
 from ringscope.simulation.member_lists import MemberLists
+from ringscope.simulation.scenario import Scenario
 
 #: A cached `Ring` constructor. Rings are immutable, so runs can share them.
 known_ring = lru_cache(maxsize=256)(Ring)

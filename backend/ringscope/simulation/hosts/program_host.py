@@ -5,16 +5,16 @@ from typing import cast
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.events import BytesSent
-from ringscope.faults.fault import Fault
-from ringscope.faults.peers import Kill
-from ringscope.nodes.claims import NodeCondition
-from ringscope.nodes.node import Node
-from ringscope.nodes.programs.life import Incarnation
-from ringscope.nodes.programs.runner import ProgramRunner
-from ringscope.scenario import Scenario
+from ringscope.peers.programs.incarnation import Incarnation
+from ringscope.peers.programs.runner import ProgramRunner
+from ringscope.peers.python.conditions import NodeCondition
+from ringscope.peers.python.node import Node
+from ringscope.simulation.faults.fault import Fault
+from ringscope.simulation.faults.peers import Kill
 from ringscope.simulation.hosts.host import Inbox, Ports
-from ringscope.simulation.hosts.node_claims import ConditionChecker
+from ringscope.simulation.hosts.node_conditions import ConditionChecker
 from ringscope.simulation.hosts.node_host import NodeHost
+from ringscope.simulation.scenario import Scenario
 
 
 class _ViewConditionChecker(ConditionChecker):

@@ -4,12 +4,12 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from ringscope.protocol.store.coordinator import StoreConfig
-from ringscope.protocol.store.messages import GroupView, Promise
-from ringscope.protocol.store.node import KeyValueNode, LateStart
-from ringscope.protocol.store.roster import PeerRoster
-from ringscope.scenario import Scenario
+from ringscope.peers.store.coordinator import StoreConfig
+from ringscope.peers.store.messages import GroupView, Promise
+from ringscope.peers.store.node import KeyValueNode, LateStart
+from ringscope.peers.store.roster import PeerRoster
 from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports, get_lists_class
+from ringscope.simulation.scenario import Scenario
 
 #: The number of peers needed to initialise the store, so that it can survive two crashes from its
 #: first tick on.
@@ -52,7 +52,7 @@ class StoreHost(LocalHost[KeyValueNode]):
     def _get_node_class(self, scenario: Scenario) -> type[KeyValueNode]:
         if scenario.store == Scenario.store:
             return KeyValueNode
-        from ringscope.protocol.store.buggy_stores import STORES  # Few runs need these.
+        from ringscope.peers.store.buggy_stores import STORES  # Few runs need these.
 
         return STORES[scenario.store]
 

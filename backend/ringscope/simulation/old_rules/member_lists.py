@@ -4,15 +4,15 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 
 from ringscope.emulnet.codes import Codes
-from ringscope.kernel import kernel_with
-from ringscope.protocol.membership.registry import PROTOCOLS
-from ringscope.protocol.old_rules.membership11 import (
+from ringscope.peers.membership.registry import PROTOCOLS
+from ringscope.peers.old_rules.membership11 import (
     SEEKS_NEVER,
     SEEKS_ONCE,
     get_old_turn,
     seek_group,
 )
 from ringscope.simulation.member_lists import MemberLists, run_ticks
+from ringscope.support.kernel import kernel_with
 
 
 @lru_cache(maxsize=64)

@@ -3,8 +3,8 @@
 
 from collections.abc import Sequence
 
-from ringscope.nodes.programs.old_rules import Incarnation9
-from ringscope.nodes.programs.runner import ProgramRunner
+from ringscope.peers.programs.old_rules import Incarnation9
+from ringscope.peers.programs.runner import ProgramRunner
 from ringscope.simulation.hosts.program_host import ProgramHost
 
 

@@ -6,14 +6,14 @@ from typing import cast
 
 from msgspec.structs import replace
 
-from ringscope.protocol.old_rules.store6 import KeyValueNode6
-from ringscope.protocol.old_rules.store7 import KeyValueNode7
-from ringscope.protocol.old_rules.store8 import PeerRoster8
-from ringscope.protocol.old_rules.stores import OLD_STORES
-from ringscope.protocol.store.node import KeyValueNode
-from ringscope.scenario import Scenario
+from ringscope.peers.old_rules.store6 import KeyValueNode6
+from ringscope.peers.old_rules.store7 import KeyValueNode7
+from ringscope.peers.old_rules.store8 import PeerRoster8
+from ringscope.peers.old_rules.stores import OLD_STORES
+from ringscope.peers.store.node import KeyValueNode
 from ringscope.simulation.hosts.host import Host
 from ringscope.simulation.hosts.store_host import StoreHost
+from ringscope.simulation.scenario import Scenario
 
 
 class StoreHost11(StoreHost):

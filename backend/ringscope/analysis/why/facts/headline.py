@@ -1,0 +1,410 @@
+"""Build the headline of an explanation: one sentence of the form "<cause>, so <effect>."
+
+To keep it short, it avoids repeating ticks and peer numbers.
+"""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple, TypeVar
+
+from msgspec.structs import replace
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.analysis.why.facts.clients import (
+    CoordinatorLost,
+    KeyInTheWay,
+    NeverWritten,
+    WrongResult,
+)
+from ringscope.analysis.why.facts.code import NoResult, PeerAnswered, ReplicasLogged, Trigger
+from ringscope.analysis.why.facts.counterfactuals import (
+    FailsAnyway,
+    LongOver,
+    ViolatedAnyway,
+    WithMoreTime,
+)
+from ringscope.analysis.why.facts.fact import Fact
+from ringscope.analysis.why.facts.incidents import (
+    FaultActive,
+    LineApplied,
+    NoFaultYet,
+    PeersChanged,
+)
+from ringscope.analysis.why.facts.membership import (
+    DetectionJudged,
+    ListState,
+    MemberDetected,
+    MemberSilent,
+)
+from ringscope.analysis.why.facts.store import (
+    NoTimeLeft,
+    OperationSlow,
+    RefusalDecided,
+    RoundTally,
+    StoreWaits,
+    WriteMissed,
+)
+from ringscope.analysis.why.facts.verdicts import (
+    OTHER_LINES,
+    CheckJudged,
+    CheckOutgrown,
+    DefectFound,
+    OperationBehind,
+    PropertyViolated,
+)
+from ringscope.events import OperationStarted
+from ringscope.support.phrasing import (
+    capitalize,
+    count,
+    join_words,
+    name_peers,
+    number_word,
+    pluralize,
+    verb,
+)
+
+_Fact = TypeVar("_Fact", bound=Fact)
+
+#: A headline names at most this many causes, and counts the others.
+_NAMED = 3
+_DONE_TO_PEERS = {"returned": "restarted", "leaving": "shut down", "left": "shut down"}
+_VIOLATIONS = {
+    "lost-write": "a confirmed write of {key} was lost",
+    "misplaced": "{key} is not stored at its replicas",
+    "different-lists": "the peers' member lists did not become the same",
+    "no-group": "the peers never formed a group",
+}
+
+
+class Headline(NamedTuple):
+    """Builds the one-sentence summary of an explanation from its statements (`Fact` objects).
+
+    Attributes:
+        facts: The statements of the explanation's opening text, and then of its closing notes.
+        roots: The statements about the root causes, such as a crash.
+        steps: The statements of the whole timeline, in order.
+        injected: The actions that the user added during the run, by scenario line.
+        operation: The client operation that the explanation is about, if any.
+        takes_all: Whether the problem needs all root causes together.
+    """
+
+    facts: Sequence[Fact]
+    roots: Sequence[Fact]
+    steps: Sequence[Fact]
+    injected: Mapping[str, object]
+    operation: OperationStarted | None = None
+    takes_all: bool = False
+
+    @property
+    def text(self) -> str:
+        """The headline, usually of the form "<cause>, so <effect>."
+
+        If `self.said[0]` cannot be worded as an effect, the headline is simply its text.
+        """
+        first = self.facts[0]
+        effect = self._effect(first.detail if isinstance(first, OperationBehind) else first)
+        if not effect:
+            return first.text
+        if cause := self._faults():
+            return f"{capitalize(cause)}, so {effect}."
+        if defect := self._find(DefectFound):
+            return f"{defect.title}: {effect}."
+        if cause := self._other_cause():
+            return f"{capitalize(cause)}, so {effect}."
+        if self._find(NoFaultYet) or self._find(ViolatedAnyway):
+            return f"{capitalize(effect)}. No fault in the scenario caused this."
+        # The crashes of the course's test stay in every run that is compared for a check.
+        if (anyway := self._find(FailsAnyway)) and anyway.lines:
+            return f"{capitalize(effect)}. The added actions did not cause this."
+        return f"{capitalize(effect)}."
+
+    def _find(self, kind: type[_Fact]) -> _Fact | None:
+        return next((fact for fact in (*self.facts, *self.steps) if isinstance(fact, kind)), None)
+
+    # --- the cause -------------------------------------------------------------------------------
+
+    @property
+    def _incidents(self) -> list[PeersChanged | FaultActive | LineApplied]:
+        kinds = PeersChanged | FaultActive | LineApplied
+        return [fact for fact in self.roots if isinstance(fact, kinds)]
+
+    @property
+    def _changes(self) -> list[PeersChanged]:
+        return [fact for fact in self.roots if isinstance(fact, PeersChanged)]
+
+    def _faults(self) -> str:
+        """Return the root causes as a clause, or an empty string if there are none.
+
+        For example: `you split the network, and peer 3 crashed (it takes both)`.
+        """
+        clauses = []
+        slots_left = _NAMED
+        for subject, group in self._causes_by_subject().items():
+            if group and slots_left > 0:
+                clauses.append(subject + join_words(group[:slots_left]))
+            slots_left -= len(group)
+        text = ", and ".join(clauses)
+        if slots_left < 0:
+            text += f", with {pluralize(-slots_left, 'more cause')}"
+        if text and self._find(LongOver):
+            text += " much earlier"
+        return text + self._all_causes_note()
+
+    def _causes_by_subject(self) -> dict[str, list[str]]:
+        """Return a phrase for each root cause, grouped by the words that begin their clause."""
+        yours = [fact for fact in self._incidents if fact.line in self.injected]
+        changes = [fact for fact in self._changes if fact not in yours]
+        others = [fact for fact in self._incidents if fact not in yours and fact not in changes]
+        return {
+            "you ": list(self._deeds(yours)),
+            "the scenario ": list(self._deeds(others)),
+            "": [f"{peers} {_did(group)}" for peers, group in self._by_peers(changes).items()],
+        }
+
+    def _all_causes_note(self) -> str:
+        """Return a note in parentheses if the problem needs several causes together, or ""."""
+        # It is obvious that a peer's restart needs its crash, so the note is omitted then.
+        is_one_peer = len(self._named) == 1 and len(self._changes) == len(self._incidents)
+        lines = len({fact.line for fact in self._incidents})
+        if not self.takes_all or lines <= 1 or is_one_peer:
+            return ""
+        if lines == 2:
+            return " (the problem needs both causes)"
+        return f" (the problem needs all {number_word(lines)} causes)"
+
+    def _deeds(self, facts: Sequence[PeersChanged | FaultActive | LineApplied]) -> Iterator[str]:
+        changes = [fact for fact in facts if isinstance(fact, PeersChanged)]
+        for peers, group in self._by_peers(changes).items():
+            did = join_words(_DONE_TO_PEERS.get(fact.change, fact.verb) for fact in group)
+            yield f"{did} {peers}{group[-1].manner}"
+        deeds = {fact.line: fact.deed for fact in facts if not isinstance(fact, PeersChanged)}
+        for deed, times in Counter(deeds.values()).items():
+            yield deed.replace("one message", count(times, "message"))
+
+    def _by_peers(self, facts: Sequence[PeersChanged]) -> dict[str, list[PeersChanged]]:
+        """Merge changes of one kind, such as crashes, and key them by text like `peers 1 and 2`."""
+        found: dict[str, list[PeersChanged]] = {}
+        by_kind: dict[tuple[str, bool], list[PeersChanged]] = {}
+        for fact in facts:
+            by_kind.setdefault((fact.change, bool(fact.within)), []).append(fact)
+        for alike in by_kind.values():
+            peers = sorted({peer for fact in alike for peer in fact.peers})
+            combined = replace(
+                alike[0], peers=peers, lost_disk=all(fact.lost_disk for fact in alike)
+            )
+            found.setdefault(self._name(peers), []).append(combined)
+        return found
+
+    def _name(self, peers: Sequence[int]) -> str:
+        """Return a name for `peers`, such as `peer 3`.
+
+        Replicas of the operation's key, say x, are usually called `two of x's three replicas`.
+        """
+        asked = self.operation
+        if asked and set(peers) <= set(asked.replicas) and not self._find(CoordinatorLost):
+            replicas = count(len(asked.replicas), "replica")
+            return f"{number_word(len(peers))} of {asked.key}'s {replicas}"
+        return name_peers(peers)
+
+    def _other_cause(self) -> str:
+        """Return a clause for a cause of an operation's outcome that is not a fault, or "".
+
+        Such a cause is an exception, an earlier or missing write, or a timeout that is too short.
+        """
+        if not self.operation:
+            return ""
+        for fact in self.steps:
+            if isinstance(fact, PeersChanged) and fact.error:
+                return f"{name_peers(fact.peers)} raised an exception in {fact.handler}"
+        if (earlier := self._find(KeyInTheWay)) and earlier.writer:
+            did = OPERATIONS[earlier.operation].participle
+            return f"operation {earlier.writer} {did} {earlier.key} at tick {earlier.tick}"
+        if never := self._find(NeverWritten):
+            return f"no client ever wrote {never.key}"
+        if short := self._find(WithMoreTime):
+            return f"the timeout (OPERATION_TIMEOUT: {short.timeout}) is too short"
+        return ""
+
+    # --- the effect ------------------------------------------------------------------------------
+
+    @property
+    def _named(self) -> set[int]:
+        """The peers that the root causes affect."""
+        peers: set[int] = set()
+        for fact in self._incidents:
+            peers.update(fact.peers)
+            if isinstance(fact, FaultActive):
+                peers.update(fact.named)
+        return peers
+
+    @property
+    def _are_stops(self) -> bool:
+        changes = [getattr(fact, "change", "") for fact in self._incidents]
+        return bool(changes) and set(changes) <= {"crashed", "leaving", "left"}
+
+    def _peer(self, peer: int) -> str:
+        """Return `peer N`, or `it` if the headline's first half names just this peer."""
+        return "it" if self._named == {peer} and not self.operation else f"peer {peer}"
+
+    @property
+    def _asked(self) -> str:
+        return f"the {self.operation.kind if self.operation else 'operation'}"
+
+    def _effect(self, fact: Fact) -> str:
+        """Return `fact` as a clause that can follow "so", or "" if it describes no effect."""
+        match fact:
+            case CheckOutgrown(how="removals") if self._are_stops:
+                them = verb(len(self._named), "it", "them")
+                return (
+                    f"the other peers correctly removed {them}, but the test does not expect "
+                    "extra crashes"
+                )
+            case CheckOutgrown():
+                return fact.clause
+            case CheckJudged() if self._incidents:
+                return OTHER_LINES
+            case PropertyViolated():
+                return self._violation(fact)
+            case ListState():
+                return self._listing(fact)
+            case DetectionJudged() | MemberDetected() | MemberSilent():
+                detection = self._find(DetectionJudged)
+                return self._detection(is_wrong=bool(detection and detection.down is None))
+        return self._outcome(fact)
+
+    def _listing(self, fact: ListState) -> str:
+        member = self._peer(fact.member)
+        if fact.undid is None:
+            lists = f"lists {member}" if fact.is_listed else f"does not list {member}"
+        elif fact.is_listed:
+            lists = f"removed {member} and later added it again"
+        else:
+            lists = f"removed {member} again"
+        since = "because" if fact.is_listed == fact.is_up else "although"
+        state = "up" if fact.is_up else "down"
+        return f"{self._peer(fact.peers[0])} {lists}, {since} {member} is {state}"
+
+    def _detection(self, is_wrong: bool) -> str:
+        """Describe the explanation's last suspicion or removal, as in `peer 1 removed peer 2`.
+
+        Returns "" if there is none. `is_wrong` adds the word "wrongly".
+        """
+        found = [fact for fact in (*self.steps, *self.facts) if isinstance(fact, MemberDetected)]
+        if not found:
+            return ""
+        last = found[-1]
+        how = ""
+        if last.by_goodbye:
+            how = " when its goodbye message arrived"
+        elif last.since is not None:
+            how = f" after {pluralize(last.tick - last.since, 'tick')} without a new heartbeat"
+        elif last.place:
+            how = f" in {last.place}"
+        did = "suspected" if last.verb == "suspect" else "removed"
+        if is_wrong:
+            did = f"wrongly {did}"
+        return f"{self._peer(last.peers[0])} {did} {self._peer(last.member)}{how}"
+
+    def _violation(self, fact: PropertyViolated) -> str:
+        if fact.how == "removed-alive" and (removal := self._detection(is_wrong=True)):
+            return removal
+        if fact.claim:
+            if fact.how == "relapse":
+                became = "did not stay true"
+            elif fact.name == "invariant":
+                became = "became false"
+            else:
+                became = "did not become true in time"
+            return f"“{fact.claim.removesuffix('.')}” {became}"
+        if fact.how == "exception":
+            return f"the code of peer {fact.peers[0]} raised an exception in {fact.place}"
+        if self.operation and (outcome := self._outcome(self.steps[-1])):
+            return outcome
+        return _VIOLATIONS.get(fact.how, f"{fact.name} was violated").format(key=fact.key)
+
+    def _outcome(self, fact: Fact) -> str:
+        """Return a clause on how the operation ended, or "" if `fact` is not about that."""
+        asked = self._asked
+        match fact:
+            case RoundTally():
+                return self._tally(fact)
+            case ReplicasLogged():
+                agreed = pluralize(len(fact.agreed), "replica")
+                return f"{agreed} reported success for {asked}, and the quorum is {fact.quorum}"
+            case WrongResult():
+                return self._wrong_result(fact)
+            case RefusalDecided():
+                return self._refusal(fact)
+            case CoordinatorLost():
+                return f"the coordinator stopped, and {asked} got no answer"
+            case NoTimeLeft():
+                return f"{asked} had no time left for its last round of messages"
+            case OperationSlow():
+                return f"{asked} took {fact.took:,} ticks rather than {fact.usual:,}"
+            case PeerAnswered():
+                did = {"success": "answered", "failure": "refused"}.get(
+                    fact.outcome, "stopped working on"
+                )
+                return f"peer {fact.peers[0]} {did} {asked} {_when(fact.trigger)}"
+            case NoResult():
+                return self._no_result(fact)
+        return ""
+
+    def _wrong_result(self, fact: WrongResult) -> str:
+        did = f"peer {fact.peers[0]} wrongly {fact.deed}"
+        if missed := self._find(WriteMissed):
+            write = "delete" if missed.value is None else "write"
+            return f"a replica missed a {write}, and {did}"
+        return f"{did} after a confirmed {fact.after}" if fact.after else did
+
+    def _refusal(self, fact: RefusalDecided) -> str:
+        asked = self._asked
+        if self._incidents and self._find(NeverWritten):
+            return f"{fact.key} was never written, and {asked} found nothing"
+        if fact.state == "absent":
+            return f"{asked} found nothing"
+        if fact.state == "exists":
+            return f"{asked} found that the key already existed"
+        return f"{asked} found that the key had another value"
+
+    def _no_result(self, fact: NoResult) -> str:
+        end = f"{self._asked} {'got no answer' if fact.is_over else 'has no answer yet'}"
+        if not (fact.trigger and fact.sent_nothing):
+            return end
+        if self._incidents or self._other_cause():
+            return end  # The headline already has a cause.
+        return f"peer {fact.peers[0]} sent nothing {_when(fact.trigger)}, and {end}"
+
+    def _tally(self, fact: RoundTally) -> str:
+        asked = self._asked
+        replies = len(fact.replied)
+        noun = "answer" if fact.round == "query" else "confirmation"
+        got = pluralize(replies, noun)
+        if fact.outcome is None:
+            return f"{asked} has not ended: it has {got} and needs {fact.quorum}"
+        if (waits := self._find(StoreWaits)) and waits.peers:
+            whom = name_peers(waits.peers)
+            awaited = set(waits.peers)
+            if awaited == self._named:
+                whom = verb(len(awaited), "it", "them")
+            elif awaited < self._named:
+                whom = f"{number_word(len(awaited))} of them"
+            return f"the store waited for {whom}, and {asked} timed out"
+        tally = f"{asked} got {got} and needed {fact.quorum}"
+        if fact.outcome == "timeout":
+            return tally
+        if fact.outcome == "success" and replies >= fact.quorum:
+            return f"{tally}, so it succeeded"
+        reported = "a success" if fact.outcome == "success" else "a failure"
+        return f"{tally}, but the store reported {reported}"
+
+
+def _did(changes: Sequence[PeersChanged]) -> str:
+    deeds = [change.verb + change.manner for change in changes]
+    return ", and ".join(deeds) if any(change.within for change in changes) else join_words(deeds)
+
+
+def _when(trigger: Trigger) -> str:
+    if trigger.sender:
+        return f"when it handled the message {trigger.name}"
+    return f"in {trigger.handler}"

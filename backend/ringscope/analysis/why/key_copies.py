@@ -1,0 +1,209 @@
+"""Explain where a key is: which peers stored or lost its newest copy, and what repair did."""
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+
+import msgspec
+
+from ringscope.analysis.why.causes import CauseTracker, incident_steps, merge_facts, notice_facts
+from ringscope.analysis.why.explanation import (
+    Explanation,
+    ExplanationStep,
+    in_order,
+    new_explanation,
+    new_step,
+)
+from ringscope.analysis.why.facts.clients import CopiesChanged, CopiesNow, NoCopySent
+from ringscope.analysis.why.missing_messages import MissingMessages
+from ringscope.analysis.why.nodes import has_handlers
+from ringscope.analysis.why.nodes.handler_calls import HandlerTracker
+from ringscope.analysis.why.nodes.handler_steps import call_steps
+from ringscope.checking.history.copies import CopyTracker
+from ringscope.checking.history.incidents import ABSENCES, Incident
+from ringscope.checking.history.membership_matrix import MembershipMatrix
+from ringscope.checking.history.message_tracker import MessageTracker, TracedMessage
+from ringscope.events import CopyDropped, CopyStored, MembersRemoved, MessagesSent
+from ringscope.peers.store.messages import TRANSACTION, Version
+from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.simulation.rerun import QueryError, Rerun
+
+#: The most steps about changes of copies, about missing messages, and about handler calls.
+_CHANGES = 5
+_MISSING = 2
+_CALLS = 2
+
+
+class WhyKey(msgspec.Struct, frozen=True, tag=True):
+    """Query: why do some peers have the newest copy of `key`, while others do not?
+
+    The answer describes the end of the run, or the state after tick `before` - 1 if that is given.
+    """
+
+    key: str
+    before: int | None = None
+
+    def answer(self, rerun: Rerun) -> Explanation:
+        """Explain which peers have the key. Raises `QueryError` if no peer has stored it yet."""
+        until = rerun.until if self.before is None else min(self.before, rerun.until)
+        copies = KeyCopies(rerun, self.key, until - 1)
+        now = copies.now
+        state = "not repaired" if now.lacking else "stored where it is"
+        question = f"Why is key {self.key} {state}?"
+        return new_explanation(
+            rerun, question, [now], copies.between(), tick=now.tick, key=self.key
+        )
+
+
+class KeyCopies:
+    """The history of the copies of `key` up to and including tick `last`.
+
+    The attribute `now` describes the final state: which peers have the newest copy, and which
+    should have it but do not. Raises `QueryError` if no peer has stored the key by then.
+    """
+
+    def __init__(self, rerun: Rerun, key: str, last: int) -> None:
+        self._rerun = rerun
+        self._key = key
+        self._last = last
+        self._incidents = CauseTracker()
+        self._events: list[CopyStored | CopyDropped] = []
+        self._removals: list[MembersRemoved] = []
+        membership = MembershipMatrix()
+        copies = CopyTracker(membership, rerun.scenario.placement)
+        self._record(EventDispatcher([membership, copies]))
+
+        stored = [event for event in self._events if isinstance(event, CopyStored)]
+        if not stored and rerun.scenario.code:
+            raise QueryError(
+                f"no peer had the key {key[:40]!r} in `ht` (C++) or `self.store` (Python) in the "
+                f"first {last + 1} ticks; Ringscope cannot see keys that are kept elsewhere"
+            )
+        if not stored:
+            raise QueryError(f"no peer stored the key {key[:40]!r} in the first {last + 1} ticks")
+        self._newest = max(stored, key=lambda event: event.version)
+        versions = self._newest_versions(stored)
+        # The last tick in which each peer stored the newest copy.
+        self._holders = {event.peer: event.tick for event in stored if event.version in versions}
+        held = copies.held.get(key, {})
+        have = sorted(peer for peer, copy in held.items() if copy[0] in versions)
+        due = self._due_peers(membership, copies)
+        lacking = sorted(due - set(have)) if self._newest.value is not None else []
+        self.now = CopiesNow(last, have, key, self._newest.value, lacking)
+
+    def _record(self, dispatcher: EventDispatcher) -> None:
+        for tick in self._rerun.spans(self._last + 1):
+            self._incidents.on_tick(tick)
+            dispatcher.dispatch(tick.events)
+            for event in tick.events:
+                if isinstance(event, CopyStored | CopyDropped) and event.key == self._key:
+                    self._events.append(event)
+                elif isinstance(event, MembersRemoved):
+                    self._removals.append(event)
+
+    def _newest_versions(self, stored: Sequence[CopyStored]) -> set[Version]:
+        """Return the versions that count as the newest copy."""
+        newest = self._newest
+        versions = {newest.version}
+        if self._rerun.scenario.capabilities.recovery.is_strict:
+            # Like the property `replicas`, treat copies with equal values as the same copy,
+            # whatever their versions.
+            latest = {event.peer: event for event in stored}.values()
+            versions |= {event.version for event in latest if event.value == newest.value}
+        return versions
+
+    def _due_peers(self, membership: MembershipMatrix, copies: CopyTracker) -> set[int]:
+        """Return the peers that should have the key: its replicas, or all running peers."""
+        if self._rerun.scenario.capabilities.uses_ring:
+            return set(copies.replica_set(self._key))
+        return {index + 1 for index, is_up in enumerate(membership.up) if is_up}
+
+    def between(self) -> list[ExplanationStep]:
+        """Return explanation steps on how peers stored, lost and repaired the newest copy."""
+        facts = [_change_fact(event) for event in self._events if event.tick >= self._newest.tick]
+        first, *later = merge_facts(facts)
+        changes = map(new_step, [first, *later[1 - _CHANGES :]])
+        return in_order(changes, incident_steps(self._stops, "cause"), self.repair_steps())
+
+    @cached_property
+    def _stops(self) -> list[Incident]:
+        """The crashes and leaves of peers that had the newest copy."""
+        return [
+            stop
+            for stop in self._incidents.all
+            if stop.kind in ABSENCES and stop.peer in self._holders
+            if self._holders[stop.peer] <= stop.began
+        ]
+
+    def repair_steps(self) -> Iterator[ExplanationStep]:
+        """Yield explanation steps that show why some peers still lack the newest copy.
+
+        The steps show whether the loss of a copy was noticed, and what happened to the messages
+        about the key. There are steps only if some peers have the copy and others are missing it.
+        """
+        from ringscope.analysis.why.nodes.story import story_ticks
+
+        if not (self.now.lacking and self.now.peers):
+            return
+        yield from self._removal_steps()
+        first = max(story_ticks(self._rerun, self._last).start, self._write_start_tick)
+        named, received = self._messages(range(first, self._last + 1))
+        since = max(self._stops[-1].began, first) if self._stops else first
+        sent = [
+            message
+            for message in named
+            if message.tick >= since and message.target in self.now.lacking
+        ]
+        # If no message names the key at all, a student may use a format that we cannot read. Then
+        # we cannot claim that nothing was sent.
+        if named and not sent:
+            yield new_step(NoCopySent(self._last, self.now.lacking, self._key, since), "missing")
+        missed = (message for message in sent if message.id not in received)
+        yield from list(MissingMessages(missed, self._incidents, self._last).steps())[-_MISSING:]
+        yield from self._handler_steps([message for message in sent if message.id in received])
+
+    def _removal_steps(self) -> Iterator[ExplanationStep]:
+        """Show whether the peers with the copy removed the last peers that stopped with it."""
+        since = self._stops[-1].began if self._stops else self._newest.tick
+        gone = [stop.peer for stop in self._stops if stop.began == since and stop.peer]
+        removals = (removal for removal in self._removals if removal.tick >= since)
+        return map(new_step, notice_facts("removed", removals, gone, self.now.peers))
+
+    def _handler_steps(self, arrived: Sequence[TracedMessage]) -> list[ExplanationStep]:
+        """Show how a user's code handled the last of the `arrived` messages, except for reads."""
+        operations = self._rerun.cache.operations
+        reads = {number for number, started in operations.items() if not started.writes}
+        shown = [message for message in arrived if message.transaction not in reads][-_CALLS:]
+        if not (shown and has_handlers(self._rerun.scenario)):
+            return []
+        ticks = range(shown[0].tick, self._last + 1)
+        handlers = HandlerTracker(ticks, self.now.lacking)
+        handlers.run(self._rerun, max(message.arrival or 0 for message in shown) + 1)
+        ids = {message.id for message in shown}
+        calls = handlers.calls(ticks.start, self._last)
+        return call_steps(call for call in calls if call.cause and call.cause.traced.id in ids)
+
+    @property
+    def _write_start_tick(self) -> int:
+        writer = self._rerun.cache.operations.get(self._newest.version[TRANSACTION])
+        return min(writer.tick, self._newest.tick) if writer else self._newest.tick
+
+    def _messages(self, ticks: range) -> tuple[list[TracedMessage], set[str]]:
+        """Return the messages sent in `ticks` that name the key, and the ids of those received."""
+
+        def select(event: MessagesSent) -> list[int]:
+            return [number for number, keys in enumerate(event.keys) if self._key in keys]
+
+        tracker = MessageTracker(select)
+        sent = []
+        received = set()
+        for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
+            messages = tracker.on_tick(tick)
+            sent += messages.sent
+            received |= {message.id for message in messages.received}
+        return sent, received
+
+
+def _change_fact(event: CopyStored | CopyDropped) -> CopiesChanged:
+    if isinstance(event, CopyStored):
+        return CopiesChanged(event.tick, (event.peer,), event.key, event.value)
+    return CopiesChanged(event.tick, (event.peer,), event.key, None, is_dropped=True)

@@ -1,0 +1,118 @@
+"""Follow the copies of a user's store, which by default has no property about lost keys.
+
+An audit cannot replace this, because a quorum answers correctly although a copy is missing.
+"""
+
+from itertools import islice
+from typing import Any, NamedTuple
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.checking.history.copies import CopyTracker
+from ringscope.checking.history.membership_matrix import MembershipMatrix
+from ringscope.events import AnyEvent, CopyStored, OperationEnded, OperationStarted, TickEnded
+from ringscope.simulation.scenario import Scenario
+
+#: The most keys with a missing copy that a state names. Examining one takes several replays.
+_MAX_NAMED_KEYS = 10
+
+
+class CopiesState(NamedTuple):
+    """The copies of the keys that clients have written, from the end of `tick` on.
+
+    Attributes:
+        has_keys: Whether any such key was seen in a peer's store.
+        incomplete: The number of keys that some of their replicas lack.
+        missing: For the first few of those keys, the replicas that lack them.
+        lost: A key that no running peer has any more, or None.
+        is_lost_in_crash: Whether the last holder of a lost key went down with it.
+        is_hidden: Whether there are such keys, but none of them was ever seen in a store.
+    """
+
+    tick: int = -1
+    has_keys: bool = False
+    incomplete: int = 0
+    missing: tuple[tuple[str, tuple[int, ...]], ...] = ()
+    lost: str | None = None
+    is_lost_in_crash: bool = False
+    is_hidden: bool = False
+
+    @property
+    def is_all_deleted(self) -> bool:
+        """Whether keys have existed in the run, but all of them are now deleted."""
+        return self.tick >= 0 and not (self.has_keys or self.is_hidden)
+
+
+class CopyWatcher:
+    """An observer that adds an entry to `states` whenever the state of the copies changes."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.states = [CopiesState()]
+        self.wrong_ring_ticks: set[int] = set()  # After these, a member had a wrong ring.
+        self._has_lists = scenario.capabilities.has_member_lists
+        self._membership = MembershipMatrix()
+        self._copies = CopyTracker(self._membership, scenario.placement)
+        # Other stores may add their own data to a value, so that equal copies seem to differ.
+        self._compares_values = "replicas" in (scenario.capabilities.properties or ())
+        self._values: dict[str, dict[int, str | None]] = {}  # last stored, by key and peer
+        self._written: set[str] = set()  # The confirmed keys that nobody has tried to delete.
+        self._used: list[str] = []  # in this tick
+        self._missing: dict[str, tuple[int, ...]] = {}
+        self._lost: dict[str, None] = {}
+        kinds: list[Any] = [*self._membership.handlers, *self._copies.handlers]
+        kinds += OperationStarted, OperationEnded, TickEnded
+        self.handlers = dict.fromkeys(kinds, self.on_event)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Track the members, the copies and the written keys."""
+        self._membership.on_event(event)
+        self._copies.on_event(event)
+        match event:
+            case CopyStored():
+                self._values.setdefault(event.key, {})[event.peer] = event.value
+            case OperationStarted() | OperationEnded() if OPERATIONS[event.kind].deletes:
+                self._written.discard(event.key)
+                self._used.append(event.key)
+            case OperationEnded(outcome="success") if OPERATIONS[event.kind].stores:
+                self._written.add(event.key)
+                self._used.append(event.key)
+            case TickEnded():
+                self._end_tick(event.tick)
+
+    def _end_tick(self, tick: int) -> None:
+        rings = self._membership.rings()
+        if self._has_lists and rings.numbers.count(rings.expected) < len(rings.numbers):
+            self.wrong_ring_ticks.add(tick)
+        keys = [*self._copies.changes(), *self._used]
+        self._used = []
+        if not keys:
+            return
+        for key in keys:
+            self._update(key)
+        has_keys = not self._values.keys().isdisjoint(self._written)
+        state = CopiesState(
+            tick,
+            has_keys=has_keys,
+            incomplete=len(self._missing),
+            missing=tuple(islice(self._missing.items(), _MAX_NAMED_KEYS)),
+            lost=next(iter(self._lost), None),
+            is_lost_in_crash=self._copies.lost() > 0,
+            is_hidden=bool(self._written) and not has_keys,
+        )
+        if state != self.states[-1]._replace(tick=tick):
+            self.states.append(state)
+
+    def _update(self, key: str) -> None:
+        self._missing.pop(key, None)
+        self._lost.pop(key, None)
+        if key not in self._written or key not in self._values:
+            return
+        held = self._copies.held.get(key)
+        if not held:
+            self._lost[key] = None
+            return
+        values = self._values[key]
+        newest = values[max(held, key=held.__getitem__)]
+        holders = {peer for peer in held if values[peer] == newest or not self._compares_values}
+        lacking = set(self._copies.replica_set(key)) - holders
+        if lacking:
+            self._missing[key] = tuple(sorted(lacking))

@@ -1,0 +1,161 @@
+"""Decide whether the damage that an audit has found is a bug.
+
+A final read is treated like a client's read: the same properties and exemptions apply to it.
+"""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from heapq import merge
+
+from ringscope.checking.audit.exemptions.evidence import Evidence
+from ringscope.checking.audit.exemptions.table import with_exemption
+from ringscope.checking.audit.experiments import Steps
+from ringscope.checking.audit.finding import DAMAGED_KEYS, Finding, limit_of
+from ringscope.checking.audit.key_states import CheckedKey
+from ringscope.checking.audit.record import RunRecord
+from ringscope.checking.audit.report import rank_of
+from ringscope.checking.audit.run_blame import RunBlame, list_exemptions
+from ringscope.checking.audit.unanswered import Limit
+from ringscope.checking.audit.violation import Violation
+from ringscope.checking.properties import new_monitor, properties_of
+from ringscope.events import AnyEvent, CopyStored, OperationEnded, TickEnded
+from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.simulation.scenario import Scenario
+
+#: Examining a key replays the changes of all member lists. The number of examined keys times the
+#: square of the group's size stays below this number, which allows 200 keys in a group of ten.
+_MAX_EXAMINED_PAIRS = 20_000
+_MIN_EXAMINED_KEYS = 3
+_EVENTS_PER_STEP = 500
+
+
+class DamageBlame:
+    """Applies the exemptions to the answers in a copy of the run of `real`. Call `load` first.
+
+    The copy departs from that run after `tick` ticks.
+    """
+
+    def __init__(self, real: RunRecord, tick: int, scenario: Scenario) -> None:
+        self._exemptions = list_exemptions(real, tick)
+        self._scenario = scenario
+        self._record = RunRecord(scenario, is_course_test=real.is_course_test)
+        self._blame = RunBlame(self._record)
+        self._promised = {prop.name for prop in properties_of(scenario)}
+        self._monitor, self._observers = new_monitor(scenario, only="progress")
+        self._most_keys = max(_MIN_EXAMINED_KEYS, _MAX_EXAMINED_PAIRS // scenario.peers**2)
+        # Indexes into the record's events. Those that matter for all keys are under None.
+        self._indexes: dict[str | None, list[int]] = defaultdict(list)
+
+    def load(self, events: Sequence[AnyEvent]) -> Steps[None]:
+        """Take in all `events` of the copy, from its first tick on."""
+        dispatcher = EventDispatcher([self._record, *self._observers])
+        for first in range(0, len(events), _EVENTS_PER_STEP):
+            dispatcher.dispatch(events[first : first + _EVENTS_PER_STEP])
+            yield 1.0
+        last_repair = None
+        for index, event in enumerate(self._record.events):
+            key = getattr(event, "key", None)
+            is_repair = type(event) is CopyStored and event.cause == "stabilisation"
+            if is_repair and event.tick != last_repair:
+                # The assignment's exemptions need the ticks in which any key was copied.
+                last_repair = event.tick
+                key = None
+            if type(event) is not TickEnded:
+                self._indexes[key].append(index)
+
+    def find_worst(self, damaged: Sequence[CheckedKey]) -> Steps[Finding]:
+        """Return the finding for the worst of the `damaged` keys. Its text has only a note."""
+        findings = []
+        ordered = sorted(damaged, key=lambda key: (not key.is_invented, key.state == "unanswered"))
+        for checked in ordered[: self._most_keys]:
+            findings.append(_with_key(self._examine(checked), checked))
+            if findings[-1].result == "broken":
+                break
+            yield 1.0
+        worst = min(findings, key=lambda finding: rank_of(finding.result))
+        if worst.limit is None:
+            return worst
+        # The reason of one key must not be given for keys that have another.
+        limits = {
+            finding.limit.name: finding.limit for finding in reversed(findings) if finding.limit
+        }
+        others = [limit.clause for name, limit in limits.items() if name != worst.limit.name]
+        clause = ", or because ".join([worst.limit.clause, *others])
+        return worst._replace(limit=Limit(worst.limit.name, clause))
+
+    def examine_answers(self, answers: Sequence[OperationEnded]) -> Steps[list[Violation]]:
+        """Return a violation for the latest of the wrong `answers`, with its exemption, if any."""
+        violations = []
+        for answer in answers[-self._most_keys :]:
+            violations.append(self._examine_answer(answer))
+            yield 1.0
+        return violations
+
+    def _examine(self, checked: CheckedKey) -> Finding:
+        read = checked.read
+        if read is None:
+            return _exempt(Limit("coordinator-down", "no member was left that a client could ask"))
+        if checked.state == "unanswered":
+            return self._examine_silence(read)
+        if checked.is_allowed:
+            return _exempt(Limit("lost-holders", "the peer that had confirmed a write has stopped"))
+        guarantee = "consistency"
+        if checked.state == "lost" and "durability" in self._promised:
+            guarantee = "durability"
+        if checked.is_invented:
+            note = f"A read returns '{read.value}', which no client wrote to this key."
+            return Finding(DAMAGED_KEYS, "broken", note, guarantee=guarantee, is_invented=True)
+        if exemption := self._examine_answer(read).excuse_name:
+            return _exempt(limit_of(exemption))._replace(guarantee=guarantee)
+        if guarantee not in self._promised:
+            note = "The faults do not explain this, but consistency is not a property of the node."
+            return Finding(DAMAGED_KEYS, "unchecked", note)
+        return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
+
+    def _examine_answer(self, answer: OperationEnded) -> Violation:
+        run = self._evidence(answer.key)
+        violation = run.invented_reads.get(answer.transaction) or _violation_by(answer)
+        violation = with_exemption(violation, run, self._exemptions)
+        return self._blame.with_allowances(violation, run)
+
+    def _examine_silence(self, read: OperationEnded) -> Finding:
+        for entry in reversed(self._record.unanswered):
+            if entry.operation.transaction == read.transaction and entry.limit:
+                return _exempt(entry.limit)
+        # Faults that can make the copies of a key differ or vanish can also prevent a quorum.
+        if exemption := self._examine_answer(read).excuse_name:
+            return _exempt(limit_of(exemption))
+        # A store on the ring could reach a quorum, or else the timeout would have had a limit.
+        is_on_ring = self._scenario.code is not None and self._scenario.capabilities.uses_ring
+        if is_on_ring or self._monitor.status("progress") == "violated":
+            return Finding(DAMAGED_KEYS, "broken", "", guarantee="progress")
+        return Finding(DAMAGED_KEYS, "unchecked", "The reason is not known. This may be a bug.")
+
+    def _evidence(self, key: str) -> Evidence:
+        indexes = merge(self._indexes[None], self._indexes[key])
+        return Evidence(self._scenario, [self._record.events[index] for index in indexes])
+
+
+def _with_key(finding: Finding, checked: CheckedKey) -> Finding:
+    read = checked.read
+    if checked.state == "wrong" and read and read.outcome == "failure":
+        note = f"Peer {read.coordinator} does not find this key, although other peers do."
+        finding = finding._replace(text=f"{note} {finding.text}".rstrip())
+    return finding._replace(key=checked.key)
+
+
+def _exempt(limit: Limit) -> Finding:
+    return Finding(DAMAGED_KEYS, "beyond_limits", "", limit)
+
+
+def _violation_by(answer: OperationEnded) -> Violation:
+    subject = f"key {answer.key}" if answer.key else "the data"
+    return Violation(
+        "consistency",
+        answer.tick,
+        f"Peer {answer.coordinator} gave a wrong answer about {subject} at tick {answer.tick}.",
+        kind="wrong-answer",
+        key=answer.key,
+        peers=(answer.coordinator,),
+        transaction=answer.transaction,
+    )

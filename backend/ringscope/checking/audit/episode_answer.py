@@ -1,0 +1,199 @@
+"""Give one episode of added faults its own answer, from the harm while it was open."""
+
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import asdict, replace
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.checking.audit.answers import (
+    has_active_fault,
+    report_harm,
+    report_survival,
+    report_untested,
+)
+from ringscope.checking.audit.attribution import Harm, attribute
+from ringscope.checking.audit.checked_run import CheckedRun
+from ringscope.checking.audit.episodes import Episode, list_incidents
+from ringscope.checking.audit.harm import Period
+from ringscope.checking.audit.key_audit import Audit
+from ringscope.checking.audit.record import RunRecord, count_before
+from ringscope.checking.audit.recovery import Doubt
+from ringscope.checking.audit.report import FaultAnswer, ToleranceReport
+from ringscope.checking.audit.survival import Survival
+from ringscope.checking.audit.wording import as_clause, name_faults
+from ringscope.checking.history.incidents import Incident
+from ringscope.events import OperationEnded, OperationStarted
+from ringscope.support.phrasing import join_words, pluralize
+
+
+class Restoration(NamedTuple):
+    """The `keys` that restarted peers have brought back, and a `headline` that says so."""
+
+    keys: Collection[str]
+    headline: str
+
+
+class EpisodeAnswer:
+    """The answer for `episode` after `tick` ticks. That of a closed episode does not change.
+
+    Attributes:
+        harms: All harm in the episode, the worst first.
+        planned: The transactions in the episode whose timeout the course's test has anyway.
+        recovered: The keys that were lost or unanswered until a restart in the episode.
+        restoration: The lost keys that a restart in the episode has brought back, or None.
+        doubt: Why an episode without harm has too little evidence, or None.
+    """
+
+    def __init__(self, run: CheckedRun, episode: Episode, tick: int) -> None:
+        self.episode = episode
+        if episode.is_closed:
+            tick = episode.tick
+        self.incidents = list_incidents(run.record.faults_before(tick), episode.faults)
+        self._is_cut_short = tick >= run.scenario.ticks and not episode.is_closed
+        audit = self._find_audit(run, tick)
+        self.period = Period(run, episode.began, tick, audit)
+        harms = attribute(self.period, episode.faults) if self.incidents else []
+        self.harms = [harm for harm in harms if not harm.is_planned]
+        self.planned = {
+            timeout.operation.transaction
+            for harm in harms
+            if harm.is_planned
+            for timeout in harm.finding.timeouts
+        }
+        self.doubt: Doubt | None = None
+        restarts = _list_last_restarts(self.incidents)
+        self.recovered = _list_recovered_keys(self.period, restarts)
+        self.restoration = _find_restoration(self.period, restarts, self.recovered)
+        self.report = self._with_restoration(self._report())
+        if audit and audit.keys.total:
+            self.report = replace(self.report, keys=audit.keys)
+
+    def publish(self) -> FaultAnswer:
+        """Return the answer in the form that the verdict has."""
+        fields = asdict(self.report)
+        del fields["faults"], fields["misread"], fields["ending"]
+        return FaultAnswer(
+            **fields,
+            lines=tuple(map(str, self.episode.faults)),
+            began=self.episode.began,
+            closed=self.episode.tick - 1 if self.episode.is_closed else None,
+            name=name_faults(self.incidents) if self.incidents else "",
+        )
+
+    def _find_audit(self, run: CheckedRun, tick: int) -> Audit | None:
+        if not self.incidents:
+            return None
+        if self._is_cut_short:
+            return run.audit(tick)
+        if self.episode.is_settled:
+            return run.audit(self.episode.tick)
+        return None
+
+    def _report(self) -> ToleranceReport:
+        if not self.incidents:
+            lines = join_words((fault.text for fault in self.episode.faults), 3)
+            return report_untested(f"{lines} had no effect.")
+        relevant = [harm for harm in self.harms if not _is_unrelated(harm)]
+        if relevant:
+            report = report_harm(self.period, relevant[0], self.incidents, is_added=True)
+            added = [harm for harm in relevant if harm.blame == "added"]
+            if added and added[0] is not relevant[0]:
+                return _with_note(report, "Your fault has added harm", added[0])
+            return report
+        report = self._report_survival()
+        if self.harms:
+            return _with_note(report, "As without your fault", self.harms[0])
+        return report
+
+    def _report_survival(self) -> ToleranceReport:
+        period = self.period
+        settled = None
+        if self.episode.is_settled and not self._is_cut_short:
+            settled = Period(period.run, period.since, self.episode.tick, period.audit)
+        survival = Survival(period, self.incidents, settled)
+        if not self.harms:
+            self.doubt = next(survival.list_doubts(), None)
+        faults = f"your {name_faults(self.incidents)}"
+        return report_survival(period, survival, faults, is_active=has_active_fault(self.incidents))
+
+    def _with_restoration(self, report: ToleranceReport) -> ToleranceReport:
+        if self.restoration is None:
+            return report
+        report = replace(report, restored=len(self.restoration.keys))
+        is_only_fix = report.result == "beyond_limits" and report.blame == "other"
+        if report.result == "survived" or is_only_fix:
+            return replace(report, headline=self.restoration.headline)
+        return replace(report, evidence=f"{report.evidence} {self.restoration.headline}.")
+
+
+def _is_unrelated(harm: Harm) -> bool:
+    """Return whether `harm` has only hit single operations, as it does without the user's fault."""
+    finding = harm.finding
+    is_over = bool(finding.timeouts) or finding.kind in ("consistency", "progress")
+    return is_over and harm.blame == "other" and finding.result != "broken"
+
+
+def _with_note(report: ToleranceReport, label: str, harm: Harm) -> ToleranceReport:
+    return replace(report, evidence=f"{report.evidence} {label}: {as_clause(harm.finding.text)}")
+
+
+def _list_recovered_keys(period: Period, restarts: Sequence[Incident]) -> set[str]:
+    """Compare the audit of `period` with one just before the series of `restarts`."""
+    audit = period.audit
+    if not restarts or audit is None or audit.keys.unchecked:
+        return set()
+    tick = restarts[0].began
+    before = period.run.audit(tick).damaged
+    keys = {key for key, state in before.items() if state in ("lost", "unanswered")}
+    keys -= audit.damaged.keys()
+    # A key that a client has created again is intact, but the restart has not brought it back.
+    return keys - _list_created_keys(period.run.record, tick, audit.tick)
+
+
+def _find_restoration(
+    period: Period, restarts: Sequence[Incident], recovered: set[str]
+) -> Restoration | None:
+    if not (recovered and period.audit):
+        return None
+    # A deleted key gets the right answer again, but it has not come back.
+    keys = recovered - _list_deleted_keys(period.run.record, period.audit.tick)
+    if not keys:
+        return None
+    headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"
+    return Restoration(keys, headline)
+
+
+def _list_last_restarts(incidents: Sequence[Incident]) -> list[Incident]:
+    """Return the last series of restarts that no crash interrupts."""
+    restarts: list[Incident] = []
+    has_crashed_since = False
+    for incident in incidents:
+        if incident.kind == "crashed":
+            has_crashed_since = True
+        elif incident.kind == "returned":
+            if has_crashed_since:
+                restarts.clear()
+            restarts.append(incident)
+            has_crashed_since = False
+    return restarts
+
+
+def _list_deleted_keys(record: RunRecord, tick: int) -> set[str]:
+    """Return the keys whose last confirmed write before `tick` has deleted them."""
+    deleted: set[str] = set()
+    for event in record.operations[: count_before(record.operations, tick)]:
+        if type(event) is not OperationEnded or event.outcome != "success":
+            continue
+        if OPERATIONS[event.kind].deletes:
+            deleted.add(event.key)
+        elif OPERATIONS[event.kind].writes:
+            deleted.discard(event.key)
+    return deleted
+
+
+def _list_created_keys(record: RunRecord, since: int, until: int) -> set[str]:
+    first = count_before(record.operations, since)
+    operations = record.operations[first : count_before(record.operations, until)]
+    writes = (op for op in operations if type(op) is OperationStarted and op.writes)
+    return {write.key for write in writes if write.kind not in ("update", "delete")}

@@ -1,0 +1,143 @@
+"""Put faults, and the evidence that the peers have survived them, into words."""
+
+from collections.abc import Collection, Iterator, Sequence
+
+from ringscope.checking.audit.record import RunRecord
+from ringscope.checking.audit.report import KeyCounts
+from ringscope.checking.history.incidents import Incident
+from ringscope.checking.properties import PropertySummary
+from ringscope.support.phrasing import join_words, name_peers, pluralize, verb
+
+#: The nouns for lasting faults, by the first word of their line.
+_LASTING_FAULTS = {
+    "PAUSE": "pause", "SLOW": "slowdown", "SKEW": "clock error", "CHURN": "churn",
+    "DROP": "message loss", "CUT": "link cut", "PARTITION": "network split",
+    "DELAY": "message delay", "DUPLICATE": "message duplication", "REORDER": "message reordering",
+    "CLOG": "clogged link", "FLAP": "flapping", "FAIL": "crash",
+}  # fmt: skip
+_CHANGES_OF_PEERS = {
+    "crashed": "crash", "leaving": "shutdown", "left": "shutdown", "joined": "addition",
+    "returned": "restart", "started": "start",
+}  # fmt: skip
+#: What each property shows if it holds, in the order in which the evidence lists them.
+_HOLDING = {
+    "convergence": "all copies equal",
+    "consistency": "no wrong answer",
+    "invariant": "invariants hold",
+    "eventually": "liveness conditions hold",
+    "detection": "crashes detected in time",
+}
+#: The words for one key and for several keys, by the field of `KeyCounts`.
+_KEY_STATES = {
+    "lost": ("is lost", "are lost"),
+    "wrong": ("is wrong", "are wrong"),
+    "returned": ("is back after a delete", "are back after a delete"),
+    "unanswered": ("gets no answer", "get no answer"),
+    "unchecked": ("is not checked", "are not checked"),
+    "intact": ("is intact", "are intact"),
+}
+#: A longer list of faults does not fit in a headline, so it is replaced by their number.
+_MAX_FAULT_CHARACTERS = 40
+
+
+def as_clause(text: str) -> str:
+    """Return a sentence in the form that follows a colon. A name at its start stays as it is."""
+    word = text.partition(" ")[0]
+    return text[0].lower() + text[1:] if word.isalpha() and word.istitle() else text
+
+
+def describe_active_fault(incident: Incident) -> str:
+    """Say that a lasting fault keeps the peers from recovering, and when or how it ends."""
+    name = name_faults([incident])
+    until = getattr(incident.fault, "until", None)
+    if until is None:
+        return f"the {name} is still active. End it to see whether the peers recover."
+    return f"the {name} lasts until tick {until}."
+
+
+def name_faults(incidents: Sequence[Incident]) -> str:
+    """Return a noun phrase for all `incidents`, such as "crash of peers 2 and 3" or "5 faults"."""
+    peers_by_noun = _group_peers_by_noun(incidents)
+    nouns_by_peers: dict[tuple[int, ...], list[str]] = {}
+    for noun, peers in peers_by_noun.items():
+        nouns_by_peers.setdefault(tuple(sorted(peers)), []).append(noun)
+    text = join_words(
+        f"{join_words(nouns)} of {name_peers(peers)}" if peers else join_words(nouns)
+        for peers, nouns in nouns_by_peers.items()
+    )
+    if len(peers_by_noun) > 1 and len(text) > _MAX_FAULT_CHARACTERS:
+        return pluralize(len({incident.action for incident in incidents}), "fault")
+    return text
+
+
+def _group_peers_by_noun(incidents: Sequence[Incident]) -> dict[str, set[int]]:
+    """Return the affected peers for each noun, such as "crash". A network fault has none."""
+    lasting = {incident.action for incident in incidents if incident.fault}
+    peers_by_noun: dict[str, set[int]] = {}
+    for incident in incidents:
+        if fault := incident.fault:
+            noun = _LASTING_FAULTS.get(fault.verb().split()[0], f"fault {fault.verb()}")
+        elif incident.action in lasting:
+            continue  # For example, churn stands for all of its crashes and restarts.
+        else:
+            noun = _CHANGES_OF_PEERS[incident.kind]
+        peers = peers_by_noun.setdefault(noun, set())
+        if incident.peer:
+            peers.add(incident.peer)
+    return peers_by_noun
+
+
+def describe_damage(keys: KeyCounts, example: str | None = None, state: str = "") -> str:
+    """Return a clause such as "13 of 100 keys are lost, 2 are wrong and 85 are intact".
+
+    `example` is a damaged key to name, and `state` is the field of `keys` that counts it.
+    """
+    clauses: list[str] = []
+    for name, (singular, plural) in _KEY_STATES.items():
+        if count := getattr(keys, name):
+            total = "" if clauses else f" of {pluralize(keys.total, 'key')}"
+            clauses.append(f"{count:,}{total} {verb(count, singular, plural)}")
+            if example and name == state:
+                clauses[-1] += f" (see key {example})"
+    return join_words(clauses)
+
+
+def describe_survival(
+    record: RunRecord,
+    incidents: Sequence[Incident],
+    properties: Sequence[PropertySummary],
+    exempt: Collection[str],
+    tick: int,
+    data: Sequence[str] = (),
+) -> Iterator[str]:
+    """Yield a clause for each thing that was checked after `incidents`.
+
+    `data` has the clauses about keys and copies, which come from an audit.
+    """
+    holding = {summary.name for summary in properties if summary.standing == "holds"}
+    if "completeness" in holding:
+        ticks = _find_removal_time(record, incidents, tick)
+        if ticks is not None:
+            yield f"removed by all in {pluralize(ticks, 'tick')}"
+        if "accuracy" in exempt:
+            yield "unreachable peers were removed and taken back"
+        elif ticks is None:
+            yield "all member lists correct"
+    if "accuracy" in holding and not data:
+        yield "no live peer removed"
+    yield from data
+    yield from (clause for name, clause in _HOLDING.items() if name in holding)
+    if "progress" in holding and "completeness" not in holding:
+        yield "clients get answers"
+
+
+def _find_removal_time(record: RunRecord, incidents: Sequence[Incident], tick: int) -> int | None:
+    """Return the longest time from a crash until the last removal of its peer, if it is down."""
+    times = (
+        removed - incident.began
+        for incident in incidents
+        if incident.kind == "crashed" and incident.ended is None and incident.peer
+        for removed in record.removals_of.get(incident.peer, ())
+        if incident.began <= removed < tick
+    )
+    return max(times, default=None)

@@ -1,0 +1,432 @@
+"""Run and grade several scenarios with the same seed, and combine the results in one report.
+
+`scenarios_to_grade` chooses the scenarios, and `grade_seed` runs them. Its report lists the checks
+in the order of the course's grading scripts, as users see them, and not by scenario. To show or to
+replace the points of one scenario, use `sections_by_scenario` and `with_sections`.
+"""
+
+import dataclasses
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import closing, suppress
+from functools import partial
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+
+from ringscope.checking.audit.report import ToleranceReport, rank_of
+from ringscope.checking.course.debug_log import DebugLog
+from ringscope.checking.course.official import (
+    EMPTY,
+    GRADED_PEERS,
+    combine,
+    course_test,
+    evaluate_rules,
+    grade_run,
+)
+from ringscope.checking.course.official_mp1 import MEMBERSHIP_TESTS
+from ringscope.checking.course.official_mp2 import STORE_TESTS
+from ringscope.checking.course.report import Check, Report, Section
+from ringscope.checking.course.stopped_run import explain_refusal
+from ringscope.checking.course.subject import is_correct_store, subject_of
+from ringscope.checking.history.node_errors import NodeErrors
+from ringscope.checking.result.run_verdict import (
+    RunChecker,
+    as_incomplete,
+    counts_properties,
+    run_report,
+)
+from ringscope.checking.result.verdict import unexercised_invariants, verdict_of
+from ringscope.simulation.faults.fault import Fault
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.observed_run import EventDispatcher, deferred_gc
+from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario.run_id import run_id
+from ringscope.simulation.scenario.settings import ScenarioSettings
+from ringscope.support.yielding import yielding
+
+
+class GradedScenario(NamedTuple):
+    """A scenario with the report on its own run."""
+
+    scenario: Scenario
+    report: Report
+
+
+def grade_seed(
+    scenarios: Sequence[Scenario],
+    seed: int,
+    each: Callable[..., Iterable[Report]] = map,
+    yield_now: Callable[[], object] = lambda: None,
+    *,
+    audited_seed: int | None = None,
+) -> Report:
+    """Run all `scenarios` with `seed`, and return one report with all their checks.
+
+    Args:
+        each: A function like `map`. Pass a parallel one to run the course's tests at the same time.
+        yield_now: A hook for pausing or cancelling the work. It is called regularly, but only
+            during the course's standard tests.
+        audited_seed: With this seed, a user's store is also audited in the course's plain tests.
+            That takes longer and never changes the verdict, but finds damage that the tests miss.
+    """
+    tested = [scenario for scenario in scenarios if has_test(scenario)]
+    untested = [scenario for scenario in scenarios if not has_test(scenario)]
+    run_scenario = partial(
+        _run_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed
+    )
+    reports = [*each(run_scenario, tested), *map(run_scenario, untested)]
+    return merge_reports(
+        list(map(GradedScenario, [*tested, *untested], reports, strict=False)), seed
+    )
+
+
+# --- running one scenario -------------------------------------------------------------------------
+
+
+def needs_confirmation(scenario: Scenario) -> bool:
+    """Return whether `scenario` is a course test that runs external code, such as a student's C++.
+
+    Ringscope runs that code with its own main loop, so the points are provisional. They must be
+    confirmed with the main program that the course supplies, `Application`.
+    """
+    return scenario.capabilities.is_remote and has_test(scenario)
+
+
+def find_refusal(scenario: Scenario) -> str:
+    """Return why only the course's driver can run the course test `scenario`, or else "".
+
+    The course's driver runs no other scenarios. For those, the refusal stays an error of the run.
+    """
+    code = scenario.code
+    if code is None or not needs_confirmation(scenario) or scenario.membership != "NODE":
+        return ""
+    return "" if counts_properties(RunInputs.of(scenario)) else code._find_refusal()
+
+
+def has_test(scenario: Scenario) -> bool:
+    """Return whether one of the course's tests applies to `scenario`."""
+    return course_test(scenario) is not None
+
+
+def _run_and_report(
+    scenario: Scenario, seed: int, yield_now: Callable[[], object], *, audits: bool
+) -> Report:
+    """Run `scenario` with only the observers that its report needs, because each one costs time.
+
+    A plain test is a course test without added actions or message loss. Only its points count.
+    """
+    run = RunInputs.of(scenario, seed)
+    if refusal := find_refusal(scenario):
+        # After no ticks, no check has points. An empty log would earn some.
+        report = run_report(run, grade_run(scenario, [], tick=0), [], NodeErrors())
+        return as_incomplete(report, run, explain_refusal(refusal))
+    is_plain_test = not counts_properties(run)
+    tests_users_store = scenario.code is not None and course_test(scenario) in STORE_TESTS
+    with deferred_gc():
+        if is_plain_test and audits and tests_users_store:
+            return _audit_test(run, yield_now)
+        if is_plain_test:
+            return _grade_log(run, yield_now)
+        if _has_only_properties(scenario):
+            report = _check_properties(run)
+            # Only the full check finds the cause of another result, as the dashboard gives it.
+            if verdict_of([report]) == "passed":
+                return report
+        return _check_everything(run)
+
+
+def _has_only_properties(scenario: Scenario) -> bool:
+    """Return whether there are no points to give, no faults to survive and no user's code."""
+    has_faults = any(isinstance(action, Fault) for action in scenario.timeline)
+    return not (has_test(scenario) or has_faults or scenario.drop_messages or scenario.code)
+
+
+def _grade_log(run: RunInputs, yield_now: Callable[[], object]) -> Report:
+    """Return the report on a plain test, with its points and the errors of the user's code."""
+    log = DebugLog(store=run.scenario.crud_test is not None)
+    errors = NodeErrors()
+    observers = EventDispatcher([log, errors])
+    with closing(run.cluster()) as cluster:
+        while not (cluster.finished or log.has_ended):
+            observers.dispatch(cluster.advance(cluster.ticks))
+            yield_now()
+    return run_report(run, grade_run(run.scenario, log.lines), [], errors)
+
+
+class _LogEndedError(Exception):
+    """A student's C++ has crashed, or the run has hit a limit."""
+
+
+def _audit_test(run: RunInputs, yield_now: Callable[[], object]) -> Report:
+    """Return the report on a plain test of a store, with an audit unless its log ends early."""
+    checker = RunChecker(run)
+
+    def stop_after_crash() -> None:
+        if checker.log.has_ended:
+            raise _LogEndedError
+        yield_now()
+
+    try:
+        with yielding(stop_after_crash):
+            properties = checker.run()
+    except _LogEndedError:  # The test has failed, so the remaining ticks would only cost time.
+        return run_report(run, checker.points(checker.results()), [], checker.errors)
+    return checker.report(properties, checker.results())
+
+
+def _check_properties(run: RunInputs) -> Report:
+    from ringscope.checking.properties import judge_run
+
+    return run_report(run, (EMPTY, EMPTY), judge_run(run.scenario, run.seed), NodeErrors())
+
+
+def _check_everything(run: RunInputs) -> Report:
+    """Return the report on a run, with any points, its properties and its answer on faults."""
+    scenario = run.scenario
+    checker = RunChecker(run)
+    if has_test(scenario) and scenario.peers > GRADED_PEERS:
+        # The checker's own log has no joins and removals for such a large group.
+        log = DebugLog(store=scenario.crud_test is not None)
+        properties = checker.run([log])
+        results = evaluate_rules(scenario, log.lines)
+    else:
+        properties = checker.run()
+        results = checker.results()
+    return checker.report(properties, results)
+
+
+# --- merging reports ------------------------------------------------------------------------------
+
+
+def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
+    """Return one report with everything in the reports on single scenarios."""
+    reports = [report for _, report in graded]
+    # If `make` cannot build a solution, every run has the same failed check. We keep only one.
+    properties = dict.fromkeys(check for report in reports for check in report.properties)
+    subjects = dict.fromkeys(subject for report in reports for subject in report.subjects)
+    # Several solutions may run the same scenario. One's result must not hide another's failure.
+    lost = {check.id for check in properties if check.applies and not check.passed}
+    facts = [found for report in reports for found in report.facts]
+    if len(reports) > 1:
+        facts = [replace(found, is_one_of_several=True) for found in facts]
+    return replace(
+        combine(seed, _list_grades(graded)),
+        facts=facts,
+        properties=list(properties),
+        unchecked=[name for report in reports for name in report.unchecked if name not in lost],
+        unchanged=unexercised_invariants(reports),
+        tolerance=_worst_tolerance_by_name(reports),
+        subjects=list(subjects),
+        changed_scenarios=[name for report in reports for name in report.changed_scenarios],
+    )
+
+
+def _list_grades(graded: Sequence[GradedScenario]) -> list[tuple[Section, Section]]:
+    """Return each report's (MP1, MP2) sections. If a test repeats, titles name the scenario."""
+    ids = [check.id for _, report in graded for check in (*report.mp1.checks, *report.mp2.checks)]
+    if len(set(ids)) == len(ids):
+        return [(report.mp1, report.mp2) for _, report in graded]
+    return [
+        (_with_scenario_name(report.mp1, scenario), _with_scenario_name(report.mp2, scenario))
+        for scenario, report in graded
+    ]
+
+
+def _with_scenario_name(section: Section, scenario: Scenario) -> Section:
+    return Section.of(
+        [replace(check, title=f"{check.title} in {scenario.name}") for check in section.checks]
+    )
+
+
+def _worst_tolerance_by_name(reports: Sequence[Report]) -> dict[str, ToleranceReport]:
+    worst: dict[str, ToleranceReport] = {}
+    for report in reports:
+        for name, found in report.tolerance.items():
+            if name not in worst or rank_of(found.result) < rank_of(worst[name].result):
+                worst[name] = found
+    return worst
+
+
+# --- the parts of a merged report -----------------------------------------------------------------
+
+
+def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[Section]:
+    """Split the graded checks of `report` by scenario, and return one section for each.
+
+    `report` must be the result of `grade_seed` for `scenarios`. A scenario without a course test
+    gets an empty section.
+    """
+    # If several scenarios have the same test, each of its ids has one check for each scenario.
+    # Merging keeps these checks in the order of the scenarios, so each scenario takes the first.
+    remaining: defaultdict[str, list[Check]] = defaultdict(list)
+    for check in (*report.mp1.checks, *report.mp2.checks):
+        remaining[check.id].append(check)
+    sections = []
+    for scenario in scenarios:
+        taken = []
+        if test := course_test(scenario):
+            prefix = f"{MEMBERSHIP_TESTS.get(test, test)}."  # As in `single.join` or `read.3.1`.
+            for check_id, checks in remaining.items():
+                if checks and check_id.startswith(prefix):
+                    taken.append(checks.pop(0))
+        sections.append(Section.of(taken))
+    assert not any(remaining.values()), "the report is about other scenarios"
+    return sections
+
+
+def with_sections(
+    scenarios: Sequence[Scenario], report: Report, sections: Sequence[Section]
+) -> Report:
+    """Return `report` with its MP1 and MP2 checks replaced by `sections`, one per scenario.
+
+    This is the inverse of `sections_by_scenario`.
+    """
+    pairs = zip(scenarios, sections, strict=True)
+    combined = combine(report.seed, [_as_grade(scenario, section) for scenario, section in pairs])
+    return replace(report, mp1=combined.mp1, mp2=combined.mp2)
+
+
+def _as_grade(scenario: Scenario, section: Section) -> tuple[Section, Section]:
+    """Return the sections (MP1, MP2), with `section` for the assignment that `scenario` tests."""
+    return (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
+
+
+def split_report(scenarios: Sequence[Scenario], report: Report) -> list[Report]:
+    """Return a report for each of the `scenarios`, from their `report` by `grade_seed`.
+
+    Each one has the checks of its code as a whole, too, such as its build.
+    """
+    parts = []
+    for scenario, section in zip(scenarios, sections_by_scenario(scenarios, report), strict=True):
+        part = Report(report.seed, *_as_grade(scenario, section))
+        if report.properties or report.facts:  # Otherwise we save the time for the run's id.
+            owners = [run_id(scenario, report.seed)]
+            if scenario.code:
+                owners.append(scenario.code.reference)
+            # A scenario that was given twice has two equal entries.
+            facts = [found for found in report.facts if found.run in owners][:1]
+            part = replace(
+                part,
+                properties=[check for check in report.properties if check.owner in owners],
+                tolerance={found.scenario: found.tolerance for found in facts if found.tolerance},
+                facts=[replace(found, is_one_of_several=False) for found in facts],
+            )
+        parts.append(part)
+    return parts
+
+
+# --- choosing the scenarios -----------------------------------------------------------------------
+
+
+def runs_to_grade(name: RunName) -> list[RunName]:
+    """Return the runs to grade for `name`, which refers to a scenario or to a user's code.
+
+    Code that implements a course assignment gets one run per course test. Otherwise the result is
+    `[name]`. If `name` has other code for the peers, that code gets the tests.
+    """
+    if not name.is_node:
+        return [name]
+    from ringscope.simulation.scenario.with_node import can_be_graded
+
+    scenario = name.scenario
+    if name.node is not None:
+        scenario = dataclasses.replace(name, node=None).scenario
+    if _expand_to_course_tests(scenario) == [scenario] or not can_be_graded(name.scenario):
+        return [name]
+    return name.course_tests()
+
+
+def list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
+    """Like `list_scenarios_to_grade`, but keep the `names` that a command has got."""
+    names_by_scenario = {name.scenario: name for name in names}
+    runs = []
+    for name in names:
+        solutions = _find_solutions(name.scenario, list(names_by_scenario))
+        if not solutions:
+            runs += runs_to_grade(name)
+        for solution in solutions:
+            run = names_by_scenario[solution].with_source(name.source)
+            if not _is_test_of(run.scenario, solution):
+                runs.append(run)
+    return runs
+
+
+def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
+    """Return the scenarios to grade for `given`, adding the course's tests where they apply.
+
+    A user's node comes with a default scenario. If the node implements a course assignment, the
+    course's tests replace that scenario, and inherit any settings that the user changed. Other
+    scenarios are kept, including a default scenario whose `AT` lines were changed.
+    """
+    return [graded for scenario in given for graded in _expand_to_course_tests(scenario)]
+
+
+def list_scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
+    """Like `scenarios_to_grade`, but run a scenario without code with the user's given nodes."""
+    graded = []
+    for scenario in given:
+        solutions = _find_solutions(scenario, given)
+        if not solutions:
+            graded += _expand_to_course_tests(scenario)
+        for solution in solutions:
+            with_code = RunName(scenario, solution.code).scenario
+            if not _is_test_of(with_code, solution):
+                graded.append(with_code)
+    return graded
+
+
+def is_solution(scenario: Scenario) -> bool:
+    """Return whether `scenario` is the default scenario of a user's node, and so stands for it."""
+    code = scenario.code
+    return code is not None and scenario.name == code.name and subject_of(scenario).kind == "user"
+
+
+def _find_solutions(scenario: Scenario, given: Sequence[Scenario]) -> list[Scenario]:
+    """Return the user's nodes among `given` that should run `scenario`, if it names no code.
+
+    With the built-in store, a scenario beside a user's node would pass whatever that node does.
+    """
+    if not is_correct_store(subject_of(scenario)):
+        return []
+    solutions = list(filter(is_solution, given))
+    # A test of MP2 is not meant for a solution of MP1 that is graded beside the store.
+    test = course_test(scenario)
+    fitting = [
+        solution
+        for solution in solutions
+        if test and test in map(course_test, _expand_to_course_tests(solution))
+    ]
+    return fitting or solutions
+
+
+def _is_test_of(scenario: Scenario, solution: Scenario) -> bool:
+    """Return whether grading `solution` already includes the run of `scenario`."""
+    known = {run_id(test, test.seed) for test in _expand_to_course_tests(solution)}
+    return run_id(scenario, scenario.seed) in known
+
+
+def _expand_to_course_tests(scenario: Scenario) -> list[Scenario]:
+    code = scenario.code
+    if code and not has_test(scenario) and scenario.name == code.name:
+        from ringscope.simulation.scenario.with_node import course_scenarios, scenario_of
+
+        # If the code implements no assignment, we keep the scenario and check its properties.
+        with suppress(ScenarioError):
+            default = scenario_of(code)
+            if scenario.timeline == default.timeline:
+                return [
+                    test.with_(**_changed_settings(scenario, default))
+                    for test in course_scenarios(code)
+                ]
+    return [scenario]
+
+
+def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:
+    values = {
+        field.name: getattr(scenario, field.name) for field in dataclasses.fields(ScenarioSettings)
+    }
+    varied = {name: value for name, value in values.items() if value != getattr(default, name)}
+    given = (pair for pair in scenario.constants if pair not in default.constants)
+    return varied | {name.lower(): value for name, value in given}

@@ -1,0 +1,237 @@
+"""Decide the one result of a run or a grading: passed, failed or undecided, and its cause.
+
+Every reason for a result other than "passed" is a check in the `Report`. So a stored report keeps
+its result, and a table of the checks agrees with it. There are two steps:
+
+1. `apply_ending` compares the checks of one run with what was measured at its end. It marks the
+   guarantees that do not apply, and adds the check "survival" for a problem that no other one has.
+2. `Result.of` takes the worst check of the worst seed, and names the cause.
+
+An unchanged test of the course skips the first step, so it keeps the course's verdict.
+`text` puts a result into words.
+"""
+
+from collections.abc import Collection, Sequence
+from typing import Literal, NamedTuple
+
+from msgspec.structs import replace
+
+from ringscope.checking.audit.ending import Ending, FinalDoubt, FinalHarm
+from ringscope.checking.course.report import Check, Report, RunFacts
+from ringscope.checking.result.verdict import (
+    GradingVerdict,
+    deciding_check,
+    list_applying_checks,
+    verdict_of,
+    worst_of,
+)
+
+#: The causes of a pass:
+#: - "course": An unchanged test of the course has given full points.
+#: - "missed-harm": It has, but it has missed harm that Ringscope has measured.
+#: - "no-fault": All checks hold in a run without faults.
+#: - "survived": The faults have harmed nothing.
+#: - "excused": The faults have only cost what they must cost, such as an answer without a quorum.
+#: The causes of a failure:
+#: - "build": The C++ does not build as it is submitted.
+#: - "code": The code has crashed, or was stopped.
+#: - "bug": The faults do not explain some harm.
+#: - "data", "unreadable", "wrong-answer", "lists": That harm has occurred, but is no proven bug.
+#: - "points": A check of the course that applies has failed.
+#: - "guarantee": A guarantee is violated. If the faults explain this, the user has asked for it.
+#: The causes of an undecided result:
+#: - "unconfirmed": The course may give other points for the C++, or our limits have stopped it.
+#: - "too-early": A fault is still active, the peers still have time to recover, or the course's
+#:   test has not ended.
+#: - "no-evidence": Other evidence is missing.
+ResultCause = Literal[
+    "course", "missed-harm", "no-fault", "survived", "excused",
+    "build", "code", "bug", "data", "unreadable", "wrong-answer", "lists", "points", "guarantee",
+    "unconfirmed", "too-early", "no-evidence",
+]  # fmt: skip
+
+#: The harm that fails a run even if the faults explain it, the most important first.
+_FAILING_HARM: tuple[ResultCause, ...] = "data", "unreadable", "wrong-answer", "lists"
+_PASSES_BY_INTEREST: tuple[ResultCause, ...] = (
+    "missed-harm", "excused", "survived", "no-fault", "course",
+)  # fmt: skip
+
+
+# --- one run --------------------------------------------------------------------------------------
+
+
+def find_failing_harm(ending: Ending) -> FinalHarm | None:
+    """Return the most important harm that fails a run, or None if there is no such harm."""
+    return next(iter(list_failing_harm(ending)), None)
+
+
+def list_failing_harm(ending: Ending) -> list[FinalHarm]:
+    """Return the harm that fails a run. Bugs come first, and then damaged data."""
+    # No protocol has correct member lists during a split, so they count only after its end.
+    is_blocked = any(doubt.kind == "active-fault" for doubt in ending.doubts)
+    kinds = [kind for kind in _FAILING_HARM if not (kind == "lists" and is_blocked)]
+    failing = [harm for harm in ending.harms if harm.is_bug or harm.kind in kinds]
+    order = ["code", *_FAILING_HARM, "guarantee", "timeout"]
+    return sorted(failing, key=lambda harm: (not harm.is_bug, order.index(harm.kind)))
+
+
+def apply_ending(report: Report, facts: RunFacts, required: Collection[str]) -> Report:
+    """Return `report`, the checks of one run, with the harm and the doubts at the run's end.
+
+    `required` has the guarantees that the user has asked for. They apply under any faults.
+    """
+    if facts.tolerance is None or (ending := facts.tolerance.ending) is None:
+        return report
+    harm = find_failing_harm(ending)
+    # In an unchanged test, the course's script says how much evidence is enough.
+    doubt = ending.doubts[0] if ending.doubts and not facts.is_course_test else None
+    is_only_slow = doubt is not None and doubt.kind == "timeout"
+    if ending.faults or is_only_slow:
+        checks = [
+            check if check.guarantee in required else _with_exemption(check, facts, harm, doubt)
+            for check in report.properties
+        ]
+        unchecked = [check.id for check in checks if not check.applies]
+        report = replace(report, properties=checks, unchecked=unchecked)
+    outcome = verdict_of([report])
+    if harm and outcome != "failed":
+        return _with_survival_check(report, facts, False, harm.text)
+    # If no check applies at all, the result is undecided too, but no check says why.
+    if doubt and deciding_check(report) is None:
+        return _with_survival_check(report, facts, None, doubt.text)
+    return report
+
+
+def _with_exemption(
+    check: Check, facts: RunFacts, harm: FinalHarm | None, doubt: FinalDoubt | None
+) -> Check:
+    if check.passed or check.kind != "guarantee":
+        return check
+    assert facts.tolerance is not None
+    if check.passed is None:
+        # Without a doubt, the audit has given the evidence that this guarantee lacks.
+        is_exempt = harm is None and doubt is None
+    elif harm:
+        is_exempt = check.guarantee in facts.tolerance.exempt and check.guarantee != harm.guarantee
+    else:
+        # After a doubt, it is not known whether the faults explain the violation.
+        is_exempt = check.guarantee in facts.tolerance.exempt or doubt is not None
+    return replace(check, applies=False) if is_exempt else check
+
+
+def _with_survival_check(
+    report: Report, facts: RunFacts, passed: bool | None, reason: str
+) -> Report:
+    assert facts.tolerance is not None
+    name = facts.scenario
+    check = Check(
+        f"{name}.survival", f"Survival in {name}", 0, 0, passed, reason,
+        tick=facts.tolerance.tick, kind="survival", owner=facts.run,
+    )  # fmt: skip
+    return replace(report, properties=[*report.properties, check])
+
+
+# --- all runs -------------------------------------------------------------------------------------
+
+
+class Result(NamedTuple):
+    """The result of one run, or of all runs of a grading.
+
+    Attributes:
+        report: The report of the worst seed. The remaining fields are about this seed.
+        check: The check that shows the cause, or None after a pass.
+        facts: The run that shows the cause, or None if the checks say everything.
+        harm: The harm that is the cause, if any.
+        doubt: The doubt that is the cause, if any.
+    """
+
+    outcome: GradingVerdict
+    cause: ResultCause
+    report: Report
+    check: Check | None = None
+    facts: RunFacts | None = None
+    harm: FinalHarm | None = None
+    doubt: FinalDoubt | None = None
+
+    @classmethod
+    def of(cls, reports: Sequence[Report]) -> "Result":
+        """Return the result of `reports`, which has one report for each seed."""
+        report = worst_of(reports)
+        match verdict_of([report]):
+            case "passed":
+                return _explain_pass(report)
+            case "failed":
+                return _explain_failure(report)
+        return _explain_doubt(report)
+
+
+def _explain_pass(report: Report) -> Result:
+    results = [_explain_pass_of_run(report, facts) for facts in report.facts]
+    results.append(Result("passed", "course", report))
+    return min(results, key=lambda result: _PASSES_BY_INTEREST.index(result.cause))
+
+
+def _explain_pass_of_run(report: Report, facts: RunFacts) -> Result:
+    ending = facts.ending
+    if facts.is_course_test:
+        harm = find_failing_harm(ending)
+        return Result("passed", "missed-harm" if harm else "course", report, None, facts, harm)
+    if not ending.faults:
+        return Result("passed", "no-fault", report, None, facts)
+    harm = next(iter(ending.harms), None)
+    return Result("passed", "excused" if harm else "survived", report, None, facts, harm)
+
+
+def _explain_failure(report: Report) -> Result:
+    failed = [check for check in list_applying_checks(report) if check.passed is False]
+    for check in failed:
+        if check.kind in ("build", "hand-in"):
+            return Result("failed", "build", report, check)
+    for check in failed:
+        if check.kind == "code":
+            return Result("failed", "code", report, check, _find_facts(report, check))
+    harmed = sorted(_list_harmed_runs(report, failed[0]), key=lambda found: found.cause != "bug")
+    # Wrong member lists are not required in every situation, but the course's checks are.
+    if harmed and not (harmed[0].cause == "lists" and failed[0].max):
+        return harmed[0]
+    cause: ResultCause = "points" if failed[0].max else "guarantee"
+    return Result("failed", cause, report, failed[0], _find_facts(report, failed[0]))
+
+
+def _list_harmed_runs(report: Report, check: Check) -> list[Result]:
+    results = []
+    for facts in report.facts:
+        harm = find_failing_harm(facts.ending)
+        if harm is None or (facts.is_course_test and not facts.requires_all):
+            continue
+        cause: ResultCause = "bug"
+        if not harm.is_bug:
+            cause = next(kind for kind in _FAILING_HARM if kind == harm.kind)
+        results.append(Result("failed", cause, report, check, facts, harm))
+    return results
+
+
+def _explain_doubt(report: Report) -> Result:
+    # These come first, because they are the reason why other checks are undecided.
+    for other in list_applying_checks(report):
+        if other.kind == "hand-in" or is_missing_run(other):
+            return Result("undecided", "unconfirmed", report, other)
+    check = deciding_check(report)
+    if check is None:  # No check applies.
+        return Result("undecided", "no-evidence", report)
+    if check.max:
+        return Result("undecided", "too-early", report, check)
+    facts = _find_facts(report, check)
+    doubt = next(iter(facts.ending.doubts), None) if facts else None
+    is_early = doubt is not None and doubt.kind in ("active-fault", "too-early")
+    cause: ResultCause = "too-early" if is_early else "no-evidence"
+    return Result("undecided", cause, report, check, facts, doubt=doubt)
+
+
+def is_missing_run(check: Check) -> bool:
+    """Return whether `check` says that Ringscope has stopped or refused a run of C++."""
+    return check.kind == "code" and check.passed is None and check.explanation is not None
+
+
+def _find_facts(report: Report, check: Check) -> RunFacts | None:
+    return next((facts for facts in report.facts if facts.run == check.owner), None)

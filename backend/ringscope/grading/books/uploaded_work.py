@@ -1,0 +1,258 @@
+"""Combine an upload with the work that its class has kept, by the rules of a grade book.
+
+Those rules compare the inputs of commands, such as `submissions.zip` and `mailed`. An upload has no
+paths, so each uploaded file or folder gets a path in the book that does not exist on disk.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+import msgspec
+
+from ringscope.grading.books.kept_work import Attempt, KeptWork
+from ringscope.grading.books.newest_work import NewestWork, find_newest_work
+from ringscope.grading.students.roster import Roster
+from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt
+from ringscope.grading.submissions.inventory import Inventory
+from ringscope.grading.submissions.logs.hand_ins import HandIn
+from ringscope.grading.submissions.logs.log_scenarios import (
+    ASSIGNMENT_OF,
+    FoundLog,
+    Guess,
+    UnreadableLog,
+    identify_folder_logs,
+)
+from ringscope.grading.submissions.logs.log_sets import Finder, LogClass
+from ringscope.grading.submissions.programs.discovery import BOOK_STATE, class_in
+from ringscope.grading.submissions.programs.program_grade import ProgramGrade
+from ringscope.grading.submissions.programs.submission import (
+    FoundClass,
+    Skeleton,
+    StudentFolder,
+    Submission,
+)
+from ringscope.grading.submissions.programs.workspace import MAX_FILE
+from ringscope.grading.submissions.work_digest import compute_digest
+from ringscope.simulation.scenario import Scenario
+from ringscope.support.intake.archives import ARCHIVE_ENDING, ZipLimits
+from ringscope.support.intake.files import UserFile, head_of
+from ringscope.support.intake.trees import FileTree, Student
+
+#: The page packs several dropped files and folders into one archive with this name.
+_BUNDLE = "dropped.zip"
+
+
+class UploadedWork:
+    """The work of the class whose grade book is in `folder`, with the uploaded files `names`.
+
+    Attributes:
+        results: The book's hidden folder, which also caches the runs of programs.
+        given: The uploaded programs, once `add_programs` has found them.
+        newest: The class to grade, once `add_programs` or `add_logs` has found it.
+    """
+
+    def __init__(self, folder: Path, names: Sequence[str]) -> None:
+        self.results = folder / BOOK_STATE
+        self.results.mkdir(0o700, parents=True, exist_ok=True)
+        self.given = FoundClass([])
+        self.newest = NewestWork(FoundClass([]), [], [])
+        self._store = KeptWork(self.results)
+        self._inputs = folder.resolve() / "uploads"
+        is_bundle = len(names) > 1 or names[0] == _BUNDLE
+        self._archive = "" if is_bundle else ARCHIVE_ENDING.sub("", Path(names[0]).name)
+        self._hand_ins: dict[int, HandIn] = {}  # By the id of their submission's `home`.
+
+    @property
+    def has_new_work(self) -> bool:
+        """Whether the upload has an attempt that the book has not stored yet."""
+        known = {(old.student.attempt, old.digest) for old in self._store.list_attempts()}
+        return any((new.student.attempt, new.digest) not in known for new in self.newest.attempts)
+
+    def list_kept(self) -> list[Submission]:
+        """Return the submissions that the class had before this upload."""
+        attempts = map(self._store.load, self._store.list_attempts())
+        return [work for attempt in attempts for work in attempt.works]
+
+    def add_programs(
+        self,
+        tree: FileTree,
+        origin: Path,
+        skeleton: Skeleton,
+        student: str | None,
+        roster: Roster | None,
+        settings: AssignmentSettings,
+    ) -> FoundClass:
+        """Return the class with the programs in `tree`. See `class_in`."""
+        unmatched = class_in(tree, origin, skeleton, student, settings.language, roster)
+        self.given = unmatched
+        works = [
+            work._replace(folder=work.folder.relative_to(origin)) for work in unmatched.submissions
+        ]
+        self._merge(unmatched._replace(submissions=works), settings.attempt, has_parts=False)
+        found = self.newest.found
+        submissions = []
+        for work in found.submissions:
+            _, *parts = work.folder.relative_to(self._inputs).parts
+            submissions.append(work._replace(folder=origin.joinpath(*parts)))
+        return found._replace(submissions=submissions)
+
+    def add_logs(
+        self,
+        files: Mapping[str, Path],
+        scenario: Scenario | None,
+        limits: ZipLimits,
+        roster: Roster | None,
+        settings: AssignmentSettings,
+    ) -> LogClass:
+        """Return the class with the logs in `files`. See `uploaded_log_class`."""
+        finder = Finder(scenario, roster, settings)
+        finder.add_upload(files, limits)
+        if not finder.hand_ins:
+            return finder.finish()
+        origin = finder.hand_ins[0].origin
+        works = list(map(as_submission, finder.hand_ins))
+        for work, hand_in in zip(works, finder.hand_ins, strict=True):
+            self._hand_ins[id(work.home)] = hand_in
+        found = FoundClass(works, finder.inventory or Inventory(), roster)
+        self._merge(found, settings.attempt, has_parts=True)
+
+        finder.hand_ins = []
+        for attempt in self.newest.attempts:
+            if attempt.file:
+                finder.hand_ins.append(restore_hand_in(attempt, origin))
+            else:
+                finder.hand_ins.append(self._find_hand_in(attempt))
+        if self.newest.kept or self.newest.obsolete:
+            inventory = self.newest.found.inventory
+            finder.inventory = Inventory(inventory.platforms, inventory.unassigned)
+        return finder.finish()
+
+    def _find_hand_in(self, attempt: Attempt) -> HandIn:
+        return self._hand_ins[id(attempt.works[0].home)]._replace(student=attempt.student)
+
+    def _merge(self, unmatched: FoundClass, rule: CountedAttempt, *, has_parts: bool) -> None:
+        known = {attempt.student for attempt in self._store.list_attempts()}
+        inputs = []
+        works = []
+        for work in unmatched.submissions:
+            source = self._name_input(work)
+            inputs.append(source)
+            student = self._recognise(work.student, known)
+            works.append(work._replace(folder=source / work.folder, student=student))
+        given = unmatched._replace(submissions=works)
+        # A class has one result for all of its assignments, so no work is left out.
+        self.newest = find_newest_work(given, inputs, self._store, (), rule, has_parts=has_parts)
+
+    def _name_input(self, work: Submission) -> Path:
+        """One folder may hold a download and mailed work, which must not replace each other."""
+        top = self._archive or next(iter(work.folder.parts), "")
+        return self._inputs / f"{work.student.platform}-{top}"
+
+    def _recognise(self, student: Student, known: set[Student]) -> Student:
+        """The folder `ann` in class.zip is called `class/ann` if it comes with other files."""
+        if self._archive:
+            other = student._replace(name=f"{self._archive}/{student.name}")
+        else:
+            other = student._replace(name=student.name.partition("/")[2])
+        return other if other in known and student not in known else student
+
+    def save_programs(self, grades: Sequence[ProgramGrade]) -> None:
+        """Store the uploaded programs. `grades` show which files the book must keep."""
+        self._store.save(self.newest.attempts, grades, self.newest.obsolete)
+
+    def save_logs(self) -> None:
+        """Store the uploaded logs."""
+        attempts = []
+        needed: dict[str, set[str]] = defaultdict(set)
+        for attempt in self.newest.attempts:
+            if attempt.file is None:
+                hand_in = self._find_hand_in(attempt)
+                attempts.append(attempt._replace(details=describe_logs(hand_in)))
+                needed[hand_in.path] |= list_log_files(hand_in)
+        self._store.save_files(attempts, needed, self.newest.obsolete)
+
+
+# Convert a student's logs to and from the form in which a grade book keeps an attempt. A folder's
+# place in its download helps to recognise its logs. So we store what was recognised, and do not
+# search the kept files again.
+
+
+class _Log(msgspec.Struct, frozen=True):
+    """The fields of a `FoundLog`, except for its file."""
+
+    path: str
+    test: str | None
+    rank: int
+    guess: Guess
+    run: int
+    folder: str
+    submitted_as: str
+
+
+class _Details(msgspec.Struct, frozen=True):
+    logs: Sequence[_Log]
+    has_archive: bool
+    is_file: bool
+
+
+def as_submission(hand_in: HandIn) -> Submission:
+    """Return `hand_in` as a submission whose name is its path."""
+    kinds = {ASSIGNMENT_OF[log.test] for log in hand_in.logs if log.test}
+    return Submission(
+        name=hand_in.path,
+        folder=Path(hand_in.path),
+        student=hand_in.student,
+        files=hand_in.files,
+        kind=kinds.pop() if len(kinds) == 1 else None,
+        notes=tuple(hand_in.notes),
+        home=StudentFolder(hand_in.files, hand_in.unread),
+        digest=compute_digest(_list_parts(hand_in)),
+    )
+
+
+def _list_parts(hand_in: HandIn) -> Iterator[str | bytes]:
+    for name in list_log_files(hand_in) & hand_in.files.keys():
+        file = hand_in.files[name]
+        yield ascii(name).encode() + head_of(file, min(file.size + 1, MAX_FILE))
+    yield from hand_in.unread
+
+
+def list_log_files(hand_in: HandIn) -> set[str]:
+    """Return the names of the files that have the logs of `hand_in`."""
+    return {log.submitted_as for log in hand_in.logs}
+
+
+def describe_logs(hand_in: HandIn) -> object:
+    """Return the value of `Attempt.details` for `hand_in`."""
+    logs = [
+        _Log(log.path, log.test, log.rank, log.guess, log.run, log.folder, log.submitted_as)
+        for log in hand_in.logs
+    ]
+    return _Details(logs, hand_in.has_archive, hand_in.is_file)
+
+
+def restore_hand_in(attempt: Attempt, origin: Path) -> HandIn:
+    """Return the hand-in that a loaded `attempt` was made from, as if it came from `origin`."""
+    [work] = attempt.works
+    details = msgspec.convert(attempt.details, _Details)
+    runs: dict[tuple[str, int], UserFile] = {}
+    for name in {log.submitted_as for log in details.logs} & work.files.keys():
+        for found in identify_folder_logs("", {name: work.files[name]}):
+            runs[name, found.run] = found.file
+    logs = []
+    for log in details.logs:
+        unreadable = UnreadableLog(f"{log.submitted_as} cannot be read, or is too large to keep")
+        file = runs.get((log.submitted_as, log.run), unreadable)
+        logs.append(FoundLog(file=file, **msgspec.structs.asdict(log)))
+    return HandIn(
+        origin,
+        work.name,
+        work.student,
+        logs,
+        work.home.unopened,
+        work.notes,
+        details.has_archive,
+        details.is_file,
+        work.files,
+    )

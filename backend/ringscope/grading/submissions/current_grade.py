@@ -1,0 +1,539 @@
+"""Compute the current grade of a student's code, and choose one defect to fix next.
+
+The result is called a `Standing`. Begin reading at `current_grade_of`, which has three steps:
+
+1. Run the code in each of the course's scenarios, and grade the logs.
+2. Repeat the first run that raised an error or lost points, this time recording the details that
+   are needed to find the cause.
+3. For C++, add the errors and warnings from a build with the student's Makefile.
+
+A build error has the highest priority. Otherwise the advice is the earliest thing that was seen to
+go wrong: a broken step, a memory error, or the crash. A later crash is only a note on it. Memory
+errors are added during the confirmation, by `confirming/explanation.py`.
+"""
+
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import redirect_stdout
+from typing import TYPE_CHECKING, NamedTuple, cast
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.checking.course.editions import NEWEST_EDITION
+from ringscope.checking.course.official import course_test, evaluate_rules, grade_run
+from ringscope.checking.course.official_mp2 import STORE_TESTS
+from ringscope.checking.course.report import Cause, Check, Report, Section
+from ringscope.checking.course.stopped_run import (
+    CALL_TIMER,
+    REFUSED,
+    cause_of_stop,
+    explain_refusal,
+)
+from ringscope.checking.course.subject import Subject, subject_of
+from ringscope.checking.result.campaign import find_refusal, grade_seed, needs_confirmation
+from ringscope.checking.result.run_verdict import list_costly_settings
+from ringscope.events import InvariantViolated, NodeFailed
+from ringscope.grading.advice import defects
+from ringscope.grading.advice.crash_notes import find_crash_text, with_crash_note
+from ringscope.grading.advice.explain import explain_crash, explain_section
+from ringscope.grading.advice.live_run import LiveRun
+from ringscope.grading.advice.summary import in_fixing_order, list_defects_to_fix, scenario_of_check
+from ringscope.grading.submissions.logs.official_grade import MAX_EXPLAINED, grade_official
+from ringscope.grading.submissions.official_runs.result import Confirmation
+from ringscope.grading.submissions.parallel_grading import grade_at_once
+from ringscope.peers.python.loading.code import NodeCode
+from ringscope.simulation.determinism import find_nondeterminism
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario.run_id import run_id
+from ringscope.simulation.scenario.with_node import course_scenarios
+from ringscope.support.testcases import CPP_STORE
+
+if TYPE_CHECKING:
+    from ringscope.peers.cpp.code import CppCode
+    from ringscope.peers.cpp.compiler_errors import Diagnostic
+    from ringscope.peers.cpp.review import Review
+
+#: The maximum number of warnings shown. More would distract from the advice.
+_MAX_WARNINGS = 3
+_MP1_FILE_PREFIX = "MP1Node."
+#: The ids of the detectors that have seen a broken step in a live run.
+_STEP_DETECTORS = "heartbeat", "operation"
+#: The ticks from the start of an operation until its coordinator has the replies.
+_OPERATION_TICKS = 2
+
+
+class ScenarioPoints(msgspec.Struct, frozen=True):
+    """The points that a student's code earned in one scenario.
+
+    `text` is the text of the scenario, with which the run can be repeated on the same code.
+    """
+
+    name: str
+    points: int
+    max: int
+    text: str
+
+
+class Standing(msgspec.Struct, frozen=True):
+    """The current grade of a student's Python node or C++ folder, with advice on what to fix.
+
+    Attributes:
+        source: The name of the student's code, for messages.
+        seed: The seed of all runs.
+        next: The defect to fix next, or None if there is nothing to fix.
+        scenario: The name of the scenario that shows this defect. It is empty if there is none, as
+            for a build error.
+        warnings: Warnings of the compiler or a memory checker about the student's code. They are
+            shown before the advice.
+        confirmation: The result of running C++ with the course's own driver. It is None for a
+            Python node.
+        subject: Whose code was graded, and its version.
+    """
+
+    source: str
+    seed: int
+    scenarios: Sequence[ScenarioPoints]
+    next: Cause | None = None
+    scenario: str = ""
+    warnings: Sequence[Cause] = ()
+    confirmation: Confirmation | None = None
+    subject: Subject | None = None
+
+    @classmethod
+    def without_runs(cls, code: NodeCode, reason: str) -> "Standing":
+        """Return a provisional grade without points, for C++ whose live runs are missing."""
+        scenarios = course_scenarios(code)
+        points = []
+        for scenario in scenarios:
+            maximum = sum(result.check.max for result in evaluate_rules(scenario, []))
+            points.append(ScenarioPoints(scenario.name, 0, maximum, scenario.text))
+        first = scenarios[0]
+        return cls(
+            first.capabilities.words.source,
+            first.seed,
+            points,
+            next=explain_refusal(reason).defects[0],
+            confirmation=Confirmation("pending"),
+            subject=subject_of(first),
+        )
+
+    @property
+    def _reference(self) -> str:
+        """Identifies the code. Unlike `source`, it differs for two files with the same name."""
+        if self.subject and self.subject.reference:
+            return self.subject.reference
+        return self.source
+
+    @property
+    def heading(self) -> str:
+        """A one-line summary of the total points and the points in each scenario."""
+        points = sum(scenario.points for scenario in self.scenarios)
+        maximum = sum(scenario.max for scenario in self.scenarios)
+        total = f"{points} of {maximum} points"
+        details = ", ".join(
+            f"{scenario.name} {scenario.points}/{scenario.max}" for scenario in self.scenarios
+        )
+        cause = self.next
+        if cause is None:
+            is_provisional = self.confirmation and self.confirmation.state == "pending"
+            ending = " These points are provisional." if is_provisional else ""
+            return f"{self.source} earns {total} ({details}).{ending}"
+        if cause.kind == "start":
+            return f"{self.source} is still at an early stage ({details})."
+        if cause.id == REFUSED or any(warning.id == REFUSED for warning in self.warnings):
+            return f"{self.source} has no points from live runs."
+        if cause.id == defects.CHANGED_FRAMEWORK.id:
+            return f"{self.source} earns {total} in Ringscope ({details})."
+        if cause.kind == "build":
+            return f"{self.source} would earn {total} without this problem ({details})."
+        if cause.kind == "stop":
+            return f"{self.source} earns {total} before it is stopped ({details})."
+        return f"{self.source} earns {total} ({details})."
+
+    def lines(self) -> Iterator[str]:
+        """Yield lines of text for the student: the points earned, and then what to fix next."""
+        yield self.heading
+        yield from self.advice()
+
+    def advice(self) -> Iterator[str]:
+        """Yield the warnings and the advice, as lines of text."""
+        for warning in self.warnings:
+            yield f"{warning.heading}: {warning.finding}"
+        cause = self.next
+        if cause is None:
+            return
+        label = "First step" if cause.kind == "start" else "Fix next"
+        # Only the official runs can show that such code has to change.
+        if cause.kind == "stop" and self.confirmation and self.confirmation.state != "failed":
+            label = "No complete live run"
+        where = f"In {self.scenario}: " if self.scenario else ""
+        yield f"{label}: {cause.heading}"
+        yield f"  {where}{cause.finding}"
+        if len(cause.reasons) == 1:
+            yield f"  Cause: {cause.reasons[0]}."
+        elif cause.reasons:
+            yield "  The cause is uncertain. Possible causes include:"
+            yield from (f"  - {reason}" for reason in cause.reasons)
+
+
+def is_for_the_course(code: NodeCode) -> bool:
+    """Return whether the code looks like a solution of the course, so that its grade is shown.
+
+    At least one of the course's scenarios must apply to it. A node that declares its own invariants
+    or liveness conditions is assumed to have another purpose.
+    """
+    try:
+        course_scenarios(code)
+    except ScenarioError:
+        return False
+    return not (code.invariants or code.eventualities)
+
+
+def current_grade_of(
+    code: NodeCode, membership: str | None = None, remembers: bool = False
+) -> Standing:
+    """Run a student's code in the course's scenarios, and return its grade with advice.
+
+    For C++, the points are provisional. Call `confirm_current_grade` afterwards to confirm them
+    with the course's own test driver, and to get more precise advice.
+
+    Args:
+        membership: The name of a built-in membership protocol to use instead of the student's.
+        remembers: Whether to cache the result for C++ on disk, so that later processes reuse it.
+
+    Raises:
+        ScenarioError: None of the course's scenarios applies to the code.
+    """
+    scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
+    first = scenarios[0]
+    if needs_confirmation(first):
+        if find_refusal(first):
+            remembers = False  # The cache needs a program.
+        # The review takes as long as the runs, so it is computed and cached at the same time.
+        with ThreadPoolExecutor(1) as compiler:
+            compiler.submit(_review, code)
+            graded = _grade_with_cache(scenarios) if remembers else _run_and_grade(scenarios)
+        return replace(_with_review(graded, code), confirmation=Confirmation("pending"))
+    with redirect_stdout(None):  # Hide whatever the student's code prints.
+        report = grade_seed(scenarios, first.seed)
+        flaw = find_nondeterminism(first)
+    current_grade = current_grade_in(scenarios, report)
+    if flaw:
+        return replace(
+            current_grade, next=defects.NOT_SEPARATE.cause(flaw, kind="build"), scenario=""
+        )
+    return current_grade
+
+
+def current_grade_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
+    """Return the grade and advice for a student's code, given its `report` for `scenarios`."""
+    return _with_review(_grade_from_report(scenarios, report), scenarios[0].code)
+
+
+def with_named_branch(current_grade: Standing, scenarios: Sequence[Scenario]) -> Standing:
+    """Add to the advice in `current_grade` which C++ branch, such as an `if`, is at fault.
+
+    This repeats a run that lost points, which takes a few seconds. Advice on a crash or a build
+    error is left unchanged.
+    """
+    shown = next(
+        (scenario for scenario in scenarios if scenario.name == current_grade.scenario), None
+    )
+    if shown is None or current_grade.next is None or current_grade.next.kind:
+        return current_grade
+    run = _record_run(RunInputs.of(shown, current_grade.seed))
+    return replace(current_grade, next=run.with_branch(current_grade.next))
+
+
+def _run_and_grade(scenarios: Sequence[Scenario]) -> Standing:
+    return _grade_from_report(scenarios, grade_at_once(scenarios, scenarios[0].seed))
+
+
+def _grade_with_cache(scenarios: Sequence[Scenario]) -> Standing:
+    """Grade a student's C++ in `scenarios`, reusing the cached grade of the same program if any."""
+    from ringscope.peers.cpp import cache
+
+    program = cast("CppCode", scenarios[0].code).program()
+    inputs = Standing.__name__, program, [scenario.text for scenario in scenarios]
+    if known := cache.recall(*inputs):
+        return msgspec.json.decode(known, type=Standing)
+    current_grade = _run_and_grade(scenarios)
+    # A crash or an exceeded limit is not cached, because a slow machine may have caused it.
+    if not (current_grade.next and current_grade.next.kind in ("crash", "stop")):
+        cache.remember(msgspec.json.encode(current_grade).decode(), *inputs)
+    return current_grade
+
+
+def _with_review(current_grade: Standing, code: NodeCode | None) -> Standing:
+    """Return `current_grade` with the build errors and compiler warnings of C++ `code` added."""
+    review = _review(code)
+    if review is None:
+        return current_grade
+    if review.errors:
+        return replace(
+            current_grade, next=_build_cause(defects.MAKE_FAILS, review.errors[0]), scenario=""
+        )
+    if current_grade.next and current_grade.next.kind != "start":
+        current_grade = replace(current_grade, warnings=_warnings(review, current_grade))
+    return with_obstacle(current_grade, review)
+
+
+def with_obstacle(current_grade: Standing, review: "Review") -> Standing:
+    """Return `current_grade` with the main obstacle in `review`, in place of any earlier obstacle.
+
+    The obstacle does not hide another defect. If there is one, the obstacle becomes a warning.
+    """
+    cause = _find_obstacle_cause(review)
+    if cause is None:
+        return current_grade
+    warnings = [warning for warning in current_grade.warnings if warning.kind != "build"]
+    if current_grade.next and current_grade.next.kind != "build":
+        return replace(current_grade, warnings=(cause, *warnings))
+    return replace(current_grade, next=cause, scenario="", warnings=tuple(warnings))
+
+
+def _find_obstacle_cause(review: "Review") -> Cause | None:
+    if review.errors:
+        return _build_cause(defects.MAKE_FAILS, review.errors[0])
+    obstacle = review.main_obstacle
+    if not obstacle:
+        return None
+    if obstacle.is_proven:
+        return _build_cause(defects.WILL_NOT_BUILD, obstacle.diagnostic)
+    suspicion = defects.MAY_NOT_BUILD if review.hand_in else defects.CHANGED_FRAMEWORK
+    return _build_cause(suspicion, obstacle.diagnostic)
+
+
+def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standing:
+    """Convert `report` to a grade with advice on the first error or failed check.
+
+    To find the cause of that failure, its run may be repeated.
+    """
+    tests = {course_test(scenario): scenario for scenario in scenarios}
+    all_checks = [*report.mp1.checks, *report.mp2.checks]
+    checks = [check for check in all_checks if scenario_of_check(check) in tests]
+    points = []
+    for test, scenario in tests.items():
+        section = Section.of([check for check in checks if scenario_of_check(check) == test])
+        if section.checks:
+            total = int(section.total)
+            points.append(ScenarioPoints(scenario.name, total, section.max, scenario.text))
+    source = scenarios[0].capabilities.words.source
+    current_grade = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
+    applying = [check for check in in_fixing_order(checks) if check.applies]
+    lost = [check for check in applying if check.passed is False]
+    losing = [tests[scenario_of_check(check)] for check in lost]
+    losing = [scenario for scenario in losing if _can_diagnose(scenario, checks)]
+    advice = _choose_advice(scenarios, losing, report)
+    if advice is None:
+        return current_grade
+    shown = "" if advice.cause.id == REFUSED else advice.scenario.name
+    return replace(current_grade, next=advice.cause, scenario=shown)
+
+
+def _can_diagnose(scenario: Scenario, checks: Sequence[Check]) -> bool:
+    """Return whether `scenario` has the course's settings, and its `checks` are all decided.
+
+    The detectors expect a whole test. With other settings, they would blame correct code.
+    """
+    test = course_test(scenario)
+    is_whole = all(check.passed is not None for check in checks if scenario_of_check(check) == test)
+    return is_whole and not list_costly_settings(scenario)
+
+
+class _Advice(NamedTuple):
+    scenario: Scenario
+    cause: Cause
+
+
+def _choose_advice(
+    scenarios: Sequence[Scenario], losing: Sequence[Scenario], report: Report
+) -> _Advice | None:
+    """Explain the first error or loss of points. `losing` are the scenarios with such a loss."""
+    error = _find_first_error(scenarios, report)
+    if error is None:
+        return _explain_loss(losing[0], report.seed) if losing else None
+    for scenario in losing:
+        # An error costs the points of its own run, whose earlier steps are already examined.
+        if _find_code_check(scenario, report) is None:
+            return _choose_earlier(error, scenario, report.seed)
+    return error
+
+
+def _find_code_check(scenario: Scenario, report: Report) -> Check | None:
+    """Return the check which says that the code crashed or was stopped in `scenario`."""
+    errors = [check for check in report.properties if check.kind == "code"]
+    for check in errors:
+        if not check.passed and check.owner == run_id(scenario, report.seed):
+            return check
+    return None
+
+
+def _find_first_error(scenarios: Sequence[Scenario], report: Report) -> _Advice | None:
+    """Explain the first of `scenarios` in which the code crashed or was stopped, if any."""
+    for scenario in scenarios:
+        check = _find_code_check(scenario, report)
+        if check is None:
+            continue
+        if check.explanation:
+            return _Advice(scenario, check.explanation.defects[0])
+        with redirect_stdout(None):
+            run = _record_run(RunInputs.of(scenario, report.seed))
+        if run.errors:
+            return _Advice(scenario, _causes(run)[0])
+    return None
+
+
+def _explain_loss(scenario: Scenario, seed: int) -> _Advice:
+    with redirect_stdout(None):
+        causes = _causes(_record_run(RunInputs.of(scenario, seed)))
+    if causes:
+        return _Advice(scenario, causes[0])
+    finding = "When the scenario was run again, the code lost no points."
+    return _Advice(scenario, defects.ENDS_DIFFERENTLY.cause(finding))
+
+
+def _choose_earlier(error: _Advice, losing: Scenario, seed: int) -> _Advice:
+    """Return the broken step of the scenario `losing` if it precedes `error`, and else `error`.
+
+    The course's scenarios all have the same schedule, so their ticks can be compared. An exception
+    in Python always comes first, because it names the faulty line.
+    """
+    tick = error.cause.tick
+    if tick is None or error.cause.kind == "stop" or not losing.capabilities.is_remote:
+        return error
+    loss = _explain_loss(losing, seed)
+    step = loss.cause
+    # A guess from the log alone is weaker evidence than a crash.
+    if step.tick is None or step.detector not in _STEP_DETECTORS:
+        return error
+    # An operation that starts together with the crashing one shows its defect a little later.
+    is_earlier = step.tick - _OPERATION_TICKS <= tick if losing.crud_test else step.tick < tick
+    if not is_earlier:
+        return error
+    if crash := find_crash_text(error.cause):
+        step = with_crash_note(step, crash, f"in the scenario {error.scenario.name}")
+    return _Advice(losing, step)
+
+
+def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
+    """Repeat a run of a student's code, and return the defects that made `check` lose points.
+
+    If the code crashes, the result has one item: the crash, or an earlier defect that may explain
+    it. The result is empty if the run has no student's code or is not one of the course's tests.
+    """
+    if inputs.scenario.code is None or course_test(inputs.scenario) is None:
+        return []
+    with redirect_stdout(None):
+        run = _record_run(inputs)
+        causes = _causes(run, check)
+        if causes:
+            causes[0] = run.with_branch(causes[0])
+        return causes
+
+
+def _record_run(inputs: RunInputs) -> LiveRun:
+    if not inputs.scenario.capabilities.is_remote:
+        return LiveRun(inputs)
+    # The import is local because logs must also be graded on systems that cannot run C++.
+    from ringscope.grading.advice.live_cpp import LiveCppRun
+
+    return LiveCppRun(inputs)
+
+
+def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
+    """Return the causes of the first check that lost points, or of the check with the id `only`.
+
+    If the code crashed, the one cause is the crash, or an earlier defect that may explain it.
+    """
+    if run.errors:
+        error = cause_of_error(run.errors[0], is_cpp=run.names.is_cpp)
+        is_cpp_crash = run.names.is_cpp and error.id == defects.CRASHES.id
+        return [explain_crash(error, run, _checks(run) if is_cpp_crash else ())]
+    if missing := _find_missing_handler(run.inputs.scenario):
+        return [missing]
+    scenario = run.inputs.scenario
+    mp1, mp2 = grade_run(scenario, run.log.printed)
+    if not _can_diagnose(scenario, [*mp1.checks, *mp2.checks]):
+        return []
+    checks = _checks(run)
+    failed = [check for check in checks if check.points < check.max and only in (None, check.id)]
+    lost: list[Check] = failed[:1]
+    if len(run.log.lines) <= MAX_EXPLAINED:
+        lost = list(explain_section(Section.of(lost), run.log, run).checks)
+    causes = []
+    for defect in list_defects_to_fix(lost):
+        cause = defect.cause
+        if cause.tick is None:
+            cause = replace(cause, tick=lost[0].tick)
+        causes.append(cause)
+    return causes
+
+
+def _find_missing_handler(scenario: Scenario) -> Cause | None:
+    """Return a cause if the node cannot get the operations of its store test, which are skipped."""
+    test = course_test(scenario)
+    if test not in STORE_TESTS:
+        return None
+    for kind in "create", test:
+        if not scenario.capabilities.handles(kind):
+            if scenario.capabilities.kind == "C++":
+                finding = f"The test sends {kind} operations, but the folder has no {CPP_STORE}."
+                return defects.MISSING_HANDLER.cause(finding)
+            arguments = "key, value" if OPERATIONS[kind].stores else "key"
+            finding = f"The test sends {kind} operations, but the node has no method `{kind}`."
+            reason = f"the class lacks `def {kind}(self, client, {arguments})`"
+            return defects.MISSING_HANDLER.cause(finding, reasons=[reason])
+    return None
+
+
+def _checks(run: LiveRun) -> list[Check]:
+    return in_fixing_order(grade_official(run.log, run.inputs.scenario, NEWEST_EDITION).checks)
+
+
+def _review(code: NodeCode | None) -> "Review | None":
+    """Return the build errors and warnings of C++ code, or None for a Python node."""
+    return getattr(code, "review", None)
+
+
+def _warnings(review: "Review", current_grade: Standing) -> list[Cause]:
+    """Return the first few compiler warnings in `review` that may explain the lost points.
+
+    For a defect in the key-value store, warnings about the membership code (MP1Node) are omitted.
+    """
+    cause = current_grade.next
+    is_in_mp1 = cause and _MP1_FILE_PREFIX in (cause.place or cause.shows_at)
+    suspects = list(review.suspects)
+    if current_grade.scenario in STORE_TESTS and not is_in_mp1:
+        suspects = [warning for warning in suspects if _MP1_FILE_PREFIX not in warning.file]
+    return [
+        defects.WARNED.cause(warning.text, place=f"{warning.file}:{warning.line}")
+        for warning in suspects[:_MAX_WARNINGS]
+    ]
+
+
+def _build_cause(defect: defects.Defect, error: "Diagnostic") -> Cause:
+    location = f"{error.file}:{error.line}" if error.line else ""
+    return defect.cause(error.text, place=location, kind="build")
+
+
+def cause_of_error(error: NodeFailed | InvariantViolated, *, is_cpp: bool) -> Cause:
+    """Return the cause to report for a crash or a violated invariant in the user's code."""
+    if isinstance(error, InvariantViolated):
+        return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
+    if error.limit:
+        return cause_of_stop(error, is_cpp=is_cpp)
+    location = f"{error.file}:{error.line}" if error.line else ""
+    detector = CALL_TIMER if error.is_endless else ""
+    return defects.CRASHES.cause(
+        error.text,
+        place=location,
+        tick=error.tick,
+        peer=error.peer,
+        kind="crash",
+        detector=detector,
+    )

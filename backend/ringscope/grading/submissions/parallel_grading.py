@@ -1,0 +1,41 @@
+"""Grade the scenarios of a student's C++ solution in parallel.
+
+Threads are sufficient, because the C++ peers of each run execute in a separate process.
+"""
+
+import os
+from collections.abc import Sequence
+from concurrent.futures import CancelledError, ThreadPoolExecutor
+from threading import Event
+
+from ringscope.checking.course.report import Report
+from ringscope.checking.result.campaign import grade_seed
+from ringscope.simulation.observed_run import deferred_gc
+from ringscope.simulation.scenario import Scenario
+
+#: The number of threads. An assignment has at most four scenarios, and more threads than cores
+#: would only slow each other down.
+_THREADS = min(4, os.cpu_count() or 1)
+
+
+def grade_at_once(
+    scenarios: Sequence[Scenario], seed: int, *, audited_seed: int | None = None
+) -> Report:
+    """Run the scenarios in parallel threads with `seed`, and return one report for all of them.
+
+    The result is the same as if they ran one after another. Use this only for C++ solutions, whose
+    peers run in a separate process. For `audited_seed`, see `grade_seed`.
+    """
+    cancelled = Event()
+
+    def raise_if_cancelled() -> None:
+        if cancelled.is_set():
+            raise CancelledError
+
+    with deferred_gc(), ThreadPoolExecutor(_THREADS) as threads:
+        try:
+            return grade_seed(
+                scenarios, seed, threads.map, raise_if_cancelled, audited_seed=audited_seed
+            )
+        finally:  # Cancel the remaining runs after an error or Ctrl-C.
+            cancelled.set()

@@ -1,0 +1,555 @@
+"""Grade many submissions concurrently, with several runs of each scenario.
+
+The course's programs are seeded from the clock, so a single run can pass or fail by chance. For
+each submission, `Batch` takes these steps:
+
+1. If the results for the same files are cached, use those. If not, copy the files into a sandbox.
+2. Build the program, or load the Python node.
+3. Run the scenarios several times, and grade the log of each run.
+4. If a C++ program crashed, rebuild it with sanitizers to find the line.
+5. If a C++ store lost points, the student's membership code may be to blame. So grade the store
+   again with the staff's membership code, if there is any.
+6. Account for every submitted file. This step is never cached, as it depends on unused files.
+"""
+
+import hashlib
+import shutil
+import tempfile
+import time
+from collections import defaultdict
+from collections.abc import Callable, Generator, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+from threading import Lock
+
+from msgspec.structs import replace
+
+from ringscope.checking.course.official import Assignment
+from ringscope.grading.advice import defects
+from ringscope.grading.submissions.programs.batch_options import (
+    BatchOptions,
+)
+from ringscope.grading.submissions.programs.crash import find_crash
+from ringscope.grading.submissions.programs.discovery import is_whole_class, read_skeleton
+from ringscope.grading.submissions.programs.file_account import FileAccount, StarterCode
+from ringscope.grading.submissions.programs.janitor import Janitor, remove
+from ringscope.grading.submissions.programs.machine_failures import (
+    DisturbedError,
+    GraderError,
+    check_disk_space,
+)
+from ringscope.grading.submissions.programs.node_python import install_python
+from ringscope.grading.submissions.programs.object_cache import ObjectCache
+from ringscope.grading.submissions.programs.own_tests import OwnTests
+from ringscope.grading.submissions.programs.program import (
+    Build,
+    ProgramRun,
+    build,
+    build_node,
+    describe_exit,
+    last_lines,
+    log_of,
+    run_scenario,
+)
+from ringscope.grading.submissions.programs.program_grade import (
+    ProgramGrade,
+    ProgramResults,
+    Runs,
+    are_points_certain,
+    summarize_submission,
+)
+from ringscope.grading.submissions.programs.result_cache import (
+    compute_cache_key,
+    read_results,
+    save_results,
+)
+from ringscope.grading.submissions.programs.run_grade import ProgramTest, program_tests
+from ringscope.grading.submissions.programs.sandbox import Runner, Sandboxes, new_sandbox
+from ringscope.grading.submissions.programs.staff_files import check_assignment, check_staff_files
+from ringscope.grading.submissions.programs.staff_mp1 import (
+    account_for_mp1,
+    better_grade,
+    flag_staff_build_error,
+    has_blank_mp1,
+    home_of_mp1,
+    read_staff_mp1,
+    with_staff_mp1,
+)
+from ringscope.grading.submissions.programs.submission import SOLUTION, Files, Submission
+from ringscope.grading.submissions.programs.supervisor import Supervisor
+from ringscope.grading.submissions.programs.toolchain import (
+    compiler_in,
+    has_compiled,
+    with_compiler,
+)
+from ringscope.grading.submissions.programs.unused_work import account_for_files, doubt_better_node
+from ringscope.grading.submissions.programs.workspace import (
+    IncompleteError,
+    files_to_build,
+    install_scenarios,
+    skeleton_notes,
+    write_files,
+)
+from ringscope.simulation.scenario import Scenario
+from ringscope.support.intake.files import IntakeError, is_of_the_machine
+from ringscope.support.intake.trees import Student
+from ringscope.support.output import writing_log
+from ringscope.support.phrasing import blank_unprintable
+from ringscope.support.system import missing_posix
+
+#: After this many runs of a scenario have exceeded a limit, its remaining runs are skipped.
+MAX_STOPPED = 2
+_WRONG_ASSIGNMENT_REASONS: Mapping[Assignment, str] = {
+    "mp1": "the assignment is MP1, but the node does not set self.members",
+    "mp2": (
+        "the assignment is MP2, but the node has no handler for any of the operations create, "
+        "read, update and delete"
+    ),
+}
+
+
+def log_path(logs: Path, submission: str, scenario: str, run: int) -> Path:
+    """Return the path in the folder `logs` at which the log of a run is saved.
+
+    `submission` is the name of the submission, and `run` counts from 1.
+    """
+    return logs / hashlib.sha256(submission.encode()).hexdigest() / f"{scenario}-{run}.log"
+
+
+def wait_for_next_second(scenario: str) -> None:
+    """Sleep until the next second begins, so that a program seeded from the clock gets a new seed.
+
+    This sleeps an extra 20 ms, because the system's coarse clock may lag behind its precise one.
+    `scenario` is not used.
+    """
+    now = time.time()
+    time.sleep(int(now) + 1.02 - now)
+
+
+class Batch:
+    """Builds, runs and grades submissions, with at most `jobs` commands running at a time.
+
+    If a command may have failed because of the machine, its submission is graded once more, with no
+    other command running. If the machine cannot continue, `GraderError` is raised, and no grade
+    that could be affected is kept.
+
+    Args:
+        bubblewrap: Whether to isolate programs with bubblewrap. None means to use it if it works.
+        wait: Called with a scenario's name between two of its runs, while other scenarios go on. It
+            must wait for a new second, because programs take their seed from the clock.
+
+    Attributes:
+        unchanged: The names of the submissions whose cached results were used.
+    """
+
+    def __init__(
+        self,
+        submissions: Sequence[Submission],
+        options: BatchOptions,
+        jobs: int,
+        bubblewrap: bool | None = None,
+        wait: Callable[[str], None] = wait_for_next_second,
+    ) -> None:
+        if refusal := missing_posix("grading programs"):
+            raise GraderError(refusal)
+        self._submissions = submissions
+        self._options = options
+        self._jobs = jobs
+        self._wait = wait
+        self._skeleton = read_skeleton(options.skeleton)
+        self._starter = StarterCode(self._skeleton)
+        self._staff_mp1 = read_staff_mp1(options.staff_mp1)
+        check_assignment(options.kind, options.maxima, self._skeleton)
+        self._is_class = is_whole_class(submissions)
+        self._numbers: dict[Student, list[int]] = defaultdict(list)  # Indexes of `submissions`.
+        for number, submission in enumerate(submissions):
+            self._numbers[submission.student].append(number)
+        self.unchanged: list[str] = []
+        self.cache_files: set[Path] = set()  # The cached results that were read or written.
+        self._recalled: set[Path] = set()  # The folders of the submissions with cached results.
+        self._folders_run: set[Path] = set()  # The folders of the submissions whose programs ran.
+        self._python: list[str] = []
+        self._python_lock = Lock()
+        self.base = Path(tempfile.mkdtemp(prefix="ringscope-"))
+        secrets = self._list_secrets()
+        try:
+            check_disk_space(self.base)
+            self._janitor = Janitor(self.base)
+            self._sandboxes = Sandboxes(self.base, bubblewrap, secrets, jobs, self._janitor)
+            probe = self.base / "compiler"
+            self._compiler = compiler_in(probe, self._sandboxes.run, options.build_limits)
+        except BaseException:
+            remove(self.base)
+            raise
+        self.is_isolated = self._sandboxes.bubblewrap
+        self._objects = ObjectCache(self.base / "objects")
+        self._sanitized = ObjectCache(self.base / "sanitized")
+        self._supervisor = Supervisor(self._sandboxes, self.base, jobs)
+
+    def _list_secrets(self) -> set[Path]:
+        """Return the files and folders to hide from the programs."""
+        options = self._options
+        private = [options.skeleton, options.keep, options.results, options.logs, self.base.parent]
+        secrets = {*options.secrets, *filter(None, private)}
+        secrets.update(submission.folder for submission in self._submissions)
+        if options.staff_mp1:
+            secrets.add(home_of_mp1(options.staff_mp1))
+        return secrets
+
+    def grades(self) -> Generator[ProgramGrade]:
+        """Yield the grades in the order of the submissions, each as soon as it is known.
+
+        A Python node that solves both assignments gets two grades. If the skeleton or the staff's
+        MP1 is unusable, `IntakeError` is raised before the first grade.
+        """
+        try:
+            check_staff_files(self._submissions, self._skeleton, self._staff_mp1, self._try_files)
+            with ThreadPoolExecutor(2 * self._jobs + 2) as pool:
+                try:
+                    coming = [pool.submit(self._grade, n) for n in range(len(self._submissions))]
+                    for number in range(len(coming)):
+                        yield from self._wait_for_grades(number, coming)
+                finally:
+                    self._sandboxes.stop()
+                    pool.shutdown(cancel_futures=True)
+        finally:
+            self._sandboxes.close()
+            self._janitor.close()
+            remove(self.base)
+
+    def _wait_for_grades(
+        self, number: int, coming: Sequence[Future[list[ProgramGrade]]]
+    ) -> list[ProgramGrade]:
+        """Return the grades of a submission. A node is compared with the student's C++ programs."""
+        work = self._submissions[number]
+        grades = coming[number].result()
+        if not (work.is_node and self._is_class and work.home.language == "auto"):
+            return grades
+        programs = []
+        for other in self._numbers[work.student]:
+            programs += [grade for grade in coming[other].result() if not grade.is_node]
+        return [doubt_better_node(grade, programs) for grade in grades]
+
+    def _try_files(self, files: Files, should_run: bool) -> tuple[Build, tuple[str, ...]]:
+        """Build files provided by the staff, and run the program once if `should_run` is true.
+
+        Returns the result of the build, and the last lines that the run printed.
+        """
+        options = self._options
+        folder = self.base / "staff"
+        work = new_sandbox(folder / "build")
+        write_files(files, work)
+        folder.chmod(0o711)
+        try:
+            with self._supervisor.runner(None) as run:
+                compiling = with_compiler(run, self._compiler)
+                built = build(folder / "build", compiling, options.build_limits, self._objects)
+                if not (built.built and should_run):
+                    return built, ()
+                tests = program_tests("mp2", is_node=False, edition=options.edition, own=OwnTests())
+                result = run_scenario(tests[0], work, folder / "run", run, options.limits)
+                return built, result.last_lines
+        finally:
+            remove(folder)
+
+    def _grade(self, number: int) -> list[ProgramGrade]:
+        submission = self._submissions[number]
+        submission = submission._replace(kind=self._options.kind or submission.kind)
+        folder = self.base / str(number)
+        grades = self._grades_of(submission, folder)
+        if self._staff_mp1 and _is_cpp_store(submission) and grades[0].points < grades[0].max:
+            grades = [self._retry_with_staff_mp1(submission, grades[0], folder)]
+        if folder in self._recalled and folder not in self._folders_run:
+            self.unchanged.append(submission.name)
+        return [self._account_for_files(grade, submission) for grade in grades]
+
+    def _retry_with_staff_mp1(
+        self, store: Submission, as_submitted: ProgramGrade, folder: Path
+    ) -> ProgramGrade:
+        [on_staff_mp1] = self._grades_of(with_staff_mp1(store, self._staff_mp1), folder)
+        grade = better_grade(as_submitted, on_staff_mp1)
+        # Without a skeleton, the student's changes to the framework may be to blame.
+        if grade.staff_mp1 or self._skeleton:
+            return flag_staff_build_error(grade, on_staff_mp1, self._staff_mp1)
+        return grade
+
+    def _account_for_files(self, grade: ProgramGrade, work: Submission) -> ProgramGrade:
+        kind = self._options.kind
+        others = []
+        for number in self._numbers[work.student]:
+            other = self._submissions[number]
+            is_in_same_folder = other.home is work.home and work.home.files
+            if is_in_same_folder and other.name != work.name:
+                others.append(other._replace(kind=kind or other.kind))
+        return account_for_files(
+            FileAccount(grade, work, others, self._starter),
+            is_class=self._is_class and not work.home.is_named,
+            is_kind_fixed=kind is not None,
+        )
+
+    def _grades_of(self, submission: Submission, folder: Path) -> list[ProgramGrade]:
+        options = self._options
+        try:
+            try:
+                found = self._attempt(submission, folder)
+            except DisturbedError:
+                self._supervisor.begin_second_attempt(folder)
+                found = self._attempt(submission, folder)
+        except GraderError as error:
+            self._supervisor.give_up(error)
+        if self._supervisor.error:
+            raise self._supervisor.error
+        protections = self._sandboxes.protections()
+        doubt = self._supervisor.find_doubt(folder)
+        return [
+            summarize_submission(
+                submission, result, options.runs, options.counted, protections, doubt
+            )
+            for result in found
+        ]
+
+    def _attempt(self, submission: Submission, folder: Path) -> list[ProgramResults]:
+        """Build and run a submission once. Unreadable files give a result without points.
+
+        Raises:
+            DisturbedError: This is the first attempt, and the machine may have caused a failure.
+            GraderError: The machine cannot continue grading.
+        """
+        try:
+            return self._results(submission, folder)
+        except IntakeError as error:
+            reason = blank_unprintable(str(error))
+            doubt = "" if isinstance(error, IncompleteError) else reason
+        except OSError as error:
+            self._supervisor.check_disk_space()
+            if is_of_the_machine(error):
+                raise GraderError(
+                    f"grading has stopped because of a system error: {error.strerror}; free some "
+                    "disk space or lower --jobs, and repeat the command"
+                ) from None
+            reason = doubt = f"a file cannot be read: {error.strerror}"
+            self._supervisor.report_disturbance(folder, doubt)
+        finally:
+            remove(folder)
+        return [replace(self._unbuilt(submission, Build(False, reason, (), 0.0)), doubt=doubt)]
+
+    def _results(self, submission: Submission, folder: Path) -> list[ProgramResults]:
+        if submission.problem:
+            raise IncompleteError(submission.problem)
+        if submission.is_node:
+            return self._results_with(submission.files, submission, folder)
+        others = (other for other in self._submissions if other.student == submission.student)
+        if submission.kind is None and any(other.kind or other.is_node for other in others):
+            raise IncompleteError("the folder has a Makefile, but no solution for MP1 or MP2")
+        files = files_to_build(submission.files, submission.kind, self._skeleton)
+        [found] = self._results_with(files, submission, folder)
+        # The notes on unused files follow in `_account_for_files`, also for a failed build.
+        found = replace(found, notes=skeleton_notes(submission.files, files, is_built=True))
+        return [account_for_mp1(submission, files, found) if submission.kind == "mp2" else found]
+
+    def _results_with(
+        self, files: Files, submission: Submission, folder: Path
+    ) -> list[ProgramResults]:
+        """Return the cached results for these files, or else build and run them."""
+        options = self._options
+        stored = None
+        if options.results:
+            stored = options.results / compute_cache_key(submission, files, options, self._compiler)
+            self.cache_files.add(stored)
+        if stored and not options.keep:
+            cached = read_results(stored)
+            if cached is not None and all(map(self._has_enough_runs, cached)):
+                self._recalled.add(folder)
+                return cached
+        work = new_sandbox(folder / "build")
+        folder.chmod(0o711)
+        write_files(files, work)
+        if submission.is_node:
+            found = self._try_node(submission, folder)
+        else:
+            found = [self._try_program(submission, files, folder)]
+        if any(result.runs for result in found):
+            self._folders_run.add(folder)
+        # Failed builds are not cached. They may succeed once the machine is fixed, and trying again
+        # is cheap.
+        is_built = all(result.build.built for result in found)
+        is_disturbed = self._supervisor.find_doubt(folder) or self._sandboxes.stopped
+        if stored and is_built and not is_disturbed:
+            save_results(stored, found)
+        return found
+
+    def _has_enough_runs(self, cached: ProgramResults) -> bool:
+        return not cached.skipped or self._may_skip(cached.runs, cached.skipped)
+
+    def _try_program(self, submission: Submission, files: Files, folder: Path) -> ProgramResults:
+        options = self._options
+        with self._supervisor.runner(folder) as run:
+            compiling = with_compiler(run, self._compiler)
+            built = build(folder / "build", compiling, options.build_limits, self._objects)
+        if self._compiler and has_compiled(folder / "build"):
+            built = built._replace(compiler=self._compiler.name)
+        if not built.built:
+            return self._unbuilt(submission, built)
+        runs, skipped = self._run_tests(submission, folder)
+        crashes = self._locate_crashes(submission, files, runs, folder)
+        return ProgramResults(submission.kind, built, runs, crashes, skipped=skipped)
+
+    def _locate_crashes(
+        self, submission: Submission, files: Files, runs: Runs, folder: Path
+    ) -> dict[str, str]:
+        """Describe the line at which the program crashes, for each of the course's scenarios."""
+        crashed: list[Scenario] = []
+        last_ticks = {}
+        for test in self._tests(submission):
+            name = test.scenario.name
+            ticks = [run.last_tick for run in runs[name] if run.crashed]
+            if ticks and test.own is None:
+                crashed.append(test.scenario)
+                last_ticks[name] = ticks
+        if not crashed or (submission.kind == "mp2" and has_blank_mp1(files)):
+            return {}
+        sources = new_sandbox(folder / "sources")
+        write_files(files, sources)
+        install_scenarios(sources, crashed)
+        with self._supervisor.runner(None) as run:
+            sites = find_crash(
+                sources,
+                folder / "sanitized",
+                last_ticks,
+                run,
+                self._options.build_limits,
+                self._options.limits,
+                self._sanitized,
+                self._compiler,
+                submission.lent,
+            )
+        return {name: site.text for name, site in sites.items()}
+
+    def _try_node(self, submission: Submission, folder: Path) -> list[ProgramResults]:
+        self._install_python()
+        with self._supervisor.runner(folder) as run:
+            command = [*self._python, next(iter(submission.files))]
+            built, kinds = build_node(command, folder / "build", run, self._options.limits)
+            if not built.built:
+                self._check_python(folder / "python", run)
+        if built.built and submission.kind and submission.kind not in kinds:
+            # Otherwise the student would get the points of the built-in protocol.
+            built = Build(False, _WRONG_ASSIGNMENT_REASONS[submission.kind], (), built.seconds)
+        if not built.built:
+            return [self._unbuilt(submission, built)]
+        results = []
+        for variant in self._list_variants(submission, kinds):
+            runs, skipped = self._run_tests(variant, folder)
+            results.append(ProgramResults(variant.kind, built, runs, skipped=skipped))
+        return results
+
+    def _list_variants(self, node: Submission, solved: Sequence[Assignment]) -> list[Submission]:
+        """Return the node once for each of the `solved` assignments that it is graded for."""
+        if node.kind:
+            return [node]
+        variants = [node._replace(kind=kind) for kind in solved]
+        with_tests = [variant for variant in variants if self._tests(variant)]
+        return with_tests or variants
+
+    def _install_python(self) -> None:
+        with self._python_lock:
+            if self._python:
+                return
+            try:
+                self._python = install_python(self.base / "python", self._sandboxes)
+            except OSError as error:
+                self._supervisor.check_disk_space()
+                why = error.strerror or str(error)[:200]
+                raise GraderError(f"Python cannot be copied for the sandbox: {why}") from None
+
+    def _check_python(self, sandbox: Path, run: Runner) -> None:
+        """Raise `GraderError` if Python itself, without any student code, fails in the sandbox."""
+        new_sandbox(sandbox)
+        printed = sandbox.with_suffix(".txt")
+        outcome = run(self._python, sandbox, self._options.limits, printed)
+        if outcome.code and not self._sandboxes.stopped:
+            message = "".join(last_lines(printed)[-1:]) or describe_exit(outcome.code)
+            raise GraderError(
+                f"Python does not start in the sandbox ({message}); raise the sandbox's limits"
+            )
+
+    def _unbuilt(self, submission: Submission, built: Build) -> ProgramResults:
+        why = defects.A_PROGRAM, "the program was not built", [built.error or built.reason]
+        sections = [test.without_points(*why) for test in self._tests(submission)]
+        checks = [check for section in sections for check in section.checks]
+        # A solution for an assignment without tests earns nothing, like any unrelated files.
+        maxima = self._options.maxima
+        kind = submission.kind if submission.kind and maxima[submission.kind] else None
+        max_points = maxima[kind] if kind else max(maxima.values())
+        return ProgramResults(kind, built, unbuilt=checks, max=max_points)
+
+    def _tests(self, submission: Submission) -> list[ProgramTest]:
+        options = self._options
+        return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
+
+    def _run_tests(self, submission: Submission, folder: Path) -> tuple[Runs, int]:
+        """Run each of the submission's scenarios repeatedly, and return (runs, skipped rounds).
+
+        Rounds may be skipped once they cannot change the points, or if grading is cancelled.
+        """
+        tests = self._tests(submission)
+        left = self._options.runs
+        if not tests:
+            raise IncompleteError("the course has no test for this kind of program")
+        runs = {test.scenario.name: list[ProgramRun]() for test in tests}
+        with ThreadPoolExecutor(min(len(tests), 4 * self._jobs)) as pool:
+            while True:
+                list(pool.map(partial(self._run_again, submission, folder), tests, runs.values()))
+                left -= 1
+                if not left or self._sandboxes.stopped or self._may_skip(runs, left):
+                    return runs, left
+
+    def _may_skip(self, runs: Runs, left: int) -> bool:
+        planned = self._options.runs
+        counted = self._options.counted
+        is_allowed = not self._options.all_runs
+        return is_allowed and are_points_certain(runs, planned - left, planned, counted)
+
+    def _run_again(
+        self, submission: Submission, folder: Path, test: ProgramTest, done: list[ProgramRun]
+    ) -> None:
+        """Run a scenario once more, and append the result to `done`, the list of its earlier runs.
+
+        The run is skipped if `MAX_STOPPED` earlier runs were stopped for exceeding a limit.
+        """
+        if sum(earlier.stopped for earlier in done) >= MAX_STOPPED:
+            return
+        options = self._options
+        name = test.scenario.name
+        number = len(done) + 1
+        main = next(iter(submission.files), "")
+        node = [*self._python, main, str(number)] if submission.is_node else []
+        if done and not node:
+            self._wait(name)
+        sandbox = folder / f"{name}-{number}"
+        try:
+            with self._supervisor.runner(folder) as run:
+                work = folder / "build" / "work"
+                result = run_scenario(test, work, sandbox, run, options.limits, node)
+            worst = min((earlier.section.total for earlier in done), default=float("inf"))
+            if options.keep is not None and result.section.total < worst:
+                kept = options.keep / submission.name / f"{name}.log"
+                with writing_log(kept):
+                    _save_log(sandbox, kept)
+            if options.logs is not None and test.own is None and not result.stopped:
+                _save_log(sandbox, log_path(options.logs, submission.name, name, number))
+        finally:
+            remove(sandbox)
+        done.append(result)
+
+
+def _is_cpp_store(submission: Submission) -> bool:
+    has_store = submission.kind == "mp2" and SOLUTION["mp2"] in submission.files
+    return has_store and not submission.is_node
+
+
+def _save_log(sandbox: Path, path: Path) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with log_of(sandbox) as log, open(path, "wb") as kept:
+        shutil.copyfileobj(log, kept)

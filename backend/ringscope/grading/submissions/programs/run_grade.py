@@ -1,0 +1,112 @@
+"""List the tests of an assignment, and grade a single run of a program in one of them."""
+
+from collections.abc import Sequence
+from threading import Lock
+from typing import BinaryIO, NamedTuple
+
+import msgspec
+
+from ringscope.checking.course.debug_log import LogLine
+from ringscope.checking.course.editions import EDITIONS, NEWEST_EDITION, EditionName
+from ringscope.checking.course.official import TESTS, Assignment, course_test
+from ringscope.checking.course.report import Check, Section
+from ringscope.grading.advice import defects
+from ringscope.grading.dbg_log.course_log import CourseLog, RunConditions
+from ringscope.grading.dbg_log.log_file import read_log_file
+from ringscope.grading.dbg_log.strict import grade_strict
+from ringscope.grading.submissions.logs.grade import with_causes, without_points
+from ringscope.grading.submissions.logs.official_grade import grade_official
+from ringscope.grading.submissions.programs.node_report import Demands, NodeReport
+from ringscope.grading.submissions.programs.own_tests import OwnTest, OwnTests
+from ringscope.simulation.scenario import Scenario, load_scenario, parse_scenario, shipped
+from ringscope.support.intake.files import IntakeError
+
+#: Logs are graded one at a time, because each may need much memory and threads would not be faster.
+_GRADING_LOCK = Lock()
+
+
+class ProgramTest(NamedTuple):
+    """A scenario in which programs are tested, together with the rules for grading it.
+
+    `own` is the staff's custom test, or None for one of the course's seven standard tests.
+    """
+
+    scenario: Scenario
+    edition: EditionName = NEWEST_EDITION
+    own: OwnTest | None = None
+
+    @property
+    def punishes_crash(self) -> bool:
+        """Whether a run gets no points if it crashes or writes no log."""
+        is_mp2 = self.scenario.single_failure is None
+        return self.own is not None or (is_mp2 and EDITIONS[self.edition].punishes_crash)
+
+    @property
+    def demands(self) -> Demands | None:
+        """The conditions that a run must meet to pass this custom test.
+
+        This is None if the test is graded by one of the course's rubrics instead.
+        """
+        return self.own.demands if self.own and course_test(self.scenario) is None else None
+
+    def grade(self, log: BinaryIO) -> Section:
+        """Grade the log of one run, and return the checks with the causes of any lost points."""
+        with _GRADING_LOCK:
+            try:
+                if self.demands:
+                    section = _of_report(log, self.scenario, self.demands)
+                else:
+                    text = read_log_file(log)
+                    section = self._of_lines(text.lines, text.printed)
+            except (IntakeError, msgspec.DecodeError) as error:
+                return self.without_points(defects.A_READABLE_LOG, str(error))
+        if self.own is None:
+            return section
+        return Section.of([self.own.check(section, has_rubric=self.demands is None)])
+
+    def without_points(self, need: defects.Need, seen: str, causes: Sequence[str] = ()) -> Section:
+        """Return this test's checks with zero points, for a run that cannot be graded.
+
+        Args:
+            need: The basic requirement that was not met, such as a readable log.
+            seen: What happened instead.
+            causes: Further sentences for the explanation of the lost points.
+        """
+        checks = [self.own.check(Section(0, 1, ()))] if self.own else self._of_lines([], 0).checks
+        return without_points(checks, need, seen, causes)
+
+    def _of_lines(self, lines: Sequence[LogLine], printed: int | None) -> Section:
+        conditions = RunConditions.of(self.scenario) if self.own else None
+        log = CourseLog(str(course_test(self.scenario)), lines, conditions, printed)
+        if self.own and self.own.rubric == "strict":
+            return with_causes(grade_strict(log), log)
+        return with_causes(grade_official(log, self.scenario, self.edition), log)
+
+
+def program_tests(
+    kind: Assignment | None, is_node: bool, edition: EditionName, own: OwnTests
+) -> list[ProgramTest]:
+    """Return the tests for the assignment `kind`: first the official ones, then the custom ones.
+
+    `own` holds the staff's custom tests, and can turn the official tests off. Custom tests that
+    require a Python node are included only if `is_node` is true.
+    """
+    tests = []
+    if kind and own.official:
+        tests += [ProgramTest(load_scenario(shipped()[name]), edition) for name in TESTS[kind]]
+    for test in own.test:
+        if test.assignment == kind and (is_node or not test.nodes):
+            tests.append(ProgramTest(parse_scenario(test.text, test.name), edition, test))
+    return tests
+
+
+def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Section:
+    """Grade a Python node's run from the JSON `NodeReport` in the file `written`.
+
+    The single check passes if the run meets `demands`, has no exception and violates no property.
+    """
+    report = msgspec.json.decode(written.read(), type=NodeReport)
+    faults = " ".join(report.unmet_demands(scenario, demands))
+    passed = not faults
+    check = Check(id="", title="", points=1 if passed else 0, max=1, passed=passed, reason=faults)
+    return Section.of([check])

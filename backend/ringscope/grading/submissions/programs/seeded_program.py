@@ -1,0 +1,338 @@
+"""Build a user's C++ folder as `grade-program` does, and run it with chosen random seeds.
+
+The course's `Application` takes its seed from the clock. So `grade-program` waits a second between
+two runs, and cannot repeat a run. This module links the program with `driver/clock.cpp`, a fake
+clock that depends only on the seed.
+"""
+
+import hashlib
+import queue
+import shutil
+import tempfile
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+from typing import Self
+
+from ringscope.checking.course.editions import NEWEST_EDITION
+from ringscope.grading.submissions.programs.batch_options import BatchOptions
+from ringscope.grading.submissions.programs.crash import (
+    SANITIZERS,
+    CrashReport,
+    SanitizedProgram,
+    find_crash,
+)
+from ringscope.grading.submissions.programs.janitor import Janitor, remove
+from ringscope.grading.submissions.programs.machine_failures import (
+    NOT_STARTED,
+    GraderError,
+    check_disk_space,
+    find_machine_problem,
+)
+from ringscope.grading.submissions.programs.object_cache import ObjectCache
+from ringscope.grading.submissions.programs.program import (
+    Build,
+    ProgramRun,
+    build,
+    describe_exit,
+    log_of,
+    run_scenario,
+)
+from ringscope.grading.submissions.programs.run_grade import ProgramTest
+from ringscope.grading.submissions.programs.sandbox import (
+    CommandResult,
+    Sandboxes,
+    SandboxLimits,
+    new_sandbox,
+)
+from ringscope.grading.submissions.programs.silent_errors import (
+    COPY_HOOKS,
+    SILENT_ERROR_OPTIONS,
+    CheckedRun,
+    read_run,
+)
+from ringscope.grading.submissions.programs.submission import Files
+from ringscope.grading.submissions.programs.toolchain import with_compiler
+from ringscope.grading.submissions.programs.workspace import install_scenarios, write_files
+from ringscope.peers.cpp import cache
+from ringscope.peers.cpp.build import DRIVER
+from ringscope.peers.cpp.compiler import Compiler, find_compiler
+from ringscope.peers.cpp.jobs import CompilerError, Job, run_jobs
+from ringscope.peers.python.loading.sources import NodeSources
+from ringscope.simulation.scenario import load_scenario, shipped
+
+#: The limits are the defaults of `grade-program`.
+_OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
+#: The time budget per run, in seconds. A typical run of a store takes a sixth of this, so it fits
+#: on a busy machine too. A full network makes a run ten times slower.
+_SECONDS_PER_RUN = 2.0
+#: The course's network clears 29 MB of counters. With huge pages, this causes few page faults,
+#: which saves a quarter of a typical run of MP1. Other C libraries ignore the variable.
+_HUGE_PAGES = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1"
+#: The exit code with which `failed_allocation.cpp` ends a program.
+_NO_MEMORY_CODE = 113
+
+
+class SeededProgram:
+    """A context manager that builds a copy of a C++ folder in a sandbox, and runs it with seeds.
+
+    A problem of the machine, such as a full disk, raises `GraderError`, `IntakeError` or `OSError`.
+
+    Args:
+        files: The files of the folder, with the Makefile at the top level.
+        jobs: How many commands may run at the same time.
+
+    Attributes:
+        sources: The folder with the copy. Builds and runs use further copies of it.
+        has_real_time: Whether the clock of the next build follows real time. A seed then may not
+            repeat its run.
+    """
+
+    def __init__(self, files: Files, jobs: int) -> None:
+        self._files = files
+        self._jobs = jobs
+        self._compiler = find_compiler()
+        self.has_real_time = False
+        self._caches: dict[str, ObjectCache] = {}
+        self._clocks: dict[bool, Path] = {}
+        self._tests: dict[str, ProgramTest] = {}
+        self._slots: queue.Queue[int] = queue.Queue()
+        for slot in range(jobs):
+            self._slots.put(slot)
+
+    def __enter__(self) -> Self:
+        with ExitStack() as cleanup:
+            self._base = Path(tempfile.mkdtemp(prefix="ringscope-"))
+            cleanup.callback(remove, self._base)
+            check_disk_space(self._base)
+            janitor = Janitor(self._base)
+            cleanup.callback(janitor.close)
+            self._sandboxes = Sandboxes(self._base, slots=self._jobs, janitor=janitor)
+            cleanup.callback(self._sandboxes.close)
+            self._pool = ThreadPoolExecutor(self._jobs)
+            cleanup.callback(self._pool.shutdown, cancel_futures=True)
+            cleanup.callback(self._sandboxes.stop)
+            self.use_sources(None)
+            self._cleanup = cleanup.pop_all()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._cleanup.close()
+
+    def use_sources(self, sources: NodeSources | None) -> None:
+        """Make the next build use `sources` instead of the folder. None returns to the folder."""
+        remove(self._base / "sources")
+        self.sources = new_sandbox(self._base / "sources")
+        if sources is None:
+            write_files(self._files, self.sources)
+        else:
+            sources.write(self.sources)
+
+    def build(self) -> Build:
+        """Run `make clean` and `make`. Compiler errors are returned in the result, not raised."""
+        return self._build(self._base / "build", {})
+
+    def _build(self, sandbox: Path, edits: Mapping[str, str]) -> Build:
+        """Build the program in `sandbox`, with the texts in `edits` in place of these files."""
+        objects = self._object_cache("objects")
+        # The course's make runs one command at a time, and a sloppy Makefile may rely on that.
+        for jobs in dict.fromkeys((self._jobs, 1)):
+            remove(sandbox)
+            work = new_sandbox(sandbox)
+            shutil.copytree(self.sources, work, dirs_exist_ok=True)
+            for path, text in edits.items():
+                (work / path).write_text(text, "utf-8")
+            run = with_compiler(partial(self._run_command, make_jobs=jobs), self._with_clock)
+            if (built := build(sandbox, run, _OPTIONS.build_limits, objects)).built:
+                break
+        cache.trim()
+        return built
+
+    def run_all(self, wanted: Sequence[tuple[str, int]]) -> Iterator[ProgramRun | None]:
+        """Run the (scenario name, seed) pairs in `wanted` in parallel, and yield results in order.
+
+        The remaining runs are skipped once some run has lost points and the time budget is used up.
+        They are also skipped after a run has reached the time limit, which takes very long. None is
+        yielded for each skipped run.
+        """
+        has_failed = False
+        has_timed_out = False
+        seconds_left = _SECONDS_PER_RUN * len(wanted)
+
+        def run_if_useful(name_and_seed: tuple[str, int]) -> ProgramRun | None:
+            nonlocal has_failed, has_timed_out, seconds_left
+            if has_timed_out or (has_failed and seconds_left < 0):
+                return None
+            result = self.run(*name_and_seed)
+            has_failed |= result.section.total < result.section.max
+            has_timed_out |= result.ended == "stopped: time"
+            seconds_left -= result.seconds
+            return result
+
+        return self._pool.map(run_if_useful, wanted)
+
+    def run(self, name: str, seed: int) -> ProgramRun:
+        """Run one of the course's scenarios with the built program, and grade its log."""
+        return self._run(name, seed, [])
+
+    def lacks_memory(self, name: str, seed: int) -> bool:
+        """Repeat a run that has crashed, and return whether it reaches the limit on memory."""
+        source = Path(__file__).with_name("failed_allocation.cpp")
+        flags = ["-std=c++11", "-fPIC", "-shared", f"-DRINGSCOPE_EXIT_CODE={_NO_MEMORY_CODE}"]
+        library = self._share_compiled([source], flags, "failed_allocation.so")
+        run = self._run(name, seed, [f"LD_PRELOAD={library}"])
+        return run.ended == describe_exit(_NO_MEMORY_CODE)
+
+    def _save_log(self, name: str, seed: int, digest: str) -> Path | None:
+        """Repeat a run, and return the path of a copy of its log in the cache.
+
+        Returns None if the log now differs from the first one, whose hash is `digest`.
+        """
+        logs: list[bytes] = []
+        self._run(name, seed, [], on_log=logs.append)
+        if hashlib.sha256(logs[0]).hexdigest() != digest:
+            return None
+        path = cache.entry("official log", digest) / "dbg.log"
+        path.write_bytes(logs[0])
+        return path
+
+    def run_edited(
+        self, edits: Mapping[str, str], name: str, seeds: Iterable[int]
+    ) -> Iterator[ProgramRun]:
+        """Build a copy with the texts in `edits` in place of these files, and run it with `seeds`.
+
+        Nothing is yielded if the copy does not build. The program itself does not change.
+        """
+        sandbox = self._base / "edited"
+        if self._build(sandbox, edits).built:
+            for seed in seeds:
+                yield self._run(name, seed, [], sandbox.name)
+
+    def run_sanitized(self, name: str, seeds: Iterable[int]) -> Iterator[CheckedRun]:
+        """Build a copy with sanitizers, and run the scenario `name` with `seeds`.
+
+        Nothing is yielded if the copy does not build. This method can be called only once.
+        """
+        test = self._test(name)
+        install_scenarios(self.sources, [test.scenario])
+        program = SanitizedProgram(self._base / "checked", _OPTIONS.limits, COPY_HOOKS)
+        objects = self._object_cache("sanitized-objects", SANITIZERS)
+        limits = _OPTIONS.build_limits
+        if program.build(self.sources, self._run_command, limits, objects, self._with_clock):
+            for seed in seeds:
+                run = program.run(name, partial(self._run_command, seed=seed), SILENT_ERROR_OPTIONS)
+                yield read_run(run, program.code, test)
+
+    def _run(
+        self,
+        name: str,
+        seed: int,
+        variables: Sequence[str],
+        build_name: str = "build",
+        on_log: Callable[[bytes], object] | None = None,
+    ) -> ProgramRun:
+        built = self._base / build_name / "work"
+        sandbox = self._base / f"{name}-{seed}"
+        test = self._test(name)
+        # Huge pages also round up the heap, which could hide a crash that the course punishes.
+        if not test.punishes_crash:
+            variables = [*variables, _HUGE_PAGES]
+        try:
+            run = partial(self._run_command, seed=seed, variables=variables)
+            result = run_scenario(test, built, sandbox, run, _OPTIONS.limits)
+            if on_log:
+                with log_of(sandbox) as log:
+                    on_log(log.read())
+            return result
+        finally:
+            remove(sandbox)
+
+    def find_crash(self, name: str, seed: int, last_tick: int) -> CrashReport | None:
+        """Find the source lines behind a crash, by repeating the run with sanitizers.
+
+        `name` and `seed` identify the scenario and the run, which crashed at `last_tick`. Returns
+        None if the sanitizers report no line of the student's code.
+        """
+        install_scenarios(self.sources, [self._test(name).scenario])
+        reports = find_crash(
+            self.sources,
+            self._base / "sanitized",
+            {name: [last_tick]},
+            partial(self._run_command, seed=seed),
+            _OPTIONS.build_limits,
+            _OPTIONS.limits,
+            self._object_cache("sanitized-objects", SANITIZERS),
+            self._with_clock,
+        )
+        return reports.get(name)
+
+    def _test(self, name: str) -> ProgramTest:
+        if name not in self._tests:
+            self._tests[name] = ProgramTest(load_scenario(shipped()[name]), NEWEST_EDITION)
+        return self._tests[name]
+
+    def _object_cache(self, name: str, flags: str = "") -> ObjectCache:
+        toolchain = flags, self._compiler, self._compiler.flags
+        map_units: Callable[..., Iterable[Path]] = self._pool.map
+        if name not in self._caches:
+            self._caches[name] = ObjectCache(self._base / name, toolchain, map_units)
+        return self._caches[name]
+
+    @property
+    def _with_clock(self) -> Compiler:
+        if self.has_real_time not in self._clocks:
+            self._clocks[self.has_real_time] = self._share_clock()
+        # Compilers pass a `-Wl` argument on only when they link.
+        clock = f"-Wl,{self._clocks[self.has_real_time]}"
+        return self._compiler._replace(command=[*self._compiler.command, clock])
+
+    def _share_clock(self) -> Path:
+        """Compile `driver/clock.cpp`, and return the path of its object file inside the sandbox."""
+        flags = ["-std=c++11", "-fPIC", *(["-DRINGSCOPE_REAL_TIME"] if self.has_real_time else [])]
+        sources = DRIVER / "clock.cpp", DRIVER / "system.h"
+        return self._share_compiled(sources, [*flags, "-c"], "clock.o")
+
+    def _share_compiled(self, sources: Sequence[Path], flags: Sequence[str], name: str) -> Path:
+        """Compile the first of `sources` into the file `name`, and return its path in the sandbox.
+
+        The other `sources` are the headers that the first one includes.
+        """
+        texts = [source.read_bytes() for source in sources]
+        command = [*self._compiler.command, *flags, str(sources[0])]
+        job = Job(cache.entry(self._compiler, texts, flags) / name, command)
+        try:
+            run_jobs([job], self._base)
+        except CompilerError:
+            file = sources[0].name
+            raise GraderError(f"the compiler cannot build Ringscope's file {file}") from None
+        folder = Path(tempfile.mkdtemp(prefix="compiled-", dir=self._base))
+        folder.chmod(0o755)
+        Path(shutil.copy(job.made, folder)).chmod(0o444)
+        return self._sandboxes.share(folder) / job.made.name
+
+    def _run_command(
+        self,
+        command: Sequence[str],
+        sandbox: Path,
+        limits: SandboxLimits,
+        printed: Path,
+        seed: int = 0,
+        make_jobs: int = 1,
+        variables: Sequence[str] = (),
+    ) -> CommandResult:
+        seeded = ["/usr/bin/env", f"RINGSCOPE_SEED={seed}", f"MAKEFLAGS=-j{make_jobs}"]
+        seeded += [*variables, *command]
+        slot = self._slots.get()
+        try:
+            outcome = self._sandboxes.run(seeded, sandbox, limits, printed, slot)
+        finally:
+            self._slots.put(slot)
+        check_disk_space(self._base)
+        if outcome.code and not outcome.stopped and outcome.seconds < limits.cpu:
+            output = printed.read_text("utf-8", "replace")
+            symptom = find_machine_problem(outcome.code, output) if outcome.started else NOT_STARTED
+            if symptom:
+                raise GraderError(symptom)
+        return outcome

@@ -1,0 +1,96 @@
+"""Find the flags with which a plain `make` would compile each file of a solution.
+
+The flags come from `make --dry-run`. Its shell is replaced by `true`, so that an ordinary Makefile
+executes no commands. This is not a sandbox, because a Makefile can override the shell.
+"""
+
+import re
+import shlex
+import shutil
+import subprocess
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from posixpath import basename, dirname
+
+from ringscope.peers.cpp.compiler import DEFAULT_STANDARD
+from ringscope.peers.cpp.folder import BUILD_FILES, strip_makefile_comments, units_of
+from ringscope.peers.python.loading.sources import NodeSources
+
+#: The course's C++ standard, which is used for a folder without a Makefile.
+COURSE_STANDARD = "-std=c++11"
+_MAX_SECONDS = 20
+#: The flags to keep. The standard library's macros are dropped, because they change types that the
+#: driver shares with the solution.
+_KEPT = re.compile(r"-[DU](?!_GLIBCXX|_LIBCPP)[A-Za-z_].*|-fpermissive", re.DOTALL)
+_STANDARD = re.compile(r"--?std=((?:c|gnu)\+\+\w\w)")
+#: Matches the assignments that apply to all targets.
+_ASSIGNMENT = re.compile(r"^(?:\w+ *[:+?]?=|\s*(?:set|add_\w+|target_\w+) *\()(.*)", re.MULTILINE)
+#: At the start of a line, `-include` is a make directive and not a compiler flag.
+_FORCED_HEADER = re.compile(r'[ \t="]-include\b|precompile_headers')
+#: A fallback rule, so that make does not fail on the missing files that the driver replaces.
+_ANY_FILE = b".DEFAULT:\n\t@:\n"
+
+
+def make_flags(
+    sources: NodeSources, folder: Path, standard: str = DEFAULT_STANDARD
+) -> dict[str, list[str]]:
+    """Return the Makefile's `-std`, `-D`, `-U` and `-fpermissive` flags for each source file.
+
+    Args:
+        folder: A folder that holds a copy of `sources`.
+        standard: The `-std` flag to use if there is a Makefile, but it gives none for a file.
+    """
+    units = units_of(sources)
+    recipe = next((name for name in sources.modules if basename(name) in BUILD_FILES), None)
+    if recipe is None:
+        return {unit: [COURSE_STANDARD] for unit in units}
+    commands = _dry_run(folder / dirname(recipe), basename(recipe))
+
+    def compiling(unit: str) -> list[str]:
+        return next((words for words in commands if basename(unit) in map(basename, words)), [])
+
+    default_command = compiling(sources.main) or _assigned(sources.modules[recipe])
+    return {unit: _flags(compiling(unit) or default_command, standard) for unit in units}
+
+
+def forces_headers(sources: NodeSources) -> bool:
+    """Return whether the build file makes the compiler add a header, as `-include` does."""
+    recipes = (text for name, text in sources.modules.items() if basename(name) in BUILD_FILES)
+    return any(_FORCED_HEADER.search(strip_makefile_comments(recipe)) for recipe in recipes)
+
+
+def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
+    """Return the commands that `make` would run, split into words, or [] if make cannot be used."""
+    make = shutil.which("make")
+    no_shell = shutil.which("true")
+    if recipe == "CMakeLists.txt" or not (make and no_shell):
+        return []
+    with suppress(OSError, subprocess.SubprocessError):
+        printed = subprocess.run(
+            [make, "--dry-run", "--keep-going", "-f", recipe, "-f", "-", f"SHELL={no_shell}"],
+            cwd=folder, env={}, input=_ANY_FILE, capture_output=True, timeout=_MAX_SECONDS,
+            check=False,
+        ).stdout.decode(errors="replace")  # fmt: skip
+        commands = map(_words, printed.replace("\\\n", " ").splitlines())
+        return [words for words in commands if words and words[0] not in ("echo", "printf", ":")]
+    return []
+
+
+def _assigned(recipe: str) -> list[str]:
+    """Return the words in a Makefile's variable assignments, or in a CMake file's settings."""
+    text = re.sub(r"CMAKE_CXX_STANDARD\s+", "-std=gnu++", strip_makefile_comments(recipe))
+    values = _ASSIGNMENT.findall(text.replace("\\\n", " "))
+    return [word for value in values for word in re.split(r'[\s")]+', value)]
+
+
+def _words(command: str) -> list[str]:
+    try:
+        return shlex.split(re.sub(r"(?<!\S)(-[DU]) +", r"\1", command))
+    except ValueError:
+        return []
+
+
+def _flags(words: Sequence[str], standard: str) -> list[str]:
+    standards = [f"-std={found[1]}" for found in map(_STANDARD.fullmatch, words) if found]
+    return [(standards or [standard])[-1], *filter(_KEPT.fullmatch, words)]

@@ -1,0 +1,212 @@
+"""Read the values and actions of a `.conf`, and report each mistake at its line.
+
+`scenario._read_fields` calls these steps in order, and stores their results.
+"""
+
+import re
+from collections.abc import Container, Iterable, Mapping, Sequence
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from ringscope.actions.action import Action
+from ringscope.actions.line_parser import ScenarioError, Token
+from ringscope.actions.operations import ClientOperation, Delete, Read
+from ringscope.simulation.faults.registry import parse_line, parse_tokens, split_tick, validate
+from ringscope.simulation.faults.validation import TimelineValidator
+from ringscope.simulation.scenario.conf_syntax import ErrorCollector, parse_entries
+from ringscope.simulation.scenario.ineffective_lines import is_level
+from ringscope.simulation.scenario.settings import (
+    MAX_PEERS,
+    MAX_POSITIONS,
+    SETTINGS,
+    ScenarioSettings,
+    Setting,
+)
+from ringscope.support.intake.values import shown
+from ringscope.support.yielding import in_slices
+
+if TYPE_CHECKING:
+    from ringscope.workloads.declared import DeclaredWorkload
+
+
+def find_unreadable_text(text: str) -> str | None:
+    """Return the reason why `text` has no lines to read, or None if it has some."""
+    if "\0" in text:
+        return "is not plain text; save it as plain text in UTF-8"
+    if not text.removeprefix("\ufeff").strip():
+        return "is empty; it needs at least a line such as MAX_NNB: 10"
+    return None
+
+
+class NumberedAction(msgspec.Struct):
+    """An action and the number of its `AT` line, counted from 1."""
+
+    action: Action
+    line: int
+
+
+class ConfReader:
+    """The content of one `.conf` in the strict syntax. All errors go to `complaints`.
+
+    Args:
+        settings: The allowed settings by name, including the constants of the node.
+
+    Attributes:
+        entries: The settings and `AT` lines, in file order.
+        lines: The line of each given setting by its field, even if its value is invalid.
+        values_by_name: The valid values of settings and constants, by names such as `MAX_NNB`.
+        values: The valid values of the built-in settings, by fields such as `peers`.
+        invalid_fields: The fields that have a line, but no value in `values`.
+    """
+
+    def __init__(
+        self, text: str, settings: Mapping[str, Setting], complaints: ErrorCollector
+    ) -> None:
+        self._complaints = complaints
+        self.entries = list(in_slices(parse_entries(text, complaints, settings)))
+        self.lines: dict[str, int] = {}
+        by_field: dict[str, Any] = {}
+        for entry in self.entries:
+            if entry.key is not None:
+                setting = settings[entry.key]
+                self.lines[setting.field] = entry.line
+                with complaints.at_line(entry.line):
+                    by_field[setting.field] = setting.read(entry.value)
+        self.values_by_name: dict[str, Any] = {}
+        self.values: dict[str, Any] = {}
+        for name, setting in settings.items():
+            if setting.field in by_field:
+                self.values_by_name[name] = by_field[setting.field]
+                if setting is SETTINGS.get(name):  # A node's constant may have replaced it.
+                    self.values[setting.field] = by_field[setting.field]
+        self.invalid_fields = self.lines.keys() - self.values.keys()
+
+    def last_line_of(self, names: Iterable[str]) -> int:
+        """Return the last line that sets one of `names`, or 0 if none does."""
+        return max(self.lines.get(name.lower(), 0) for name in names)
+
+    def report_errors_without_peers(self) -> None:
+        """Report the errors that can be found although `MAX_NNB` is missing or invalid."""
+        is_reported = any("MAX_NNB" in error.keys for error in self._complaints.errors)
+        if "peers" not in self.lines and not is_reported:
+            node = self.values.get("node", "")
+            advice = "add a line such as MAX_NNB: 10"
+            if node.isdecimal():
+                advice = f"NODE selects the code that the peers run; did you mean MAX_NNB: {node}?"
+            self._complaints.add(ScenarioError(f"MAX_NNB is missing; {advice}"))
+        for entry in self.entries:  # Check each line as far as that is possible on its own.
+            with self._complaints.at_line(entry.line):
+                if entry.key is None and "node" not in self.lines:
+                    parse_line(entry.value, MAX_PEERS)
+
+    # --- settings that must fit together ----------------------------------------------------------
+
+    def check_timeouts(self, settings: ScenarioSettings) -> None:
+        """Check that a member is suspected before it is removed."""
+        if settings.t_cleanup <= settings.t_fail:
+            self._report(
+                f"T_CLEANUP must be more than T_FAIL, but T_CLEANUP is {settings.t_cleanup} and "
+                f"T_FAIL is {settings.t_fail}; write for example T_CLEANUP: {2 * settings.t_fail}",
+                about=("T_FAIL", "T_CLEANUP"),
+            )
+
+    def check_quorums(self, settings: ScenarioSettings, constants: Container[str]) -> None:
+        """Check that each quorum can be reached, unless it is one of the node's `constants`."""
+        quorums = {"READ_QUORUM": settings.read_quorum, "WRITE_QUORUM": settings.write_quorum}
+        for name, quorum in quorums.items():
+            if quorum > settings.replicas and name not in constants:
+                self._report(
+                    f"{name} must be at most REPLICAS, but {name} is {quorum} and REPLICAS is "
+                    f"{settings.replicas}; write for example {name}: {settings.replicas // 2 + 1}",
+                    about=("REPLICAS", name),
+                )
+
+    def check_virtual_nodes(self, settings: ScenarioSettings) -> None:
+        """Check that the positions of all peers fit on the ring."""
+        most = max(1, MAX_POSITIONS // settings.peers)
+        if settings.virtual_nodes > most:
+            self._report(
+                f"VIRTUAL_NODES must be at most {most} for {settings.peers} peers, found "
+                f"{settings.virtual_nodes}; a ring has at most {MAX_POSITIONS} positions",
+                about=("VIRTUAL_NODES",),
+            )
+
+    def check_test_begins(self, settings: ScenarioSettings, first_tick: int) -> None:
+        """Check that the run reaches `first_tick`, in which the course's test begins."""
+        if settings.ticks <= first_tick:
+            self._report(
+                f"TICKS must be more than {first_tick}, found {settings.ticks}. The course's test "
+                f"only begins at that tick, because {settings.peers} peers need that long to form "
+                "a stable group. Remove TICKS, or let more peers start at once, as in "
+                "STARTS_PER_TICK: 100",
+                about=("TICKS",),
+            )
+
+    def _report(self, message: str, *, about: Iterable[str]) -> None:
+        self._complaints.add(ScenarioError(message), self.last_line_of(about))
+
+    # --- the timeline -----------------------------------------------------------------------------
+
+    def read_timeline(
+        self, cluster: TimelineValidator, ticks: int, workload: "DeclaredWorkload | None"
+    ) -> list[NumberedAction]:
+        """Return the valid actions with their lines, and report those that contradict others.
+
+        The `AT` lines are read in order of tick, because a JOIN adds a peer for the lines after it.
+        """
+        timed: list[tuple[int, int, list[Token]]] = []
+        for entry in self.entries:
+            if entry.key is None:
+                with self._complaints.at_line(entry.line):
+                    tick, words = split_tick(entry.value)
+                    timed.append((tick, entry.line, words))
+        timeline = []
+        for tick, line, words in sorted(timed, key=itemgetter(0)):
+            with self._complaints.at_line(line):
+                action = parse_tokens(words, tick, cluster.peers, ticks, workload)
+                validate(cluster, action, line)
+                timeline.append(NumberedAction(action, line))
+        self._note_similar_keys(timeline)
+        return timeline
+
+    def _note_similar_keys(self, timeline: Sequence[NumberedAction]) -> None:
+        """Add a note for each key that is never created and is probably a mistake.
+
+        The key may differ from a created key only in case or punctuation, or be the first word of a
+        key that needs quotes.
+        """
+        actions = [numbered.action for numbered in timeline]
+        created = [
+            action.key
+            for action in actions
+            if isinstance(action, ClientOperation) and action.stores and not action.needs_key
+        ]
+        exact = set(created)
+        similar = {_letters_of(key): key for key in in_slices(created)}
+        for numbered in in_slices(timeline):
+            action = numbered.action
+            key = vars(action).get("key")
+            if key in exact:
+                continue
+            if key and (other := similar.get(_letters_of(key))):
+                self._complaints.note(
+                    f"the key {shown(key)} is never created, but the similar key {shown(other)} is "
+                    "created",
+                    numbered.line,
+                )
+            elif isinstance(action, Read | Delete) and _may_be_key(action.value):
+                self._complaints.note(
+                    f"only {shown(action.key)} is read as the key; put a key that contains spaces "
+                    'in quotes, as in "my key"',
+                    numbered.line,
+                )
+
+
+def _letters_of(key: str) -> str:
+    return re.sub(r"^key=|[\W_]", "", key.casefold()) or key
+
+
+def _may_be_key(word: str | None) -> bool:
+    return bool(word and not is_level(word))

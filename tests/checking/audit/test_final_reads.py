@@ -1,0 +1,307 @@
+"""When the audit reads the keys, through which peers, and how it decides on the damage."""
+
+from unittest.mock import Mock
+
+import pytest
+from tests.checking.audit.made_up import (
+    ASSIGNMENT,
+    MadeUpRun,
+    OffRing,
+    OnRing,
+    PromisesConsistency,
+    finish,
+    operation,
+    removed,
+    scenario_of,
+    timeout,
+    written,
+)
+from tests.checking.audit.stores import Mirror
+
+from ringscope.checking.audit import final_reads, record
+from ringscope.checking.audit.checked_run import _find_limit
+from ringscope.checking.audit.damage_blame import DamageBlame
+from ringscope.checking.audit.final_reads import FinalReads, lengthen
+from ringscope.checking.audit.key_audit import (
+    Audit,
+    list_misread_keys,
+    list_written_keys,
+    run_audit,
+)
+from ringscope.checking.audit.key_states import CheckedKey
+from ringscope.checking.audit.record import RunRecord
+from ringscope.checking.audit.report import KeyCounts
+from ringscope.events import FaultEnded, NodeFailed, OperationStarted
+from ringscope.notebook.run import load_quietly
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.simulation.silence import Silence
+
+CREATE = "AT 20 CREATE tea green VIA 1\n"
+
+
+class Choosy(Mirror):
+    """Only the peers up to `ANSWERING` answer a read."""
+
+    ANSWERING = 0
+
+    def read(self, client, key):
+        if self.id <= self.ANSWERING:
+            super().read(client, key)
+
+
+def recorded(lines, node=Mirror, peers=3, **settings):
+    """Return the record of a run of 40 ticks, and a cluster that can continue the run."""
+    text = f"MAX_NNB: {peers}\nTICKS: 40\n{lines}"
+    scenario, _ = load_quietly(text, "", {"node": node, **settings})
+    run = RunRecord(scenario, is_course_test=False)
+    cluster = Cluster(lengthen(scenario), trace=False)
+    dispatcher = EventDispatcher(run.observers)
+    while cluster.tick < 40:
+        dispatcher.dispatch(cluster.step())
+    return run, cluster
+
+
+def read_finally(lines, **options):
+    run, cluster = recorded(lines, **options)
+    final = FinalReads(cluster, run, list_written_keys(run, 40))
+    finish(final.run())
+    return final
+
+
+def audit_of(lines, **options):
+    run, cluster = recorded(lines, **options)
+    return finish(run_audit(run, 40, lambda: cluster))
+
+
+def coordinators(final):
+    return [read.coordinator for read in final.reads["tea"]]
+
+
+@pytest.mark.parametrize(
+    ("line", "healed", "first_read"),
+    [
+        ("", [], 20 + 10 + 51),  # The last request has its timeout, and the peers have 50 ticks.
+        ("AT 35 FAIL 3", [], 35 + 51),
+        ("AT 35 PAUSE 3", [40], 40 + 51),
+        ("AT 35 PAUSE 3\nAT 39 READ tea VIA 1", [51], 51 + 51),
+    ],
+)
+def test_the_audit_ends_all_faults_and_lets_the_peers_recover(line, healed, first_read):
+    events = read_finally(CREATE + line).events
+    assert [event.tick for event in events if type(event) is FaultEnded] == healed
+    assert min(event.tick for event in events if type(event) is OperationStarted) == first_read
+
+
+@pytest.mark.parametrize(
+    ("node", "line", "expected"),
+    [(Mirror, "", [1, 2, 3]), (Mirror, "AT 35 FAIL 2", [1, 3]), (None, "", [1])],
+)
+def test_one_read_is_enough_only_if_the_copies_are_seen_to_be_equal(node, line, expected):
+    assert coordinators(read_finally(CREATE + line, node=node)) == expected
+
+
+def test_a_key_is_unanswered_after_ten_peers_were_asked():
+    final = read_finally(CREATE, node=Choosy, peers=12)
+    assert coordinators(final) == [*range(1, 11), 4]  # The last read has the store to itself.
+    assert final.ignored is None
+
+
+def test_an_unanswered_key_gets_three_tries_even_if_no_extra_reads_are_left(monkeypatch):
+    monkeypatch.setattr(final_reads, "_MAX_EXTRA_READS", 1)
+    assert coordinators(read_finally(CREATE, node=Choosy, peers=6)) == [1, 2, 3, 4, 4]
+
+
+def test_the_slow_reads_stop_after_three_misses():
+    final = read_finally("".join(f"AT 20 CREATE {key} x\n" for key in "abcd"), node=Choosy, peers=1)
+    assert [len(reads) for reads in final.reads.values()] == [2, 2, 2, 1]
+
+
+@pytest.mark.parametrize(("answering", "has_doubt"), [(2, True), (3, False)])
+def test_a_peer_that_stays_silent_while_others_answer_is_a_doubt(answering, has_doubt):
+    audit = audit_of(CREATE, node=Choosy, answering=answering)
+    assert (audit.keys, bool(audit.doubt)) == (KeyCounts(intact=1), has_doubt)
+
+
+@pytest.mark.parametrize(("node", "shows_copies"), [(None, True), (Mirror, False)])
+def test_the_audit_sees_copies_only_in_the_store(node, shows_copies):
+    audit = audit_of(CREATE, node=node)
+    assert (audit.shows_copies, audit.differing, audit.damage) == (shows_copies, 0, None)
+
+
+def test_damage_in_a_run_with_too_many_events_is_unchecked(monkeypatch):
+    monkeypatch.setattr(record, "MAX_EVENTS", 10)
+    damage = audit_of(CREATE, node=Choosy).damage
+    assert (damage.result, damage.key) == ("unchecked", "tea")
+
+
+def test_a_copy_that_gives_other_answers_than_the_run_is_not_read():
+    run, _ = recorded(CREATE)
+    run.operations.pop()
+    audit = finish(run_audit(run, 40, lambda: Cluster(lengthen(run.scenario))))
+    assert (audit.keys, bool(audit.doubt)) == (KeyCounts(unchecked=1), True)
+
+
+def test_the_audit_reads_the_keys_that_clients_have_tried_to_write():
+    parts = timeout(10, "create", "x"), operation(30, "read", key="oil"), written(40, key="jam")
+    run = MadeUpRun(*parts).record
+    assert (list_written_keys(run, 40), list_written_keys(run, 41)) == (["tea"], ["jam", "tea"])
+
+
+@pytest.mark.parametrize(
+    ("state", "is_listed"),
+    [("lost", True), ("wrong", True), ("returned", True), ("unanswered", False)],
+)
+def test_a_key_is_misread_if_it_got_a_wrong_answer(state, is_listed):
+    found = list_misread_keys(Audit(50, damaged={"tea": state}), MadeUpRun().record)
+    assert [(key.kind, key.tick) for key in found] == ([(state, 49)] if is_listed else [])
+
+
+# --- is the damage a bug? -------------------------------------------------------------------------
+
+TWO_DOWN = ["AT 40 FAIL 2", "AT 40 FAIL 3"]
+ALL_DOWN = [*TWO_DOWN, "AT 40 FAIL 4"]
+REFUSED = operation(150, "read", outcome="failure")
+LOST = CheckedKey("tea", "lost", REFUSED[1])
+
+
+def blame(damaged, *parts, **options):
+    run = MadeUpRun(*parts, **options)
+    examiner = DamageBlame(run.record, 100, scenario_of(options.get("node")))
+    finish(examiner.load(run.events))
+    worst = finish(examiner.find_worst(damaged))
+    return worst.result, worst.limit.name if worst.limit else worst.guarantee, worst.key
+
+
+@pytest.mark.parametrize(
+    ("checked", "faults", "options", "result", "reason"),
+    [
+        (LOST, TWO_DOWN, {}, "broken", "durability"),
+        (LOST._replace(state="wrong"), TWO_DOWN, {}, "broken", "consistency"),
+        (LOST, ALL_DOWN, {}, "beyond_limits", "lost-replicas"),
+        (LOST._replace(is_invented=True), ALL_DOWN, {}, "broken", "durability"),
+        (LOST._replace(is_allowed=True), [], {}, "beyond_limits", "lost-holders"),
+        (LOST._replace(read=None), [], {}, "beyond_limits", "coordinator-down"),
+        (LOST, ["AT 40 FAIL 2"], {"node": OnRing}, "broken", "consistency"),
+        (LOST, TWO_DOWN, {"node": OnRing}, "broken", "consistency"),  # It had time for repair.
+        (LOST, ALL_DOWN, {"node": OnRing}, "beyond_limits", "lost-holders"),
+        (LOST, TWO_DOWN, ASSIGNMENT, "broken", "consistency"),
+        (LOST, ["AT 9 DROP 0.5 UNTIL 12"], ASSIGNMENT, "beyond_limits", "missed-write"),
+        (LOST, ["AT 9 DROP 0.5 UNTIL 12"], {"node": PromisesConsistency}, "broken", "consistency"),
+    ],
+)
+def test_a_final_read_has_the_exemptions_of_a_clients_read(
+    checked, faults, options, result, reason
+):
+    assert blame([checked], written(10), *faults, REFUSED, **options) == (result, reason, "tea")
+
+
+def test_a_bug_in_one_key_outweighs_the_exemption_of_another():
+    jam = operation(160, "read", outcome="failure", key="jam")
+    parts = written(10), written(12, peers=[1, 5], key="jam"), *ALL_DOWN, REFUSED, jam
+    damaged = [LOST, CheckedKey("jam", "lost", jam[1])]
+    assert blame(damaged, *parts) == ("broken", "durability", "jam")
+
+
+HIDDEN = operation(10, "create", "green")
+
+
+@pytest.mark.parametrize(
+    ("parts", "replicas", "options", "result", "reason"),
+    [
+        ([written(10), *TWO_DOWN], (2, 3, 4), {}, "beyond_limits", "no-quorum"),
+        ([written(10), *ALL_DOWN], (1, 5), {}, "beyond_limits", "lost-replicas"),
+        ([HIDDEN], (), {"node": OffRing}, "broken", "progress"),
+        ([written(10), removed(140, 5)], (2, 3, 4), {"node": OnRing}, "broken", "progress"),
+        ([written(10), "AT 40 FAIL 2"], (3, 4, 5), {"node": OnRing}, "broken", "progress"),
+    ],
+)
+def test_a_key_without_an_answer_is_a_bug_if_its_quorum_was_reachable(
+    parts, replicas, options, result, reason
+):
+    read = timeout(150, replicas=replicas)
+    damaged = [CheckedKey("tea", "unanswered", read[1])]
+    assert blame(damaged, *parts, read, **options) == (result, reason, "tea")
+
+
+@pytest.mark.parametrize(
+    ("why", "limit"),
+    [
+        ("outage", "awaited-peers"),
+        ("group", "awaited-peers"),
+        ("hand-over", "hand-over"),
+        ("not-replica", "hand-over"),
+        ("", None),
+    ],
+)
+def test_the_silence_of_a_replica_names_the_limit_of_a_timeout(why, limit):
+    found = _find_limit({2: Silence(why, (3,))})
+    assert (found and found.name) == limit
+
+
+def test_a_key_whose_copies_show_its_loss_is_not_misread():
+    run = MadeUpRun(written(10), *ALL_DOWN).record
+    assert list(list_misread_keys(Audit(50, damaged={"tea": "lost"}), run)) == []
+
+
+def test_a_run_that_was_stopped_is_not_read():
+    stop = NodeFailed(50, 1, "node.py", 4, "tick", "", "Error", limit="time")
+    audit = finish(run_audit(MadeUpRun(written(10), [stop]).record, 60, new_copy=None))
+    assert audit.keys == KeyCounts(unchecked=1)
+
+
+def test_reads_that_outlast_the_copy_prove_nothing():
+    run, _ = recorded(CREATE)
+    audit = finish(run_audit(run, 40, lambda: Cluster(run.scenario)))
+    assert (audit.keys, audit.damage, bool(audit.doubt)) == (KeyCounts(unchecked=1), None, True)
+
+
+def test_the_timeout_of_another_read_does_not_explain_a_silent_key():
+    earlier = "AT 40 PAUSE 1 UNTIL 55", timeout(50)
+    read = timeout(150)
+    damaged = [CheckedKey("tea", "unanswered", read[1])]
+    assert blame(damaged, written(10), *earlier, read, node=OnRing)[0] == "broken"
+
+
+def test_a_key_with_too_few_copies_is_read_through_all_peers():
+    run, cluster = recorded(CREATE, node=None)
+    final = FinalReads(cluster, run, ["tea"])
+    for copies, may_depend in ("aaa", False), ("aa", True), ("aab", True):
+        final.copies["tea"] = dict(enumerate(copies))
+        assert final._may_depend_on_peer("tea", peers=3) == may_depend
+
+
+@pytest.mark.parametrize(
+    ("node", "keys", "may_depend"), [(OnRing, 30, True), (OnRing, 31, False), (OffRing, 31, True)]
+)
+def test_a_node_is_read_through_one_peer_only_if_it_shows_many_keys_on_the_ring(
+    node, keys, may_depend
+):
+    run = MadeUpRun(written(10), node=node).record
+    cluster = Mock(scenario=run.scenario, tick=40)
+    final = FinalReads(cluster, run, [f"key{number}" for number in range(keys)])
+    final.copies["key0"] = {2: "a", 3: "a", 4: "a"}
+    assert final._may_depend_on_peer("key0", peers=5) == may_depend
+
+
+def test_a_tombstone_is_no_copy():
+    assert not read_finally(CREATE + "AT 30 DELETE tea", node=None).copies
+
+
+def test_a_bug_in_the_fourth_damaged_key_is_found():
+    exempt = [CheckedKey(key, "lost", is_allowed=True, read=REFUSED[1]) for key in "abc"]
+    assert blame([*exempt, LOST], written(10), REFUSED) == ("broken", "durability", "tea")
+
+
+@pytest.mark.parametrize(("lists", "differ"), [([(1, 2), (2, 1)], False), ([(1, 2), (2,)], True)])
+def test_the_members_of_a_node_may_have_different_rings(lists, differ):
+    run = MadeUpRun(written(10), node=OnRing).record
+    cluster = Mock(scenario=run.scenario, tick=40, unpaused_members=lambda: [1, 2])
+    cluster.group.ring = lambda index: Mock(listed=lists[index])
+    assert FinalReads(cluster, run, ["tea"])._has_different_rings() == differ
+
+
+def test_the_audit_reports_the_wrong_answers_of_the_runs_own_clients():
+    lines = "AT 25 FAIL 2\nAT 26 RESTART 2\nAT 30 READ tea VIA 2"
+    [answer] = audit_of(CREATE + lines).wrong_answers
+    assert (answer.tick, answer.excuse) == (30, "")

@@ -1,0 +1,254 @@
+"""A run has one result: passed, failed or undecided. Its cause says why."""
+
+import pytest
+from tests.checking.audit.stores import Mirror, store_variant
+from tests.peers.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
+
+import ringscope as rs
+from shortcuts import check_seed
+
+#: The key is on peers 4, 5 and 2.
+TEA = "MAX_NNB: 6\nTICKS: 300\nAT 40 CREATE tea green\n"
+SPLIT_READ = (
+    "AT 100 PARTITION 1,3,4 UNTIL 180\nAT 140 UPDATE tea black VIA 5\nAT 160 READ tea VIA 4"
+)
+#: These peers are not replicas of the key, so their crashes explain nothing.
+BYSTANDERS = "AT 100 FAIL 1\nAT 100 FAIL 3"
+LOST_KEY = "AT 100 FAIL REPLICAS 3 tea"
+FIRST_WORDS = {"passed": "Passed", "failed": "Failed", "undecided": "Not decided"}
+
+
+def verdict_on(scenario, timeline="", **settings):
+    scenario = rs.load(scenario, timeline, **settings)
+    verdict = check_seed(scenario, scenario.seed).verdict
+    assert verdict.answers[0].text.startswith(FIRST_WORDS[verdict.outcome])
+    assert verdict.summary.startswith(verdict.outcome.capitalize())
+    assert bool(verdict) == verdict.has_passed == (verdict.outcome == "passed")
+    assert (verdict.check is None) == (verdict.outcome == "passed")
+    return verdict
+
+
+def result_of(scenario, timeline="", **settings):
+    verdict = verdict_on(scenario, timeline, **settings)
+    return verdict.outcome, verdict.cause
+
+
+# --- correct stores -------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("variant", ["built-in", "correct", "own-table"])
+@pytest.mark.parametrize(
+    ("timeline", "outcome", "cause"),
+    [
+        ("AT 100 READ tea", "passed", "no-fault"),
+        ("AT 100 FAIL 4", "passed", "survived"),
+        ("AT 100 PAUSE 4 UNTIL 160", "passed", "survived"),
+        ("AT 100 FAIL REPLICAS 2 tea\nAT 102 READ tea", "passed", "excused"),
+        (LOST_KEY, "failed", "data"),
+        (SPLIT_READ, "failed", "wrong-answer"),
+        ("AT 100 PARTITION 4\nAT 105 READ tea VIA 4", "undecided", "too-early"),
+        ("AT 285 FAIL REPLICAS 2 tea\nAT 286 READ tea", "undecided", "too-early"),
+    ],
+)
+def test_the_result_of_a_correct_store(tmp_path, variant, timeline, outcome, cause):
+    node = {} if variant == "built-in" else {"node": store_variant(tmp_path, variant)}
+    verdict = verdict_on(TEA, timeline, **node)
+    assert (verdict.outcome, verdict.cause) == (outcome, cause)
+    assert not any(harm.is_bug for harm in verdict.tolerance.ending.harms)
+
+
+def test_a_split_is_named_before_an_earlier_loss_as_the_reason_for_no_result():
+    verdict = verdict_on(TEA, "AT 90 DROP 0.1\nAT 100 PARTITION 1,3")
+    first, second, *_ = verdict.tolerance.ending.doubts
+    assert (first.kind, second.kind) == ("active-fault", "active-fault")
+    assert "split" in first.text
+
+
+def test_the_verdict_names_the_guarantees_that_do_not_apply():
+    assert verdict_on(TEA, "AT 100 FAIL 4").inapplicable == ()
+    assert verdict_on(TEA, "AT 100 PAUSE 4 UNTIL 160").inapplicable == ("accuracy",)
+    # The split explains the wrong answer, but that answer fails the run, so its guarantee applies.
+    verdict = verdict_on(TEA, SPLIT_READ)
+    assert "consistency" in verdict.tolerance.exempt
+    assert "consistency" not in verdict.inapplicable
+    assert "accuracy" in verdict.inapplicable
+
+
+def test_a_repair_that_overtakes_a_delete_is_no_bug_in_a_store_without_versions(tmp_path):
+    # The peers remove peer 1 and send their copies around tick 122.
+    node = store_variant(tmp_path, "correct")
+    verdict = verdict_on(TEA, "AT 100 FAIL 1\nAT 121 DELETE tea", node=node)
+    assert (verdict.outcome, verdict.cause) == ("failed", "data")
+    assert verdict.tolerance.keys.returned == 1
+
+
+def test_a_key_without_a_quorum_at_the_end_fails_the_run():
+    text = "MAX_NNB: 3\nTICKS: 300\nAT 40 CREATE tea green\nAT 100 FAIL 2\nAT 100 FAIL 3"
+    assert result_of(text) == ("failed", "unreadable")
+
+
+def test_a_fault_that_never_struck_proves_nothing():
+    verdict = verdict_on(TEA, "AT 100 DROP MESSAGE reply")
+    assert (verdict.outcome, verdict.cause) == ("undecided", "no-evidence")
+    assert verdict.tolerance.ending.doubts[0].kind == "no-effect"
+
+
+@pytest.mark.slow
+def test_a_check_does_not_apply_after_a_fault_has_removed_its_premise():
+    verdict = verdict_on("singlefailure", "AT 200 FAIL 3")
+    assert (verdict.outcome, verdict.cause) == ("passed", "survived")
+    assert verdict.of_properties == "passed"
+
+
+@pytest.mark.slow
+def test_a_pause_in_the_courses_read_test_passes():
+    assert result_of("read", "AT 350 PAUSE 6 UNTIL 380")[0] == "passed"
+
+
+def test_a_guarantee_that_the_node_asks_for_counts_even_if_the_faults_explain_it(tmp_path):
+    path = store_variant(tmp_path, "correct")
+    pause = "AT 100 PAUSE 4 UNTIL 160"
+    assert result_of(TEA, pause, node=path) == ("passed", "survived")
+
+    asking = '    properties = ["accuracy"]\n    QUORUM = 2'
+    path.write_text(path.read_text("utf-8").replace("    QUORUM = 2", asking), "utf-8")
+    verdict = verdict_on(TEA, pause, node=path)
+    assert (verdict.outcome, verdict.cause) == ("failed", "guarantee")
+    assert verdict.check.guarantee == "accuracy"
+
+
+# --- wrong stores ---------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("variant", "timeline", "outcome", "cause"),
+    [
+        ("needs-all-peers", "AT 100 FAIL 2", "failed", "bug"),
+        ("raises-in-repair", "AT 100 FAIL 2", "failed", "code"),
+        ("repairs-first-value", f"AT 60 UPDATE tea black\n{BYSTANDERS}", "failed", "bug"),
+        # The faults explain the timeout, but that must not hide the wrong copy.
+        (
+            "repairs-in-capitals",
+            "AT 60 PAUSE 4 UNTIL 72\nAT 60 PAUSE 5 UNTIL 72\nAT 60 READ tea VIA 1\nAT 100 FAIL 2",
+            "undecided",
+            "no-evidence",
+        ),
+    ],
+)  # fmt: skip
+def test_the_result_of_a_wrong_store(tmp_path, variant, timeline, outcome, cause):
+    assert result_of(TEA, timeline, node=store_variant(tmp_path, variant)) == (outcome, cause)
+
+
+@pytest.mark.parametrize("variant", ["no-repair", "own-table-no-repair"])
+@pytest.mark.parametrize(("gap", "cause"), [(2, "data"), (100, "bug")])
+def test_crashes_explain_a_lost_key_only_if_they_left_no_time_for_repair(
+    tmp_path, variant, gap, cause
+):
+    crashes = "\n".join(f"AT {100 + n * gap} FAIL {peer}" for n, peer in enumerate([4, 5, 2]))
+    node = store_variant(tmp_path, variant)
+    assert result_of(TEA, crashes, ticks=450, node=node) == ("failed", cause)
+
+
+@pytest.mark.slow
+def test_lost_points_fail_the_run_if_the_fault_has_nothing_to_do_with_them(tmp_path):
+    node = store_variant(tmp_path, "confirms-early")
+    verdict = verdict_on("update", "AT 120 PAUSE 3 UNTIL 122", node=node)
+    assert verdict.outcome == "failed"
+    assert verdict.check.id.startswith("update.")
+
+
+@pytest.mark.parametrize("promised", [None, ["convergence"], ["consistency"]])
+def test_a_value_that_nobody_wrote_fails_whatever_the_node_promises(promised):
+    class Truncating(Mirror):
+        properties = promised
+
+        def update(self, client, key, value):
+            self.create(client, key, value)
+
+        def tick(self):
+            if self.now == 120:
+                self.data = {key: value[:-1] for key, value in self.data.items()}
+
+    assert result_of(TEA, "AT 100 FAIL 2", node=Truncating) == ("failed", "bug")
+
+
+def test_a_store_that_damages_every_value_does_not_count_as_computing_them():
+    class Quoting(Mirror):
+        properties = ("convergence",)
+
+        def create(self, client, key, value):
+            super().create(client, key, repr(value))
+
+    assert result_of(TEA, "AT 100 FAIL 2", node=Quoting) == ("failed", "bug")
+
+
+def test_a_node_that_computes_its_values_may_return_a_value_that_nobody_wrote():
+    class Appending(rs.Node):
+        def update(self, client, key, value):
+            self.send(self.peers, "append", key=key, value=value)
+            self.reply(client)
+
+        def on_append(self, sender, key, value):
+            self.store[key] = self.store.get(key, "") + f"+{value}"
+
+        def read(self, client, key):
+            self.reply(client, self.store.get(key, ""))
+
+    text = "MAX_NNB: 5\nTICKS: 200\nAT 10 UPDATE list milk VIA 1\nAT 30 FAIL 1"
+    assert result_of(text, node=Appending) == ("passed", "survived")
+
+
+# --- the words ------------------------------------------------------------------------------------
+
+
+def test_harm_beyond_the_limits_acquits_only_the_built_in_store(tmp_path):
+    built_in = verdict_on(TEA, LOST_KEY).answers[0].advice
+    users = verdict_on(TEA, LOST_KEY, node=store_variant(tmp_path, "correct")).answers[0].advice
+    assert "beyond the limits" in built_in
+    assert "no code has to change" in built_in
+    assert "beyond the limits" in users
+    assert "cannot tell whether your code has a bug" in users
+
+
+# --- the course's unchanged tests -----------------------------------------------------------------
+
+
+@pytest.mark.slow
+def test_an_unchanged_test_keeps_the_courses_verdict_and_names_the_damage(tmp_path):
+    verdict = verdict_on("read", node=store_variant(tmp_path, "repairs-eight-keys"))
+    assert (verdict.outcome, verdict.cause) == ("passed", "missed-harm")
+    assert verdict.tolerance.keys.lost > 0
+    assert verdict.of_properties == "failed"
+
+
+# --- C++ ------------------------------------------------------------------------------------------
+
+
+@pytest.mark.slow
+@pytest.mark.posix("C++")
+def test_member_lists_that_stay_divided_fail_the_run_but_are_no_bug():
+    verdict = verdict_on("create", "AT 200 PARTITION HALVES UNTIL 260", node=SOLUTION, keys=10)
+    assert verdict.outcome == "failed"
+    assert "lists" in [harm.kind for harm in verdict.tolerance.ending.harms]
+    assert verdict.fault_tolerance == "beyond_limits"
+
+
+@pytest.mark.slow
+@pytest.mark.posix("C++")
+@pytest.mark.parametrize(
+    ("repair", "result"),
+    [("stabilizationProtocol();", ("passed", "survived")), ("", ("failed", "bug"))],
+)
+def test_slow_crashes_excuse_nothing_in_cpp_with_a_table_of_its_own(tmp_path, repair, result):
+    folder = edited(tmp_path / "own", old="  stabilizationProtocol();", new=f"  {repair}")
+    edited(folder, old="pair : ht->hashTable", new="pair : table")
+    edited(folder, old="auto &table = ht->hashTable;", new="")
+    edited(
+        folder,
+        "MP2Node.h",
+        "vector<Node> ring;",
+        "vector<Node> ring;\n  map<string, string> table;",
+    )
+    creates = "\n".join(f"AT {60 + n} CREATE key{n} value{n}" for n in range(20))
+    crashes = "\n".join(f"AT {150 * n} FAIL {n + 1}" for n in (1, 2, 3, 4))
+    assert result_of(f"MAX_NNB: 8\nTICKS: 750\n{creates}\n{crashes}", node=folder) == result

@@ -1,8 +1,0 @@
-import pytest
-from tests.grader.terms.course import set_up
-
-
-@pytest.fixture
-def in_course(tmp_path, monkeypatch):
-    set_up(tmp_path)
-    monkeypatch.chdir(tmp_path)
