@@ -515,7 +515,7 @@ def build_with_npm(script: str, made: Path) -> bool:
 
 
 def locked_saved_page() -> "AbstractContextManager[None]":
-    """Return a context manager in which exports as HTML wait, see `ringscope.analysis.runs.saved_page`."""
+    """Return a context manager in which exports as HTML wait, see `saved_page.py`."""
     return locked(SAVED_PAGE.parent, "building the page for saved runs")
 
 

@@ -35,19 +35,23 @@ SOURCE = ROOT / "backend" / "ringscope"
 #: For each part, patterns for the names of its modules and of its test files.
 PARTS = {
     "emulnet": ("emulnet/*", "emulnet/test_*"),
-    "membership": (
-        "protocol/membership/* protocol/old_rules/membership11",
-        "protocol/test_membership protocol/test_protocols protocol/test_gossip_model",
+    "membership": ("peers/membership/*", "peers/membership/test_*"),
+    "ring": ("peers/ring peers/ranges", "peers/test_* peers/store/test_*"),
+    # The store's planted bugs are left out.
+    "store": ("peers/store/[!b]*", "peers/store/test_* stored/test_golden_runs"),
+    "course": (
+        "checking/course/* checking/result/*",
+        "checking/course/test_* checking/result/test_* analysis/runs/test_counted_grade",
     ),
-    "ring": ("protocol/ring protocol/ranges", "protocol/test_[!g]*"),
-    # The store's planted bugs and the model of gossip are left out.
-    "store": ("protocol/store/[!b]*", "protocol/test_[!g]* stored/test_golden_runs"),
-    "course": ("course/*", "course/test_* runs/test_counted_grade"),
-    "tolerance": (
-        "tolerance/* tolerance/excuses/*",
-        "tolerance/test_* hunting/test_excuses hunting/test_fault_model",
+    "audit": (
+        "checking/audit/* checking/audit/exemptions/*",
+        "checking/audit/test_* analysis/search/test_search_exemptions "
+        "analysis/search/test_fault_model",
     ),
-    "grades": ("grader/reports/* grader/logs/*", "grader/test_* grader/reports/test_*"),
+    "grades": (
+        "grading/books/* grading/dbg_log/* grading/submissions/logs/*",
+        "grading/books/test_* grading/dbg_log/test_* grading/submissions/logs/test_*",
+    ),
     # The tests of sweeps are left out, because one of them cannot be repeated in a process.
     "dashboard": ("notebook/dashboard", "notebook/test_[!s]* notebook/test_s[!w]*"),
     "session": (

@@ -16,20 +16,29 @@ from ringscope.simulation.observed_run import deferred_gc
 
 PACKAGE = Path(ringscope.__file__).parent
 
-#: From the ground up: each may import itself and those before it.
+#: In the order in which a run passes them. Each may import itself and those before it.
 LAYERS = (
-    "system", "testcases", "_manual", "lazy", "yielding", "kernel",
-    "output", "randomness", "phrasing", "intake",
-    "summary", "tracebacks", "user_classes", "time_limit", "parallel", "actions", "events",
-    "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",
-    "history", "tolerance", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
-    "grader", "server", "notebook",
-    "site", "benchmarks", "cli", "__main__",
+    "support", "actions", "events", "workloads", "emulnet", "peers", "simulation", "checking",
+    "analysis", "precompile", "grading", "server", "notebook", "benchmarks", "cli", "__main__",
 )  # fmt: skip
-#: The packages of the server, in the same way; its other single modules are below them.
-SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", "web")
-#: With these a run is computed, told and graded: no clock, no socket, no other chance.
-PURE = {*LAYERS[: LAYERS.index("hunting") + 1]} - {"system", "parallel"}
+#: The parts of a layer, in the same way. Parts in one string may import each other, and "*" stands
+#: for all parts that are not named.
+PARTS = {
+    "support": ("system", "*"),
+    "peers": ("*", "python cpp programs"),
+    "simulation": ("faults", "scenario", "*"),
+    "checking": ("history properties *", "audit", "course", "result"),
+    "analysis": ("*", "exports", "why", "lessons", "stories", "runs", "search"),
+    "grading": ("*", "students", "dbg_log", "advice", "submissions", "books", "autograder"),
+    "server": (
+        "*", "storage", "jobs", "runs", "lectures", "services", "commands", "web", "static_site",
+    ),
+}  # fmt: skip
+#: With these a run is computed, checked and explained: no clock, no socket, no other chance.
+PURE = LAYERS[: LAYERS.index("analysis") + 1]
+SYSTEM = "ringscope.support.system"
+#: They manage processes, and compute nothing of a run.
+PROCESSES = (SYSTEM, "ringscope.support.parallel")
 #: It abandons a run after some time; a run that ends is as pure as the rest.
 TIMED = "ringscope.support.time_limit"
 #: They are the clock, sockets and chance of a user's program, and the pipe to its process.
@@ -107,34 +116,44 @@ def test_no_module_imports_a_higher_layer() -> None:
     ] == []
 
 
-def server_layer(module: str) -> int:
-    """The place of a module in `SERVER_LAYERS`, -1 below them."""
-    _, package, part, *_ = *module.split("."), "", ""
-    return SERVER_LAYERS.index(part) if package == "server" and part in SERVER_LAYERS else -1
+def rank(module: str) -> int:
+    """The index of a module's part in the `PARTS` of its layer."""
+    _, package, part, *_ = *module.split("."), ""
+    tiers = [tier.split() for tier in PARTS.get(package, "*")]
+    name = part if any(part in tier for tier in tiers) else "*"
+    return next(index for index, tier in enumerate(tiers) if name in tier)
 
 
-def test_imports_within_the_server_point_one_way() -> None:
-    within = ((module, other) for module, other in imports() if layer(module) == "server")
-    assert [
-        (module, other) for module, other in within if server_layer(other) > server_layer(module)
-    ] == []
+def test_imports_within_a_layer_point_one_way() -> None:
+    within = ((module, other) for module, other in imports() if layer(module) == layer(other))
+    assert [(module, other) for module, other in within if rank(other) > rank(module)] == []
+
+
+def test_no_module_name_begins_with_an_underscore() -> None:
+    assert [module for module in MODULES if re.search(r"\._[a-z]", module)] == []
+
+
+def test_the_tests_have_the_same_tree_as_the_source() -> None:
+    tests = Path(__file__).parent
+    for package in filter(lambda name: (PACKAGE / name).is_dir(), LAYERS):
+        assert any((tests / package).rglob("test_*.py")), package
 
 
 #: The only modules that may import old rules, each with what it selects.
 OLD_RULES_IMPORTERS = {
     "simulation.hosts": "the host",
     "simulation.hosts.host": "the member lists",
-    "nodes.programs.guest.template": "the virtual system of a program",
-    "nodes.programs.trial": "the virtual system for a program that today's refuses",
-    "scenario._node_loading": "the version of a node",
-    "scenario.scenario": "the version of a node",
-    "scenario.with_node": "the version of a node",
+    "peers.programs.guest.template": "the virtual system of a program",
+    "peers.programs.trial": "the virtual system for a program that today's refuses",
+    "simulation.scenario.node_loading": "the version of a node",
+    "simulation.scenario.scenario": "the version of a node",
+    "simulation.scenario.with_node": "the version of a node",
     "simulation.run_name": "the version of a node",
-    "teaching.lessons.resolve": "the checks of an old lesson",
-    "teaching.lessons._stored": "the checks of an old lesson",
+    "analysis.lessons.resolve": "the checks of an old lesson",
+    "analysis.lessons.stored": "the checks of an old lesson",
     "cli.grade": "the notes in an old lesson",
     "precompile": "the kernels to compile",
-    "site.javascript": "the kernels to translate",
+    "server.static_site.javascript": "the kernels to translate",
 }
 
 
@@ -162,29 +181,20 @@ def test_no_files_import_each_other_in_a_circle() -> None:
 
 @pytest.mark.parametrize(
     ("package", "users"),
-    [("benchmarks", {"cli"}), ("grader", {"cli", "server", "notebook"})],
+    [("benchmarks", {"cli"}), ("grading", {"cli", "server", "notebook"})],
 )
 def test_package_is_imported_only_by_its_allowed_layers(package: str, users: set[str]) -> None:
     found = {layer(module) for module in MODULES if package in map(layer, imported(module))}
     assert found == users | {package}
 
 
-def test_other_layers_do_not_import_from_submodules_of_the_grader() -> None:
-    for module in MODULES:
-        if layer(module) != "grader":
-            froms = [n.module for n in nodes(module) if isinstance(n, ast.ImportFrom)]
-            inside = [other for other in froms if other and other.startswith("ringscope.grading.")]
-            assert not inside, f"{module} reaches into {inside}"
-
-
-@pytest.mark.parametrize("door", ["ringscope.grading", "ringscope.support.intake"])
-def test_lazy_package_exports_the_names_that_the_type_checker_sees(door: str) -> None:
-    package = import_module(door)
-    imports = [node for node in nodes(door) if isinstance(node, ast.ImportFrom)]
-    homes = {alias.name: node.module for node in imports for alias in node.names}
-    for name in package.__all__:  # not by `getattr`: the old module `logged_run` may hide its name
-        assert package.__getattr__(name) is getattr(import_module(homes[name]), name), name
-    assert not hasattr(package, "no_such_name")
+def test_each_lazy_module_is_imported_by_the_module_that_lists_it() -> None:
+    """Python ignores an outdated name in the list, and would import the new name eagerly."""
+    for module, path in MODULES.items():
+        if "__lazy_modules__" in path.read_text("utf-8"):
+            statements = (node for node in syntax(module).body if isinstance(node, ast.ImportFrom))
+            sources = {statement.module for statement in statements}
+            assert set(import_module(module).__lazy_modules__) <= sources, module
 
 
 def impurities(module: str) -> Iterator[str]:
@@ -199,7 +209,7 @@ def impurities(module: str) -> Iterator[str]:
 
 def test_simulation_layers_use_no_clock_socket_or_outside_randomness() -> None:
     pure = (module for module in MODULES if layer(module) in PURE and module != TIMED)
-    pure = (module for module in pure if not module.startswith(VIRTUAL))
+    pure = (module for module in pure if not module.startswith(VIRTUAL + PROCESSES))
     assert [(module, found) for module in pure for found in impurities(module)] == []
 
 
@@ -232,11 +242,12 @@ SYSTEM_QUESTION = (
 def test_only_the_system_package_checks_the_operating_system() -> None:
     texts = ((module, path.read_text("utf-8")) for module, path in MODULES.items())
     asking = {module for module, text in texts if re.search(SYSTEM_QUESTION, text)}
-    assert {*map(layer, asking)} == {"system"}, asking
+    assert asking
+    assert [module for module in asking if not module.startswith(SYSTEM)] == []
 
 
 def test_system_package_imports_only_the_standard_library_and_filelock() -> None:
-    others = {name for module in MODULES if layer(module) == "system" for name in imported(module)}
+    others = {name for module in MODULES if module.startswith(SYSTEM) for name in imported(module)}
     packages = {name.split(".")[0] for name in others} - sys.stdlib_module_names
     assert packages == {"filelock", "ringscope"}
 

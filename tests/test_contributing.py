@@ -174,7 +174,8 @@ def test_features_added_by_the_recipes_work(copy: Path, monkeypatch: pytest.Monk
 #: detectors or commands.  All of `make test` would take minutes.
 ENUMERATING = [
     "tests/actions", "tests/cli/test_group.py", "tests/cli/test_run.py", "tests/simulation/faults",
-    "tests/checking/properties/test_properties.py", "tests/simulation/scenario/test_words.py", "tests/server/static_site",
+    "tests/checking/properties/test_properties.py", "tests/simulation/scenario/test_words.py",
+    "tests/server/static_site",
     "tests/test_contributing.py", "tests/test_manuals.py", "tests/test_page_architecture.py",
     "tests/test_shown_faults.py", "tests/grading/advice/test_registry.py",
 ]  # fmt: skip

@@ -22,7 +22,8 @@ import cProfile, json, os, sys
 before, profile = {*sys.modules}, cProfile.Profile(builtins=False)
 profile.run(sys.argv[1])
 folder = sys.modules["ringscope"].__path__[0] + os.sep
-def is_ours(file): return file.startswith(folder) and not file.startswith(folder + "kernel")
+kernel = os.path.join(folder, "support", "kernel")
+def is_ours(file): return file.startswith(folder) and not file.startswith(kernel)
 files = {name: getattr(sys.modules[name], "__file__", "") or "" for name in {*sys.modules} - before}
 calls = sum(
     one.callcount for one in profile.getstats()
@@ -92,19 +93,22 @@ def test_imports_and_calls_are_bounded(program, bound, tmp_path):
     assert calls <= bound.calls
 
 
+SEARCH_AND_LESSONS = "analysis.search analysis.lessons analysis.stories"
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("tasks", "unneeded"),
     [
-        ("jobs.worker", "simulation history grader hunting teaching why"),
-        ("runs.engine", "grader hunting teaching why.queries"),
-        ("runs.tasks", "grader hunting teaching why.queries"),
-        ("runs.exports", "grader hunting teaching why"),
-        ("jobs.gradings", "grader hunting teaching why"),
-        ("jobs.experiments", "grader hunting teaching why"),
-        ("jobs.node_checks", "grader hunting why"),
-        ("jobs.hunts", "grader teaching"),
-        ("jobs.log_grader", "hunting why"),
+        ("jobs.worker", "simulation.cluster checking grading analysis"),
+        ("runs.engine", f"grading {SEARCH_AND_LESSONS} analysis.why.queries"),
+        ("runs.tasks", f"grading {SEARCH_AND_LESSONS} analysis.why.queries"),
+        ("runs.exports", f"grading {SEARCH_AND_LESSONS} analysis.why"),
+        ("jobs.gradings", f"grading {SEARCH_AND_LESSONS} analysis.why"),
+        ("jobs.experiments", f"grading {SEARCH_AND_LESSONS} analysis.why"),
+        ("jobs.node_checks", "grading analysis.search analysis.why"),
+        ("jobs.hunts", "grading analysis.lessons analysis.stories"),
+        ("jobs.log_grader", "analysis.search analysis.why"),
     ],
 )
 def test_a_worker_imports_only_the_features_of_its_task(tasks, unneeded):

@@ -25,10 +25,13 @@ EXCEPTIONS = {
     ("browser/test_messages.py", CLOCK): "It limits requests per second; slowness only helps.",
     ("stored/store_site.py", TIMEOUT): "It is a guard of minutes in a recording script.",
     ("fuzz/parsers.py", CLOCK): "It measures the machine in order to scale its limit.",
-    ("grader/test_grade.py", SLEEP): "It shows that waiting does not count as processor time.",
-    ("programs/", SLEEP): "These are users' programs, which run in simulated time.",
-    ("programs/", CLOCK): "These are users' programs, which run in simulated time.",
-    ("programs/", TIMEOUT): "These are users' programs, which run in simulated time.",
+    (
+        "grading/submissions/logs/test_grade.py",
+        SLEEP,
+    ): "It shows that waiting does not count as processor time.",
+    ("peers/programs/", SLEEP): "These are users' programs, which run in simulated time.",
+    ("peers/programs/", CLOCK): "These are users' programs, which run in simulated time.",
+    ("peers/programs/", TIMEOUT): "These are users' programs, which run in simulated time.",
 }
 
 

@@ -49,23 +49,23 @@ __version__ = "0.15.0"
 
 #: The module that defines each public class and function.
 _HOMES = {
-    "Assumptions": "nodes.assumptions",
-    "Cell": "nodes.look",
+    "Assumptions": "peers.python.assumptions",
+    "Cell": "peers.python.look",
     "Cluster": "simulation.cluster",
-    "Look": "nodes.look",
-    "Measure": "history.measures",
-    "Node": "nodes.node",
-    "Program": "nodes.programs.program",
-    "RingLayout": "nodes.layout",
+    "Look": "peers.python.look",
+    "Measure": "checking.history.measures",
+    "Node": "peers.python.node",
+    "Program": "peers.programs.program",
+    "RingLayout": "peers.python.layout",
     "Run": "notebook.run",
-    "Scenario": "scenario",
-    "ScenarioError": "scenario",
+    "Scenario": "simulation.scenario",
+    "ScenarioError": "simulation.scenario",
     "Workload": "workloads.workload",
     "grade": "notebook.sweep",
     "hunt": "notebook.hunt",
-    "judge_run": "history.properties",
+    "judge_run": "checking.properties",
     "load": "notebook.run",
-    "parse_action": "faults.registry",
+    "parse_action": "simulation.faults.registry",
     "run": "notebook.run",
     "serve": "notebook.dashboard",
     "sweep": "notebook.sweep",
@@ -74,9 +74,9 @@ _HOMES = {
 #: The modules that are public under a short name.
 _MODULES = {
     "events": "events",
-    "measures": "history.measures",
-    "plots": "history.plots",
-    "ring": "protocol.ring",
+    "measures": "checking.history.measures",
+    "plots": "checking.history.plots",
+    "ring": "peers.ring",
     "workloads": "workloads",
 }
 

@@ -236,7 +236,8 @@ def test_served_manual_has_its_version_pictures_figures_and_search(tab, installe
 
 def test_an_autograder_gets_no_manual_because_its_tutorials_have_solutions(environment, tmp_path):
     program = (
-        "import pathlib; from ringscope.grading.submissions.programs.node_python import copy_ringscope\n"
+        "import pathlib\n"
+        "from ringscope.grading.submissions.programs.node_python import copy_ringscope\n"
         "copy_ringscope(pathlib.Path())"
     )
     in_shell(tmp_path, environment / "bin/python", "-c", program)

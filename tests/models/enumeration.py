@@ -17,8 +17,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice, pairwise, product
 
-from models.judge import check_with_invariants
-
+from models.reference_checker import check_with_invariants
 from ringscope.analysis.search.guarantees import first_violation
 from ringscope.simulation.scenario import Scenario, parse_scenario
 from ringscope.simulation.scenario.rules import NEWEST_RULES

@@ -1,8 +1,8 @@
 """A second judge of the store's guarantees, which reads nothing but raw events.
 
 It shares no code with the properties or with `analysis.search.guarantees`; only the scenarios are
-those of the search.  `cd tests && python -m models.judge 5000` compares the last two rules, and
-checks the `invariants` of the last ones in every tick.
+those of the search.  `cd tests && python -m models.reference_checker 5000` compares the last two
+rules, and checks the `invariants` of the last ones in every tick.
 """
 
 import argparse

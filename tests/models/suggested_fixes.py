@@ -1,6 +1,6 @@
 """Random stories of crashes and restarts: the store answers, or each cure that it offers works.
 
-`cd tests && python -m models.cures 2000` tries as many.
+`cd tests && python -m models.suggested_fixes 2000` tries as many.
 """
 
 import sys

@@ -1,11 +1,11 @@
 """A last survivor goes on with whoever comes, and what that costs.  Rules 9 waited instead."""
 
 import pytest
-from models.judge import ReferenceChecker
 from tests.simulation.test_availability import progress
 from tests.simulation.test_changes import results, scenario
 from tests.simulation.test_terms import LEFT_ALONE
 
+from models.reference_checker import ReferenceChecker
 from ringscope.analysis.search.guarantees import first_violation
 
 

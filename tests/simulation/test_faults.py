@@ -112,7 +112,7 @@ def before(tick: int, events: Iterable[AnyEvent]) -> list[AnyEvent]:
 #: What must have happened before.
 NEEDED = {"RESTART": "FAIL 3", "RESUME": "PAUSE 3", "HEAL": "DROP 0.5"}
 
-#: Only classes crash within a step; see `nodes/test_steps.py`.
+#: Only classes crash within a step; see `peers/python/test_steps.py`.
 OF_STORE = [fault for fault in palette() if not issubclass(VERBS[fault.words], StepCrash)]
 
 every_fault = pytest.mark.parametrize("fault", OF_STORE, ids=lambda fault: fault.name)

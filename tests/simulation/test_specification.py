@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from tests.simulation.test_changes import load, results
 
-from models import judge, refusals
+from models import reference_checker, refusals
 from models.invariants import INVARIANTS
 from ringscope.analysis.search.guarantees import first_violation
 from ringscope.analysis.search.schedules import DEFAULT_CLASSES, RandomSchedules, quiet_scenario
@@ -68,17 +68,19 @@ def test_a_planted_bug_violates_the_invariant(name):
     schedules = (plan.schedule(number)[:2] for number in range(60))
     with planted(change):
         found = (
-            drawn for drawn in schedules if name in judge.check_with_invariants(*drawn).broken()
+            drawn
+            for drawn in schedules
+            if name in reference_checker.check_with_invariants(*drawn).broken()
         )
         schedule = next(found, None)
     assert schedule is not None
-    assert judge.check_with_invariants(*schedule).broken() == set()
+    assert reference_checker.check_with_invariants(*schedule).broken() == set()
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("faults", [[], ["--faults", ",".join(DEFAULT_CLASSES)]])
 def test_the_invariants_hold_in_every_tick_of_random_schedules(faults):
-    assert judge.main(["300", "--rules", str(NEWEST_RULES), *faults]) == 0
+    assert reference_checker.main(["300", "--rules", str(NEWEST_RULES), *faults]) == 0
 
 
 # --- refusals and reads ---
@@ -126,7 +128,7 @@ def test_a_documented_limit_example_loses_a_write_and_is_exempt(text, limit):
     assert results(scenario)[-1] == read
     assert first_violation(scenario, scenario.seed, on_exempt=exempted.extend) is None
     assert {violation.excuse_name for violation in exempted if violation.key} == {exemption}
-    assert judge.check_with_invariants(scenario).broken() == set()
+    assert reference_checker.check_with_invariants(scenario).broken() == set()
 
 
 @pytest.mark.parametrize(("skew", "read"), [(0, "new"), (200, "old")])

@@ -59,7 +59,7 @@ def copy(tmp_path: Path) -> Path:
     copy = tmp_path / "ringscope"
     (copy / "inner").mkdir(parents=True)
     (copy / "__init__.py").touch()
-    for part in "kernel", "system":
+    for part in "support/kernel", "support/system":
         shutil.copytree(package / part, copy / part, ignore=shutil.ignore_patterns("_built*"))
     (copy / "inner" / "caller.py").write_text(
         CALLER.replace("from called", "from ringscope.inner.called")
@@ -177,7 +177,7 @@ def test_the_extension_needs_no_numba_is_built_once_and_is_never_stale(
 ) -> None:
     build = CALLS + "build_extension(calls); raise SystemExit"
     result(build, step=1, times=2)
-    (copy / "kernel" / extension.FILE.name).unlink()
+    (copy / "support/kernel" / extension.FILE.name).unlink()
     monkeypatch.setenv("CC", "false")
     assert result(TOLD + build, step=1, times=2) == "", "it is taken from the user's cache"
     show = "from ringscope.inner.caller import result; result(1); print(*result._by_types.values())"
@@ -214,7 +214,7 @@ def test_without_pycc_the_jit_compiles_the_kernels_and_later_processes_reuse_the
 def test_a_process_with_an_outdated_extension_switches_to_the_new_one(result, copy) -> None:
     build = CALLS + "build_extension(calls)"
     result(build + "; raise SystemExit", step=1, times=2)
-    (abandoned := copy / "kernel/.building-killed").mkdir()
+    (abandoned := copy / "support/kernel/.building-killed").mkdir()
     program = f"""
 import subprocess
 Kernel.is_deferred = True

@@ -172,7 +172,7 @@ def test_logs_of_a_release_that_kept_no_digests_are_replaced(shell: Shell) -> No
 
 
 def test_resuming_a_sweep_removes_no_text_from_a_file(shell: Shell) -> None:
-    conf = GOLDEN.parent / "scenario/typed/resume-destroys.conf"
+    conf = GOLDEN.parent / "simulation/scenario/typed/resume-destroys.conf"
     shutil.copy(conf, "notes")
     command = "sweep small.conf --measure outcomes --jobs 1 --seeds 1-{} --resume {}"
     assert shell(*command.format(1, "notes").split()) == 2

@@ -1,6 +1,8 @@
-"""Present simulation runs as teaching material.
+"""Examine a run beyond its result: explain it, narrate it, export it, or search for a failing run.
 
-`lessons` loads the lessons and exercises that authors write as TOML files. `stories` generates a
-lesson automatically from any run. Both produce a `Lesson`, which the dashboard shows step by step.
-Begin with `lessons.lesson_file` and `stories.build`.
+- `why` explains one event, and proves a cause by repeating the run without that cause.
+- `search` finds a run that violates a guarantee, and shrinks it.
+- `lessons` loads the lessons that authors write, and `stories` generates one from any run.
+- `exports` writes a run in the formats of other programs.
+- `runs` combines a run with its history and grade, for the server and the notebook.
 """

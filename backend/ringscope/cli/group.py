@@ -38,7 +38,7 @@ COMMANDS = {
     "grade-program": ("grade_program", "Build and run submissions, and write a grade book."),
     "hunt": ("hunt", "Find a run that violates a guarantee, and simplify that run."),
     "lesson": ("grade", "Check lesson files by running them."),
-    "manual": ("_manual", "Show a page of the manual, or list the pages."),
+    "manual": ("manual", "Show a page of the manual, or list the pages."),
     "new": ("new", "Create starter code for your own node."),
     "run": ("run", "Run scenarios and write their logs."),
     "serve": ("serve", "Start the server for the dashboard and its REST API."),

@@ -1,12 +1,11 @@
-"""Grade students' logs and programs, and advise them on what to fix next.
+"""Grade the work that students hand in. The rules for a single run are in `ringscope.checking`.
 
-Other packages use the grader only through this module. Begin with the function for your task:
+This package has three jobs:
 
-- To grade logs, call `find_log_class` or `uploaded_log_class`, and then `grade_log_set`.
-- To show a log in the dashboard, call `logged_run` and pass the result to `Replay`.
-- To grade programs, call `find_class`, run a `Batch`, and write the grades with `GradeBook`.
-  `GradingPlan` adds what an existing grade book has stored.
-- To compute the final grades of logs or programs, use `MarkSheet`.
-- To get the current grade of a student's own code, call `current_grade_of`. For C++,
-  `confirm_current_grade` then confirms that grade with the course's own driver.
+1. `submissions` finds, builds, runs and grades logs and programs.
+2. `advice` explains why points were lost, and what to fix next.
+3. `books` keeps the grades of a class, and writes them for staff, students and platforms.
+
+They rely on `dbg_log`, which parses a student's log, and on `students`, which finds the owner of
+each file. `autograder` packs all of this for a platform such as Gradescope.
 """

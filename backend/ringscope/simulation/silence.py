@@ -10,7 +10,7 @@ from ringscope.simulation.scenario.rules import HAND_OVER
 
 
 class Silence(NamedTuple):
-    """Why a replica does not reply. `analysis.why.facts.store.NoReplyReason` describes the fields."""
+    """Why a replica does not reply. `NoReplyReason` in `analysis.why` describes the fields."""
 
     why: Literal[
         "leaving", "outside", "lease", "not-replica", "incomplete", "hand-over", "outage", "group"

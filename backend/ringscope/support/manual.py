@@ -7,7 +7,7 @@ The server offers the web pages, and `ringscope manual` prints the Markdown.
 from pathlib import Path
 
 _CHECKOUT = Path(__file__).parents[3]
-_IN_PACKAGE = Path(__file__).with_name("manual")
+_IN_PACKAGE = Path(__file__).parents[1] / "manual"
 _TOP_PAGES = ("README", "CHANGELOG", "CONTRIBUTING", "SECURITY")
 #: The folder of the built manual. In a checkout, it is missing until `make` has built it.
 MANUAL_DIR = _IN_PACKAGE if _IN_PACKAGE.is_dir() else _CHECKOUT / "build/manual"

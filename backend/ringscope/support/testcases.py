@@ -26,7 +26,7 @@ COURSE_SCENARIOS = (
 #: This folder is next to this file in an installed package, and at the top level in the repository.
 TESTCASES_DIR = next(
     folder
-    for folder in (Path(__file__).with_name("testcases"), Path(__file__).parents[3] / "testcases")
+    for folder in (Path(__file__).parents[1] / "testcases", Path(__file__).parents[3] / "testcases")
     if folder.is_dir()
 )
 #: The files by which a folder of C++ is recognised: that of MP1, and that of MP2.

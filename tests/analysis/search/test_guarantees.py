@@ -3,9 +3,9 @@
 from math import inf
 
 import pytest
-from models.judge import Operation, ReferenceChecker, is_linearizable, main
 
 import ringscope as rs
+from models.reference_checker import Operation, ReferenceChecker, is_linearizable, main
 from ringscope.analysis.search import RandomSchedules, hunt, quiet_scenario, search
 from ringscope.analysis.search.aimed import AIMED
 from ringscope.analysis.search.finding import make_finding

@@ -1,4 +1,4 @@
-"""The edges of the exemptions, on made-up events. `hunting/test_excuses.py` has simulated runs."""
+"""The edges of the exemptions, on made-up events. The tests of the search use runs."""
 
 from unittest.mock import Mock
 

@@ -1,7 +1,8 @@
 """A store that stays silent says for whom it waits, and each cure that it offers ends the wait."""
 
 import pytest
-from models.cures import find_faults, simulate
+
+from models.suggested_fixes import find_faults, simulate
 
 
 @pytest.mark.slow

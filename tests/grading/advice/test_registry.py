@@ -229,7 +229,7 @@ IN_LOGS: dict[str, tuple[str, Edit]] = {
     "debug-lines": ("create", add(" 1.0.0.0:0 [600] DEBUG: Create Success rate 100 percent")),
     "results-without-request": ("create", add(copy_line(3, "abc", "v"))),
 }  # fmt: skip
-#: The tests of these need a live run, and so are slow: `test_standing`, and `cpp/test_links`.
+#: The tests of these need a live run, and so are slow: `test_standing`, and those in `cpp`.
 LIVE = {"heartbeat", "operation"}
 #: What only the course's C++ has.
 CPP_NAMES = re.compile(

@@ -3,6 +3,7 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from tests.checking.conftest import Lines
 
 from ringscope.checking.course.debug_log import LogLine, address
 from ringscope.checking.course.official import read_log
@@ -26,8 +27,6 @@ from ringscope.grading.dbg_log.records import (
     parse_records,
 )
 from ringscope.simulation.scenario import COURSE_SCENARIOS
-
-from .conftest import Lines
 
 
 def parse(text: str) -> AnyRecord | None:

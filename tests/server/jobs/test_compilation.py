@@ -37,7 +37,7 @@ def new_server(tmp_path, monkeypatch):
     (tmp_path / "testcases").symlink_to(TESTCASES_DIR)
     monkeypatch.setenv("PYTHONPATH", str(package.parent))
     with ExitStack() as lock:
-        lock.enter_context(holding_lock(package / "kernel", ""))
+        lock.enter_context(holding_lock(package / "support/kernel", ""))
         with serving(tmp_path / "instance") as server:
             server.let_compile = lock.close
             wait_until(lambda: "Waiting" in server.log.read_text(), "the compiler has started")

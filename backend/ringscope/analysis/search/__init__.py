@@ -3,7 +3,7 @@
 1. A `SchedulePlan`, such as `RandomSchedules`, generates *schedules*: scenarios with faults and
    client operations. Each schedule uses one *fault class*, such as "loss" or "crash".
 2. `hunt` runs the schedules and checks their properties. A `Violation` counts unless it has an
-   *exemption* (see `tolerance`), which means that the peers do not promise to avoid it.
+   *exemption* (see `checking.audit`), which means that the peers do not promise to avoid it.
 3. The violating run is shrunk, and reported as a `Finding`. `Coverage` shows what was tested.
 
 Start with `search`. Then read `parts`, which explains the *swarm*: the schedules that choose their

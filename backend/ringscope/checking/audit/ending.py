@@ -1,4 +1,4 @@
-"""What was measured by the end of a run. `checking.result.decision` decides the run's result from this."""
+"""What was measured by the end of a run. `checking.result` decides the result from this."""
 
 from typing import Literal
 

@@ -5,5 +5,5 @@ run, such as the member lists, the copies of keys or the client operations. A tr
 table lists the event types that it needs.
 
 Start with `run_history`, whose `HistoryBuilder` combines the trackers into the dashboard's
-`History`. `properties` checks a run for correctness, and `measures` computes numbers about it.
+`History`. `measures` computes numbers about a run.
 """

@@ -1,4 +1,4 @@
-"""Turn grades into reports for staff, for students and for learning platforms.
+"""Keep the grades of a class in a grade book, and write them for staff, students and platforms.
 
 Start with `mark_sheet`. Its `MarkSheet` combines the graded submissions with the staff's
 `Correction`s into a `FinalGrade` for each person and assignment. `GradeBook` adds the details of

@@ -2,8 +2,7 @@
 
 `folder` reads the student's files, and `build` links them with the *driver*, a C++ program in
 `driver/` that replaces the course's `Application`, `EmulNet` and `Log`. `process` runs the result,
-and `peer` turns its output into events. `simulation.hosts.cpp_host` decides which functions to
-call.
+and `peer` turns its output into events. `simulation.hosts.cpp_host` decides what to call.
 
 The main types are `CppCode` (a solution) and `CppPeer`. Start reading at `code` and `wire`.
 """

@@ -30,7 +30,7 @@ RULES: dict[int, str] = {
         "In the store, one peer that knows the group is enough to admit a new peer or a peer with "
         "an empty disk.  A copy is dropped only after the key's current replicas confirm that "
         "they have it (the previous store is in `old_rules.store9`).  The code of an assignment is "
-        "stopped if it gets out of control (`peers.python.runaway`).  In C++, a message waits for a peer "
+        "stopped if it gets out of control (`runaway.py`).  In C++, a message waits for a peer "
         "that has not started yet, and the messages of a tick arrive in the same order as in the "
         "course.  A program's sockets obey their options and detect closed ports.  If a program "
         "has ended or left, its machine still answers.  A scenario can set the constants of a "

@@ -108,7 +108,7 @@ def can_be_graded(scenario: Scenario) -> bool:
 
 
 def limit_scale(code: NodeCode, scenario: Scenario) -> int:
-    """Return the factor by which the resource limits in `peers.python.runaway` are scaled for this run.
+    """Return the factor by which the limits in `peers.python.runaway` are scaled for this run.
 
     The factor grows with the number of peers and operations. It is 0 if the run has no limits.
     """

@@ -5,9 +5,7 @@ archive from a learning platform. File readers raise `IntakeError` if the input 
 return notes if they had to guess.
 
 - Text: call `read_file` or `decode`, and then `unwrap`. Start reading at `decoding`.
-- Folders and archives: `open_tree` or `uploaded_tree` returns a `FileTree`. Then `by_student` and
-  `owners.Owners` find each file's `Student`, and `call_roll` matches students to a `Roster`.
-- Logs: `runs_in` splits a log file into runs.
+- Folders and archives: `open_tree` or `uploaded_tree` returns a `FileTree`.
 - Any file: `kind_of` detects what the file contains.
 - Numbers, ranges and choices: see `values`.
 """

@@ -49,7 +49,7 @@ def hashed(*parts: object) -> str:
 @cache
 def _recipe() -> str:
     folder = Path(__file__).parent
-    return hashed([(folder / name).read_text("utf-8") for name in ("compiler.py", "_tricks.py")])
+    return hashed([(folder / name).read_text("utf-8") for name in ("compiler.py", "tricks.py")])
 
 
 def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> object:

@@ -4,10 +4,10 @@ The tool plants a mistake in each of many copies of correct solutions, and compa
 `grade` with a reference. Each phase saves its results, and continues where it was interrupted:
 
     cd tests
-    python -m cpp.mutants generate OUT SOLUTION... --count 150 --seed 1
-    python -m cpp.mutants reference OUT --script MP1_SCRIPT --script MP2_SCRIPT
-    python -m cpp.mutants grade OUT
-    python -m cpp.mutants report OUT
+    python -m grading.advice.cpp.mutants generate OUT SOLUTION... --count 150 --seed 1
+    python -m grading.advice.cpp.mutants reference OUT --script MP1_SCRIPT --script MP2_SCRIPT
+    python -m grading.advice.cpp.mutants grade OUT
+    python -m grading.advice.cpp.mutants report OUT
 
 With `generate --framework`, the mutants change files that are not submitted. Each SOLUTION must
 then have a clean template, because the reference builds only the submitted files in it.

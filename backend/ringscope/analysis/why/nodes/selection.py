@@ -62,6 +62,7 @@ class Selection:
 
     @property
     def is_short(self) -> bool:
+        """Whether the story has fewer steps than a short story may have."""
         return self.spare_steps > 0
 
     def has_essential(self, calls: Iterable[HandlerCall]) -> bool:

@@ -1,7 +1,6 @@
 """Find, grade and replay the dbg.log files that students' programs have written.
 
 `log_sets` finds the logs, and `evidence` groups them into a `LogSet` per student and assignment.
-`log_file` and `records` parse a log, and `CourseLog` in `course_log` interprets its records.
 `grade` computes the points. `logged_run` and `replay` turn a log into a run for the dashboard.
 
 Begin reading with `evidence`, and then `grade`.
