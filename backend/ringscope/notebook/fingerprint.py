@@ -11,7 +11,7 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 from ringscope.checking.history.measures import REVISIONS, Measure
-from ringscope.support.user_classes import closure_values
+from ringscope.support.user_classes import closure_values, with_stored_paths
 
 #: Attributes of a class that do not change what it computes.
 _IGNORED = ("__doc__", "__firstlineno__", "__module__", "__slotnames__")
@@ -28,7 +28,7 @@ def fingerprint(measure: type[Measure]) -> str:
     if measure.__module__ == Measure.__module__:
         return f"{name}@{REVISIONS[measure]}" if measure in REVISIONS else name
     try:
-        description = _Describer(measure.__module__).describe(measure)
+        description = with_stored_paths(_Describer(measure.__module__).describe(measure))
     # The measure can refer to any object. If in doubt, treat the measure as changed.
     except Exception:
         description = token_hex()

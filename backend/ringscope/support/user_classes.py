@@ -7,6 +7,25 @@ from inspect import isasyncgenfunction, iscoroutinefunction, isgeneratorfunction
 from types import FunctionType
 from typing import Any
 
+#: The digest of a user's class includes the module paths of the parts of Ringscope that it uses.
+#: Digests are stored in run ids and sweeps, so each package keeps the path that was first stored.
+_STORED_PATHS = {
+    "checking.history": "history",
+    "checking.properties": "history.properties",
+    "peers.programs": "nodes.programs",
+    "peers.python": "nodes",
+    "peers.ring": "protocol.ring",
+    "simulation.faults": "faults",
+    "simulation.scenario": "scenario",
+}
+
+
+def with_stored_paths(description: str) -> str:
+    """Replace Ringscope's module paths in the description of a class, before it is hashed."""
+    for current, stored in _STORED_PATHS.items():
+        description = description.replace(f"'ringscope.{current}", f"'ringscope.{stored}")
+    return description
+
 
 def own_members(cls: type, *library_bases: type) -> dict[str, Any]:
     """Return the methods and attributes that the user defined in `cls` and its bases, by name.

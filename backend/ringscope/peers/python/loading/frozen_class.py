@@ -21,7 +21,12 @@ from ringscope.peers.python.layout import RingLayout
 from ringscope.peers.python.loading.loop_guard import compile_guarded, nested_code
 from ringscope.peers.python.node import Node
 from ringscope.peers.python.values import describe, is_plain_container
-from ringscope.support.user_classes import closure_values, own_copies, own_members
+from ringscope.support.user_classes import (
+    closure_values,
+    own_copies,
+    own_members,
+    with_stored_paths,
+)
 
 #: The assumptions that are part of a fingerprint even if they have their default values. Never
 #: extend these lists, or a new assumption changes the run ids of classes that do not use it.
@@ -48,7 +53,7 @@ def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
     for function in freezer.enclosed:  # The list grows during the loop.
         freezer.copy("enclosed", function)
     of_class, of_closures = (
-        without_default_assumptions("\n".join(lines), _ASSUMPTIONS_OF_0_12)
+        without_default_assumptions(with_stored_paths("\n".join(lines)), _ASSUMPTIONS_OF_0_12)
         for lines in (freezer.fingerprint[:known], freezer.fingerprint[known:])
     )
     return frozen, of_class, of_closures
