@@ -3,9 +3,6 @@
 import os
 import time
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 #: Seconds after which a test is considered to hang.  Correct work never comes close to it.  Set
 #: `RINGSCOPE_TEST_TIMEOUT` to a few seconds while you debug a test that fails by waiting.
@@ -16,7 +13,7 @@ ENDLESS_SECONDS = 10 * PATIENCE
 _POLL_SECONDS = 0.02
 
 
-def wait_until(condition: Callable[[], T | None], description: str) -> T:
+def wait_until[T](condition: Callable[[], T | None], description: str) -> T:
     """Call `condition` until it returns a true value, and return that value.
 
     Raises `AssertionError` after `PATIENCE` seconds.  `description` completes the sentence "Waited

@@ -44,7 +44,7 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from functools import cache
 from itertools import permutations
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from msgspec.structs import asdict, replace
 
@@ -163,7 +163,7 @@ class _State(Frozen):
     explanations: Explanations
 
 
-_Successor: TypeAlias = tuple[Step, _State]
+type _Successor = tuple[Step, _State]
 
 
 class _Path(Frozen):

@@ -11,7 +11,7 @@ hide itself.
 """
 
 from functools import cache
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 
 class Call(NamedTuple):
@@ -48,7 +48,7 @@ class Explanation(NamedTuple):
     applied: frozenset[tuple[Call, Answer]] = frozenset()
 
 
-Explanations: TypeAlias = frozenset[Explanation]
+type Explanations = frozenset[Explanation]
 
 
 def explain_empty_history(value: str | None) -> Explanations:

@@ -12,7 +12,6 @@ from collections.abc import Iterator
 from enum import StrEnum
 from functools import cache
 from itertools import combinations
-from typing import TypeAlias, TypeVar
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -53,8 +52,6 @@ _CLOCK_GAP_TICKS = 10
 _REPLICA_TICK = 100
 #: The deadline of all queries.
 _DEADLINE_TICK = 200
-
-T = TypeVar("T")
 
 
 class _FrozenDict(dict):
@@ -148,7 +145,7 @@ class OperationStep(Frozen):
 
 
 @cache
-def intern(value: T) -> T:
+def intern[T](value: T) -> T:
     """Return the first object that was equal to `value`.
 
     Shared objects need less memory, and are faster to compare.
@@ -374,14 +371,14 @@ def read_instantly(replicas: tuple[ReplicaState, ...]) -> tuple[Answer, ...]:
 # --- symmetry -----------------------------------------------------------------------------------
 
 #: A new numbering of the replicas. The peer `order[0]` becomes peer 1, and so on.
-Order: TypeAlias = tuple[int, ...]
+type Order = tuple[int, ...]
 
 
 def renumber_peer(peer: int, order: Order) -> int:
     return REPLICAS[order.index(peer)]
 
 
-def _reorder(items: tuple[T, ...], order: Order) -> tuple[T, ...]:
+def _reorder[T](items: tuple[T, ...], order: Order) -> tuple[T, ...]:
     return tuple(items[peer - 1] for peer in order)
 
 

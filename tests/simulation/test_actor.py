@@ -1,7 +1,5 @@
 """Every action does what it says, or says why it cannot."""
 
-from typing import TypeVar
-
 import pytest
 
 from models.scenarios import scenario_of
@@ -31,8 +29,6 @@ from ringscope.simulation.faults.peers import (
     Restart,
 )
 
-T = TypeVar("T")
-
 
 def run(*timeline: Action, peers: int = 6, ticks: int = 200, seed: int = 1) -> list[AnyEvent]:
     cluster = Cluster(scenario_of(peers, ticks=ticks), actions=timeline, seed=seed)
@@ -42,7 +38,7 @@ def run(*timeline: Action, peers: int = 6, ticks: int = 200, seed: int = 1) -> l
     return events
 
 
-def of(kind: type[T], events: list[AnyEvent]) -> list[T]:
+def of[T](kind: type[T], events: list[AnyEvent]) -> list[T]:
     return [event for event in events if isinstance(event, kind)]
 
 

@@ -6,7 +6,7 @@ Every world here has ten peers, a write and a read now and then, and the fault i
 from collections import Counter
 from collections.abc import Iterable
 from itertools import combinations, pairwise
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import pytest
 
@@ -44,7 +44,6 @@ WORK = [
 ]
 ARRIVES, LOST, CUT, HELD = range(4)
 
-T = TypeVar("T")
 Link = tuple[int, int]
 ALL_LINKS = {(a, b) for a in PEERS for b in PEERS if a != b}
 
@@ -74,7 +73,7 @@ def run(*lines: str, ticks: int = 120) -> list[AnyEvent]:
     return [event for events, _ in steps(*lines, ticks=ticks) for event in events]
 
 
-def of(kind: type[T], events: Iterable[AnyEvent]) -> list[T]:
+def of[T](kind: type[T], events: Iterable[AnyEvent]) -> list[T]:
     return [event for event in events if isinstance(event, kind)]
 
 

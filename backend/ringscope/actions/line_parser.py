@@ -5,7 +5,7 @@ import unicodedata
 from collections.abc import Callable, Sequence
 from functools import lru_cache
 from itertools import takewhile
-from typing import NamedTuple, Self, TypeVar
+from typing import NamedTuple, Self
 
 from ringscope.support.intake.values import (
     QUOTES,
@@ -17,8 +17,6 @@ from ringscope.support.intake.values import (
 )
 from ringscope.support.lazy import lazy_pattern
 from ringscope.support.yielding import yield_hook
-
-T = TypeVar("T")
 
 #: The longest key or value, in characters.
 MAX_TEXT = 4000
@@ -130,7 +128,7 @@ class LineParser:
         advice = advice or f"write {self._usage_of(self.verb)}"
         return ScenarioError(f"{self.verb} needs {expected}, found {seen}; {advice}")
 
-    def read(self, text: str, expected: str, reader: Callable[..., T], *bounds: int) -> T:
+    def read[T](self, text: str, expected: str, reader: Callable[..., T], *bounds: int) -> T:
         """Parse `text` by calling `reader(text, *bounds)`, and return the value.
 
         Raises `ScenarioError` if the reader rejects the text. `expected` describes a valid value

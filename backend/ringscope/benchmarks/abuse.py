@@ -19,15 +19,13 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPConnection
 from threading import Thread
-from typing import IO, Any, TypeVar
+from typing import IO, Any
 from urllib.error import HTTPError
 from urllib.parse import urlsplit
 
 from ringscope.benchmarks.browser import Viewer, ask, start_run, started
 from ringscope.benchmarks.measure import Bench
 from ringscope.support.parallel.start import package_folders
-
-T = TypeVar("T")
 
 _FLOOD_ADDRESS = "127.0.0.2"
 _SECOND_FLOOD_ADDRESS = "127.0.0.3"
@@ -81,7 +79,7 @@ class User:
         viewer.socket.close()
         return self
 
-    def _timed(self, work: Callable[..., T], *args: Any, **kwargs: Any) -> T:
+    def _timed[T](self, work: Callable[..., T], *args: Any, **kwargs: Any) -> T:
         began = time.perf_counter()
         try:
             return work(*args, **kwargs)

@@ -6,7 +6,7 @@ depend on the tick and the link, but not on messages of other kinds or on other 
 """
 
 from collections.abc import Hashable, Iterable, Mapping, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 import msgspec
 import numpy as np
@@ -29,7 +29,7 @@ class Hit(msgspec.Struct, frozen=True):
 
 
 #: The hits on each message, by the index of the message within its tick and layer.
-Hits: TypeAlias = Mapping[int, Sequence[Hit]]
+type Hits = Mapping[int, Sequence[Hit]]
 
 
 class KindEffects:

@@ -4,14 +4,12 @@ A run can have millions of them, so they are kept in arrays. A message is (kind,
 and a change is (kind, observer, member). Peers are numbered from 0 here.
 """
 
-from typing import TypeAlias
-
 import numpy as np
 from numpy.typing import NDArray
 
 from ringscope.support.kernel import kernel
 
-Codes: TypeAlias = NDArray[np.int64]
+type Codes = NDArray[np.int64]
 
 PEER_BITS = 24
 PEER_MASK = (1 << PEER_BITS) - 1

@@ -9,7 +9,7 @@ not use up the random numbers of another.
 """
 
 from collections.abc import Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -35,10 +35,10 @@ FIELDS = 8
 UNKNOWN = -1
 
 #: A table of messages, indexed by [field, message].
-Messages: TypeAlias = NDArray[np.int64]
+type Messages = NDArray[np.int64]
 
-Column: TypeAlias = NDArray[np.int64]
-Outcomes: TypeAlias = NDArray[np.int8]
+type Column = NDArray[np.int64]
+type Outcomes = NDArray[np.int8]
 
 
 #: The columns of `CompiledEffects.rows`. KEY identifies the random stream, and BOUND is the

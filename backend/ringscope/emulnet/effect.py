@@ -1,6 +1,6 @@
 """Defines `Effect`, which describes what a fault does to messages, and outcomes such as `LOST`."""
 
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 from numpy.typing import NDArray
 
@@ -11,7 +11,7 @@ from ringscope.actions.param_types import LinkSet
 IN_FLIGHT, LOST, CUT, HELD = range(4)
 
 #: The position of each peer on a line or circle, for effects that depend on distance.
-Positions: TypeAlias = NDArray[Any]
+type Positions = NDArray[Any]
 
 #: What a fault does to messages or peers. The dashboard draws each impact differently.
 FaultImpact = Literal[

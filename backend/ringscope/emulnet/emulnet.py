@@ -16,7 +16,7 @@ messages may be delayed, or their target skips its turn, they are held in a `Lay
 from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import compress
-from typing import Any, ClassVar, TypeAlias
+from typing import Any, ClassVar
 
 import numpy as np
 
@@ -39,7 +39,7 @@ from ringscope.emulnet.message import Envelope
 from ringscope.emulnet.traffic import MessageColumns, membership_traffic, store_traffic
 
 #: Takes a layer number and the tick. Returns whether an effect applies to a message just sent.
-MessageTest: TypeAlias = Callable[[int, int], bool]
+type MessageTest = Callable[[int, int], bool]
 
 
 class EmulNet:

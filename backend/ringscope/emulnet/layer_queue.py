@@ -5,8 +5,6 @@ blocked link, and has no arrival tick until the link is free. A message *waits* 
 a peer that skips its turn.
 """
 
-from typing import TypeAlias
-
 import msgspec
 import numpy as np
 from numpy.typing import NDArray
@@ -36,7 +34,7 @@ from ringscope.emulnet.delivery import (
 from ringscope.emulnet.effect import IN_FLIGHT
 from ringscope.support.kernel import kernel
 
-PeerMask: TypeAlias = NDArray[np.bool_]
+type PeerMask = NDArray[np.bool_]
 
 NO_CODES: Codes = np.empty(0, np.int64)
 _NO_OUTCOMES: Outcomes = np.empty(0, np.int8)

@@ -1,6 +1,6 @@
 """The interface of the messages that `EmulNet` carries."""
 
-from typing import Protocol, TypeAlias, TypeVar
+from typing import Protocol
 
 
 class Message(Protocol):
@@ -19,6 +19,5 @@ class Message(Protocol):
         """The number of the client operation that this message belongs to, or 0 if none."""
 
 
-MessageT = TypeVar("MessageT", bound=Message)
 #: A message in transit, as (source, target, message). Peers are numbered from 1.
-Envelope: TypeAlias = tuple[int, int, MessageT]
+type Envelope[MessageT: Message] = tuple[int, int, MessageT]

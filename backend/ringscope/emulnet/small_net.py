@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from functools import partial
 from operator import itemgetter
-from typing import Any, TypeAlias
+from typing import Any
 
 from ringscope.emulnet.by_kind import Hit, Hits
 from ringscope.emulnet.delivery import Column
@@ -23,9 +23,9 @@ from ringscope.support.randomness import draw_in_python
 
 #: A message in transit, as (arrival tick, is overtaken, sending tick, index in that tick,
 #: envelope). These tuples sort in delivery order.
-Held: TypeAlias = tuple[int, bool, int, int, Envelope[Any]]
+type Held = tuple[int, bool, int, int, Envelope[Any]]
 #: An effect, after the key of its random stream.
-_Rule: TypeAlias = tuple[int, Effect]
+type _Rule = tuple[int, Effect]
 
 _LAYER = 1  # The number of the store layer, which is part of each random draw.
 _ENVELOPE = itemgetter(4)

@@ -1,7 +1,7 @@
 """Convert the messages of one tick into parallel lists, for events and snapshots."""
 
 from collections.abc import Iterator, Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from ringscope.emulnet.codes import Codes, decode
 from ringscope.emulnet.delivery import NUMBER, SENT, Messages
@@ -9,7 +9,7 @@ from ringscope.emulnet.layer_queue import Delivery
 from ringscope.emulnet.message import Envelope
 from ringscope.events import Layer, MessagesHeld, MessagesReleased
 
-Keys: TypeAlias = tuple[str, ...]
+type Keys = tuple[str, ...]
 
 
 class MessageColumns(NamedTuple):

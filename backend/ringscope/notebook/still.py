@@ -14,7 +14,7 @@ from ringscope.simulation.snapshot import Snapshot
 from ringscope.support.summary import Summary
 
 #: The content of a notebook's output, by MIME type.
-Still = dict[str, str]
+type Still = dict[str, str]
 
 
 def draw_still(

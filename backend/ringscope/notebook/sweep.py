@@ -10,7 +10,7 @@ from itertools import groupby
 from numbers import Integral
 from os import PathLike
 from time import process_time
-from typing import Any, BinaryIO, TypeVar, cast
+from typing import Any, BinaryIO, cast
 
 from msgspec.structs import replace
 
@@ -53,8 +53,6 @@ from ringscope.support.parallel.map import map_parallel
 from ringscope.support.summary import Summary
 from ringscope.support.tracebacks import brief
 
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 #: A context manager that provides an executor, or None to work in this process. It is entered only
 #: when the work begins.
 Workers = AbstractContextManager[Executor | None]
@@ -396,7 +394,7 @@ def grade(
 # --- sharing the work -----------------------------------------------------------------------------
 
 
-def map_runs(
+def map_runs[Item, Result](
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result]:
     """Yield `work(run)` for each run in order, computed by `workers`, and show the progress."""
@@ -413,7 +411,7 @@ def map_runs(
                 line.show(f"{done:,} of {len(runs):,} runs")
 
 
-def map_on_demand(
+def map_on_demand[Item, Result](
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result]:
     """Yield `work(run)` for each run in order, and start `workers` only if that seems worthwhile.
@@ -437,7 +435,7 @@ def _make_mapper(
     return partial(_map_on, executor, code=" ".join(fingerprints))
 
 
-def _map_on(
+def _map_on[Item, Result](
     executor: Executor | None, work: Callable[[Item], Result], runs: Sequence[Item], code: str = ""
 ) -> Generator[Result]:
     """Map `work` over `runs` on `executor`, or on a local process pool if there are many runs.

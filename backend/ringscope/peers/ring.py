@@ -11,7 +11,7 @@ ordered by peer number. Rings are immutable, and peers with equal member lists s
 from bisect import bisect_left
 from collections.abc import Callable, Collection, Iterable
 from functools import cached_property, lru_cache
-from typing import NamedTuple, Self, TypeAlias, cast
+from typing import NamedTuple, Self, cast
 
 import mmh3
 
@@ -20,7 +20,7 @@ from ringscope.peers.ranges import FULL_CIRCLE, NOWHERE, Ranges
 #: The maximum number of keys whose replica sets a ring caches.
 CACHED_KEYS = 1 << 14
 
-ReplicaSet: TypeAlias = tuple[int, ...]
+type ReplicaSet = tuple[int, ...]
 
 
 @lru_cache(maxsize=1 << 16)

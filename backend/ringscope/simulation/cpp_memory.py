@@ -16,7 +16,7 @@ from contextlib import closing, suppress
 from itertools import pairwise, zip_longest
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from ringscope.events import NodeFailed
 from ringscope.peers.cpp import wire
@@ -59,7 +59,7 @@ _WITH_CPU_LIMIT = "/bin/sh", "-c", 'ulimit -t 10; exec "$@"', "sh"
 _VISIBLE = frozenset({wire.SENT, wire.MEMBER, wire.RESULT, wire.CRASHED})
 
 #: A record of one of those kinds, as (tick, peer, record). The record's last value is its stack.
-_PeerRecord: TypeAlias = tuple[int, int, wire.Record]
+type _PeerRecord = tuple[int, int, wire.Record]
 
 
 class _RunawayError(Exception):

@@ -11,7 +11,7 @@ one. Peers are indexed from 0 unless stated otherwise.
 
 from collections.abc import Callable, Sequence
 from functools import lru_cache
-from typing import Any, TypeAlias, cast
+from typing import Any, cast
 
 import msgspec
 import numpy as np
@@ -80,9 +80,9 @@ SKIPS_TURN = 5
 LANES = 64
 
 #: The member lists and reports of all peers, indexed by [layer, peer, member].
-Layers: TypeAlias = np.ndarray[tuple[int, int, int], np.dtype[np.signedinteger[Any]]]
+type Layers = np.ndarray[tuple[int, int, int], np.dtype[np.signedinteger[Any]]]
 #: The status of each peer, indexed by [peer, column].
-PeerTable: TypeAlias = np.ndarray[tuple[int, int], np.dtype[np.int64]]
+type PeerTable = np.ndarray[tuple[int, int], np.dtype[np.int64]]
 
 #: The kinds of changes to a member list.
 JOINED, TRUSTED, SUSPECTED, WAS_REMOVED = range(4)

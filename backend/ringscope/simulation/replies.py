@@ -9,7 +9,7 @@ The watcher only reads the network and the nodes. It is not part of a run's stat
 
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain
-from typing import Any, TypeAlias
+from typing import Any
 
 from ringscope.emulnet.delivery import ORIGINAL, SENT
 from ringscope.emulnet.emulnet import EmulNet
@@ -30,7 +30,7 @@ from ringscope.peers.store.messages import QueryRequest, Reply, WriteRequest, de
 from ringscope.peers.store.node import KeyValueNode
 from ringscope.simulation.hosts.host import HostedNode, Inbox
 
-_Inboxes: TypeAlias = Mapping[int, Inbox]
+type _Inboxes = Mapping[int, Inbox]
 
 #: The maximum number of operations whose replies are followed at one time. Nobody inspects the
 #: individual operations of a larger batch, and following their replies would slow down the run.

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
@@ -30,9 +30,9 @@ class ConfText(NamedTuple):
     text: str
 
 
-Code: TypeAlias = "Named | NodeCode | type"
+type Code = Named | NodeCode | type
 #: Where a scenario comes from. If it is a node's code, that node's own scenario is used.
-Source: TypeAlias = "Code | ConfText | Scenario"
+type Source = Code | ConfText | Scenario
 
 
 @dataclass(frozen=True)

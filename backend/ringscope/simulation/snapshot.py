@@ -21,7 +21,7 @@ from ringscope.simulation.active_faults import ActiveFaults, FaultView
 from ringscope.simulation.hosts.host import Host, HostedNode
 from ringscope.simulation.member_lists import MemberLists
 
-Matrix = NDArray[Any]
+type Matrix = NDArray[Any]
 PeerState = Literal["waiting", "joining", "member", "leaving", "failed", "left"]
 Unknown = Literal["messages", "ages", "positions", "keys"]
 

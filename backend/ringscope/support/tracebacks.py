@@ -10,15 +10,12 @@ import sys
 import traceback
 from functools import partial
 from types import FrameType
-from typing import TypeVar
-
-_Error = TypeVar("_Error", bound=BaseException)
 
 #: At most this many of the user's calls are listed below the message, starting with the innermost.
 _MAX_CALLS = 3
 
 
-def brief(error: _Error) -> _Error:
+def brief[Error: BaseException](error: Error) -> Error:
     """Mark `error` so that IPython shows only its message and the user's line, and return it."""
     vars(error)["_render_traceback_"] = partial(render_briefly, error)
     return error

@@ -7,9 +7,6 @@ block, the loops run as usual.
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TypeVar
-
-_Item = TypeVar("_Item")
 
 #: Called between two steps of long work.
 yield_hook: ContextVar[Callable[[], object]] = ContextVar("between_lines", default=lambda: None)
@@ -25,14 +22,14 @@ def yielding(yield_now: Callable[[], object]) -> Iterator[None]:
         yield_hook.reset(before)
 
 
-def in_slices(items: Iterable[_Item]) -> Iterable[_Item]:
+def in_slices[Item](items: Iterable[Item]) -> Iterable[Item]:
     """Iterate over `items`, and call `yield_hook` before each one if it is set."""
     if (yield_now := yield_hook.get(None)) is None:
         return items
     return _call_before_each(yield_now, items)
 
 
-def _call_before_each(call: Callable[[], object], items: Iterable[_Item]) -> Iterator[_Item]:
+def _call_before_each[Item](call: Callable[[], object], items: Iterable[Item]) -> Iterator[Item]:
     for item in items:
         call()
         yield item

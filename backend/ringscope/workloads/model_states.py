@@ -7,7 +7,7 @@ from copy import copy, deepcopy
 from enum import Enum
 from hashlib import blake2b
 from itertools import islice
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from ringscope.workloads.answers import answer_text
 from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
@@ -28,7 +28,7 @@ _KEPT_EVERY = 128
 _LONG_TEXT = 2_000
 
 #: The name and the value of each attribute. A tuple stands for a list.
-_SmallKey: TypeAlias = tuple[tuple[str, Any], ...]
+type _SmallKey = tuple[tuple[str, Any], ...]
 
 
 class ModelStates:

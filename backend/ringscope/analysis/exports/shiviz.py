@@ -26,7 +26,7 @@ EXPRESSION = r"(?<host>\S+) (?<clock>\{[^}]*\}) (?<event>.*)"
 #: The maximum number of peers. Each line has a clock with all peers, so more would be unreadable.
 MAX_PEERS = 100
 
-VectorClock = dict[int, int]
+type VectorClock = dict[int, int]
 
 
 def shiviz_log(rerun: Rerun, span: range) -> Iterator[bytes]:

@@ -3,7 +3,7 @@
 import csv
 from collections.abc import Callable, Iterable, Iterator
 from io import StringIO
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from ringscope.checking.history.message_tracker import (
     MessageTracker,
@@ -19,7 +19,7 @@ from ringscope.simulation.rerun import Rerun
 #: A spreadsheet treats a cell as a formula if it starts with one of these characters.
 _FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r")
 
-TableRow: TypeAlias = tuple[object, ...]
+type TableRow = tuple[object, ...]
 
 
 class RunTable(NamedTuple):

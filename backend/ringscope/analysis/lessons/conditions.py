@@ -145,8 +145,8 @@ class ConditionState:
 # --- conditions ----------------------------------------------------------------------------------
 
 
-ConditionTest = Callable[[ConditionState], bool]
-TestFactory = Callable[..., ConditionTest]
+type ConditionTest = Callable[[ConditionState], bool]
+type TestFactory = Callable[..., ConditionTest]
 _NEGATIONS = r"(?i)^(?:not\s+)+"
 _NUMBER = r"(?>\d++(?:[,._'’]\d++)*)"
 
@@ -391,7 +391,7 @@ FORMS: Sequence[str] = tuple(form for form, _, _ in _FACTS)
 
 #: Maps a condition's text to the times at which it is true, in ascending order. A time is a number
 #: of completed ticks.
-ConditionTimes = Mapping[str, Sequence[int]]
+type ConditionTimes = Mapping[str, Sequence[int]]
 
 
 class TickWindow(NamedTuple):

@@ -7,7 +7,6 @@ import logging
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cache
 from itertools import product
-from typing import TypeVar
 
 from ringscope.checking.history.measures import Measure, Numbers
 from ringscope.checking.history.node_errors import NodeErrors
@@ -18,10 +17,8 @@ from ringscope.simulation.scenario import Scenario
 from ringscope.support.phrasing import join_words
 from ringscope.support.user_classes import own_members
 
-T = TypeVar("T")
 
-
-def combinations(values: Mapping[str, Sequence[T]]) -> list[dict[str, T]]:
+def combinations[T](values: Mapping[str, Sequence[T]]) -> list[dict[str, T]]:
     """Return every way to choose one value for each name; the last name varies fastest."""
     return [dict(zip(values, chosen, strict=True)) for chosen in product(*values.values())]
 
@@ -96,7 +93,7 @@ def _warn_of_sharing(name: str) -> None:
     logging.getLogger("ringscope").warning("%s", sentence)
 
 
-def merge_columns(parts: Iterable[Mapping[str, T]]) -> dict[str, T]:
+def merge_columns[T](parts: Iterable[Mapping[str, T]]) -> dict[str, T]:
     """Merge mappings of columns into one row.
 
     Raises `ValueError` if two of them have different values for the same column name.

@@ -27,7 +27,6 @@ The classes are:
 """
 
 from collections.abc import Callable, Sequence
-from typing import TypeAlias, TypeVar
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
@@ -38,8 +37,7 @@ from ringscope.simulation.faults.network import Clog, Cut, Delay, Drop
 from ringscope.simulation.faults.peers import Fail, Forget, Join, Leave, Pause, Restart, Slow
 from ringscope.simulation.scenario import Scenario
 
-T = TypeVar("T")
-Kinds: TypeAlias = Sequence[type[ClientOperation]]
+type Kinds = Sequence[type[ClientOperation]]
 
 #: Kinds of operations, repeated to weight the random choice. Probes are mostly reads, because a
 #: write would hide a stale copy.
@@ -70,11 +68,11 @@ class AimedBuilder:
         # Maps each absent peer to the action that brings it back.
         self._returns: dict[int, Action] = {}
 
-    def choose(self, items: Sequence[T]) -> T:
+    def choose[T](self, items: Sequence[T]) -> T:
         """Return a random element of `items`."""
         return items[self.randbelow(len(items))]
 
-    def sample(self, peers: Sequence[T], count: int) -> list[T]:
+    def sample[T](self, peers: Sequence[T], count: int) -> list[T]:
         """Return `count` distinct random elements of `peers`, or all if there are fewer."""
         rest = list(peers)
         return [rest.pop(self.randbelow(len(rest))) for _ in range(min(count, len(rest)))]

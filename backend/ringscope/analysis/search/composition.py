@@ -7,7 +7,6 @@ messages may arrive again.
 """
 
 from collections.abc import Mapping
-from typing import TypeVar
 
 from ringscope.analysis.search.parts import (
     End,
@@ -22,8 +21,6 @@ from ringscope.analysis.search.parts import (
     Weather,
 )
 from ringscope.analysis.search.values import Dice
-
-T = TypeVar("T")
 
 #: The faults other than `isolate` that make a target unreachable, with their weights.
 _FAULT_WEIGHTS: Mapping[FaultName, int] = {
@@ -110,7 +107,7 @@ class _Composer:
             percent = dice.choose((0, 15, 50))
             self._many_writes_percent = percent if self._is_led else 0
 
-    def _weighted(self, weights: Mapping[T, int]) -> T:
+    def _weighted[T](self, weights: Mapping[T, int]) -> T:
         return self._dice.choose([item for item, weight in weights.items() for _ in range(weight)])
 
     def tactic(self) -> Tactic:

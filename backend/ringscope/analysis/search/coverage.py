@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from enum import Enum
 from functools import lru_cache
 from itertools import chain, compress, starmap
-from typing import Any, TypeAlias
+from typing import Any
 
 import msgspec
 
@@ -29,7 +29,7 @@ from ringscope.support.phrasing import join_words, pluralize, verb
 from ringscope.support.randomness import stream_key
 
 #: The roles of one peer, each a string such as `role = leader`.
-Roles: TypeAlias = tuple[str, ...]
+type Roles = tuple[str, ...]
 
 _WORD = re.compile(r"[^\W\d][^\d\s]{0,23}( [^\d\s]+)?")
 _ROLES = str, bool, Enum

@@ -13,7 +13,7 @@ and a list of phases that repeats in a cycle. Each `Phase` injects one fault, an
 """
 
 from collections.abc import Sequence
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 #: The faults that the `Nemesis` can apply to the target peers:
 #:
@@ -25,7 +25,7 @@ from typing import Literal, NamedTuple, TypeAlias
 #: - `strand` leaves them connected only to the servers, and `bridge` only to one other peer.
 #: - `pause` and `crash` stop them until the fault ends, and `reboot` restarts them at once.
 #: - `heal` only ends the previous fault.
-FaultName: TypeAlias = Literal[
+type FaultName = Literal[
     "isolate", "mute", "deafen", "stall", "cut", "clog", "lag", "shun", "pause", "crash", "reboot",
     "hush", "strand", "bridge", "heal",
 ]  # fmt: skip

@@ -5,7 +5,7 @@ from concurrent.futures import Executor
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from math import inf
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from ringscope.analysis.search.schedules import SchedulePlan
 from ringscope.peers.python.branches.recorder import exclusively
@@ -14,10 +14,8 @@ from ringscope.support.parallel.map import same_release
 from ringscope.support.system.signals import result_of
 from ringscope.support.time_limit import until
 
-T = TypeVar("T")
-
 #: Returns a context manager in which runs are executed; see `within` in `hunt`.
-RunContext = Callable[[], AbstractContextManager[Any]]
+type RunContext = Callable[[], AbstractContextManager[Any]]
 
 #: How long a search may exceed its time limit in order to shrink a violation.
 GRACE_SECONDS = 2.0
@@ -51,7 +49,7 @@ class SearchJob(NamedTuple):
             yield
 
 
-def call(executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:
+def call[T](executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:
     """Return `work(*arguments)`, computed by `executor`, or in this process if that is None."""
     task = partial(work, *arguments)
     return task() if executor is None else result_of(executor.submit(same_release(task)))

@@ -41,8 +41,8 @@ from ringscope.simulation.scenario.scenario import find_errors
 from ringscope.simulation.scenario.settings import SETTINGS, ScenarioSettings, word_of
 
 #: Returns the violation of a run of a scenario with a seed, or None.
-FindViolation = Callable[[Scenario, int], Violation | None]
-_Step = Callable[["ShrinkState"], None]
+type FindViolation = Callable[[Scenario, int], Violation | None]
+type _Step = Callable[["ShrinkState"], None]
 
 #: The budget for one finding: no new round starts after `ENOUGH_RUNS`, and no run after
 #: `MOST_RUNS`.

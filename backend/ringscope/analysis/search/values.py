@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import singledispatch
-from typing import Any, NamedTuple, TypeAlias, TypeVar
+from typing import Any, NamedTuple
 
 from ringscope.actions.param_types import (
     CountType,
@@ -27,10 +27,8 @@ from ringscope.peers.membership.registry import PROTOCOLS
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.scenario import INSERT_TICK
 
-T = TypeVar("T")
-
 #: Returns the next random integer below its argument.
-RandBelow: TypeAlias = Callable[[int], int]
+type RandBelow = Callable[[int], int]
 
 
 class Dice:
@@ -50,11 +48,11 @@ class Dice:
         self.ending = 14 * self._scale
         self.lull = 6 * self._scale
 
-    def choose(self, items: Sequence[T]) -> T:
+    def choose[T](self, items: Sequence[T]) -> T:
         """Return a random element of `items`."""
         return items[self.randbelow(len(items))]
 
-    def sample(self, items: Iterable[T], count: int) -> list[T]:
+    def sample[T](self, items: Iterable[T], count: int) -> list[T]:
         """Return `count` distinct random elements of `items`, or all if there are fewer."""
         rest = list(items)
         return [rest.pop(self.randbelow(len(rest))) for _ in range(min(count, len(rest)))]

@@ -35,7 +35,7 @@ _SIMULTANEOUS_TICKS = 3
 _MAX_TIMEOUTS = 8
 
 #: A function that returns the messages and answers of an operation.
-TraceOperation = Callable[[OperationView], OperationTrace]
+type TraceOperation = Callable[[OperationView], OperationTrace]
 
 
 def describe_request(operation: OperationView) -> str:

@@ -26,7 +26,7 @@ NORMAL = 2
 MAJOR = 3
 
 #: The things that the page highlights in a scene, such as `("peer", 3)`.
-Highlights = tuple[tuple[str, object], ...]
+type Highlights = tuple[tuple[str, object], ...]
 
 
 class Scene(NamedTuple):

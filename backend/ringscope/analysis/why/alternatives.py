@@ -147,13 +147,13 @@ class CallTracker:
         asked = self.ids[transaction].request
         tick, kind, key, operands, value = asked
         if self._requests[asked] > 1:
-            return Actions()
+            return frozenset()
         coordinator = self.calls[key][transaction].client
         line = OPERATIONS[kind].of
         if self._answer_tracker:
             request = self._answer_tracker.workload.request
-            return Actions(request(tick, kind, key, operands, via) for via in (None, coordinator))
-        return Actions(line(tick, key, operands, value, via) for via in (None, coordinator))
+            return frozenset(request(tick, kind, key, operands, via) for via in (None, coordinator))
+        return frozenset(line(tick, key, operands, value, via) for via in (None, coordinator))
 
 
 class Alternatives:

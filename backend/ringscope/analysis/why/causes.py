@@ -6,7 +6,6 @@ The candidates are *incidents*: lasting faults, and crashes, leaves and starts o
 from collections import Counter, defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
 from math import inf
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -29,8 +28,6 @@ from ringscope.simulation.faults.messages import MessageFault
 from ringscope.simulation.faults.peers import FailReplicas, Kill, Restart
 from ringscope.simulation.faults.steps import StepCrash
 from ringscope.simulation.rerun import ComputedTick, Rerun
-
-_Fact = TypeVar("_Fact", bound=Fact)
 
 
 def fault_fact(incident: Incident) -> FaultActive:
@@ -86,9 +83,9 @@ def incident_steps(causes: Sequence[Incident], part: Part = "root") -> Iterator[
         yield new_step(fact, part)
 
 
-def merge_facts(facts: Iterable[_Fact]) -> list[_Fact]:
+def merge_facts[FactT: Fact](facts: Iterable[FactT]) -> list[FactT]:
     """Merge facts that differ only in their peers into one fact that lists all these peers."""
-    alike: dict[str, list[_Fact]] = defaultdict(list)
+    alike: dict[str, list[FactT]] = defaultdict(list)
     for fact in facts:
         alike[repr(replace(fact, peers=()))].append(fact)
     merged = []

@@ -8,7 +8,7 @@ from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
 from itertools import takewhile
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -64,7 +64,7 @@ from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.simulation.scenario.course_driver import INVALID_KEY
 
 #: Takes a run and a check id, and returns the defects in the peers' code that fail that check.
-Advise: TypeAlias = Callable[[RunInputs, str], Sequence[Cause]]
+type Advise = Callable[[RunInputs, str], Sequence[Cause]]
 
 #: The most actions that are searched for a cause. More would need too many reruns.
 _MAX_ACTIONS = 40
@@ -222,7 +222,7 @@ class _FailedCheck:
                 causes = minimal_actions(self._fails_without, suspects)
                 if causes:
                     return causes
-        return Actions()
+        return frozenset()
 
     def explain(self, tick: int, advise: Advise | None) -> Explanation:
         """Explain the failure, which the grader dates to `tick`."""

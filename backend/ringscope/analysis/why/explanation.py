@@ -1,7 +1,7 @@
 """The `Explanation` that every *why* query returns, and functions that build it from facts."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Literal, TypeAlias, TypeVar
+from typing import Literal
 
 import msgspec
 from msgspec.structs import replace
@@ -17,8 +17,7 @@ from ringscope.checking.history.message_tracker import TracedMessage
 from ringscope.simulation.rerun import Rerun
 from ringscope.support import phrasing
 
-Part: TypeAlias = Literal["root", "cause", "missing", "effect"]
-_Fact = TypeVar("_Fact", bound=Fact)
+type Part = Literal["root", "cause", "missing", "effect"]
 
 #: A step refers to at most this many messages; its text contains the total.
 MESSAGES_LISTED = 50
@@ -270,7 +269,7 @@ def without_roots(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
     return [step if step.part == "missing" else replace(step, part="cause") for step in steps]
 
 
-def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
+def _as_deeds[FactT: Fact](fact: FactT, injected: Mapping[str, Action]) -> FactT:
     """Reword a statement (`fact`) to say "you crashed peer 3" if the user caused that.
 
     `injected` has the actions that the user added to the run, keyed by their scenario lines.

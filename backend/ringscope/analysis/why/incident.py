@@ -59,7 +59,7 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
         effects = list(_reactions(begun, later, incidents))
         actions = actions_of(begun)
         if actions and calls.ids:
-            others = _other_outcomes(rerun, calls, Actions(actions), self.tick)
+            others = _other_outcomes(rerun, calls, frozenset(actions), self.tick)
             numbers = [got.transaction for got in others]
             answer.append(OperationsUnchanged(last, (), tuple(map(str, actions)), numbers))
             effects += others[:_MAX_OPERATION_STEPS]

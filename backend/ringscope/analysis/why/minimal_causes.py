@@ -7,21 +7,19 @@ shrinks the group (delta debugging).
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cache
-from typing import NamedTuple, TypeAlias, TypeVar
+from typing import NamedTuple
 
 from ringscope.actions.action import Action
 from ringscope.checking.history.incidents import Incident
 from ringscope.emulnet.effect import FaultImpact
 from ringscope.simulation.faults.fault import Fault
 
-Actions: TypeAlias = frozenset[Action]
+type Actions = frozenset[Action]
 
 #: Checks that need reruns for every single action are done only for up to this many actions.
 _FEW = 6
 #: This many actions are left out one at a time. The remaining actions are left out in groups.
 _ONE_BY_ONE = 24
-
-_Item = TypeVar("_Item")
 
 
 class Causes(NamedTuple):
@@ -61,11 +59,11 @@ def all_causes(
     """
     happens = cache(lambda missing: not missing or happens_without(missing))
     first = minimal_causes(happens, near, every)
-    found = Actions(actions_of(first))
+    found = frozenset(actions_of(first))
     others = [
         action for action in actions_of([*near, *active, *every[::-1]]) if action not in found
     ]
-    more = [Actions([action]) for action in _needed(happens, others)]
+    more = [frozenset([action]) for action in _needed(happens, others)]
     lasting = actions_of(active)
     if found.union(*more).isdisjoint(lasting):
         together = _fewest(happens, lasting)
@@ -93,7 +91,7 @@ def _needed(happens: Callable[[Actions], bool], actions: list[Action]) -> Iterat
     """
     groups = [*([action] for action in actions[:_ONE_BY_ONE]), actions[_ONE_BY_ONE:]]
     for group in groups:
-        if happens(Actions(group)):
+        if happens(frozenset(group)):
             continue
         if len(group) == 1:
             yield group[0]
@@ -158,7 +156,7 @@ def takes_all(happens_without: Callable[[Actions], bool], causes: Collection[Act
     """
     if not 1 < len(causes) <= _FEW:
         return False
-    return not any(happens_without(Actions([action])) for action in causes)
+    return not any(happens_without(frozenset([action])) for action in causes)
 
 
 def actions_of(causes: Iterable[Incident]) -> list[Action]:
@@ -188,10 +186,10 @@ def _fewest(happens: Callable[[Actions], bool], actions: list[Action]) -> Action
 
     `happens` takes the actions to leave out, and returns whether the effect still happens.
     """
-    return Actions(fewest(lambda subset: not happens(Actions(subset)), actions))
+    return frozenset(fewest(lambda subset: not happens(frozenset(subset)), actions))
 
 
-def fewest(are_enough: Callable[[list[_Item]], bool], items: list[_Item]) -> list[_Item]:
+def fewest[Item](are_enough: Callable[[list[Item]], bool], items: list[Item]) -> list[Item]:
     """Shrink `items` to a minimal sublist for which `are_enough` is still true.
 
     This is delta debugging: it tries to drop ever smaller chunks. Earlier items are dropped first.

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from typing import TypeVar
 
 import msgspec
 
@@ -24,8 +23,6 @@ _SHARED_WORK = 30_000
 _SHARED_RUNS = 8
 #: Computing a tick of users' nodes costs about as much as this many ticks of the built-in store.
 _NODE_SLOWDOWN = 4
-
-_Answer = TypeVar("_Answer")
 
 
 class WhyOperation(msgspec.Struct, frozen=True, tag=True):
@@ -64,12 +61,12 @@ def outcome_causes(rerun: Rerun, transactions: Iterable[int]) -> dict[int, Outco
     return _answer_all(rerun, transactions, lambda traced: outcome_of(traced).causes, _SHARED_RUNS)
 
 
-def _answer_all(
+def _answer_all[Answer](
     rerun: Rerun,
     transactions: Iterable[int],
-    answer: Callable[[TracedOperation], _Answer],
+    answer: Callable[[TracedOperation], Answer],
     runs: int,
-) -> dict[int, _Answer]:
+) -> dict[int, Answer]:
     shared = _SHARED_WORK // (_NODE_SLOWDOWN if has_handlers(rerun.scenario) else 1)
     max_work = shared + runs * (rerun.until + OPERATION_TICKS * len(rerun.cache.operations))
     answers = {}

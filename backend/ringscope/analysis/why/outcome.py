@@ -252,7 +252,7 @@ class ExplainedOutcome(ABC):
         for incident in incidents.all:
             if incident.kind == "returned" and incident.peer and actions == {incident.action}:
                 down = incidents.last(incident.peer, incident.began, *ABSENCES)
-                if down and down.action and self._is_as_bad_without(Actions([down.action])):
+                if down and down.action and self._is_as_bad_without(frozenset([down.action])):
                     return True
         return False
 
@@ -288,7 +288,7 @@ class ExplainedOutcome(ABC):
     def causes(self) -> OutcomeCauses:
         """The root causes of the outcome, and how the operation ends without them."""
         other = None
-        if actions := Actions(actions_of(self._faults)):
+        if actions := frozenset(actions_of(self._faults)):
             other = self._run.alternatives.without(actions, self._id).find(self._id)
         return OutcomeCauses(self._faults, self._decided(), other, self._long_over)
 
@@ -357,7 +357,7 @@ class ExplainedOutcome(ABC):
             return [], []
 
         def run_with(subset: Sequence[Incident]) -> CallTracker:
-            return self._run.alternatives.with_disks(Actions(actions_of(subset)), self._id)
+            return self._run.alternatives.with_disks(frozenset(actions_of(subset)), self._id)
 
         def ends_well(subset: Sequence[Incident]) -> bool:
             other = run_with(subset).find(self._id) if subset else None

@@ -1,7 +1,5 @@
 """Queries about a run, such as why an operation failed. Each query has an `answer` method."""
 
-from typing import TypeAlias
-
 from ringscope.analysis.why.detection import WhyDetection
 from ringscope.analysis.why.incident import WhyIncident
 from ringscope.analysis.why.key_copies import WhyKey
@@ -11,7 +9,7 @@ from ringscope.analysis.why.operation import WhyOperation
 from ringscope.analysis.why.violation import WhyProperty
 from ringscope.checking.history.message_tracker import MessageQuery
 
-Query: TypeAlias = (
+type Query = (
     MessageQuery
     | WhyDetection
     | WhyIncident

@@ -7,7 +7,7 @@ closes when its faults have ended and the peers have recovered, or when their ti
 from bisect import bisect_right
 from collections.abc import Collection, Sequence
 from math import inf
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from ringscope.checking.audit.assignment import follows_assignment
 from ringscope.checking.audit.checked_run import CheckedRun
@@ -32,8 +32,6 @@ STATE_PROPERTIES = (
 )
 #: The peers must look recovered for this long, because the last copies may be on their way.
 _STABLE_TICKS = 3
-
-T = TypeVar("T")
 
 
 class Episode(NamedTuple):
@@ -75,7 +73,7 @@ def list_incidents(run: Disturbances, faults: Collection[Fault] | None = None) -
     ]
 
 
-def _in_tick(records: Sequence[T], tick: int) -> Sequence[T]:
+def _in_tick[T](records: Sequence[T], tick: int) -> Sequence[T]:
     return records[count_before(records, tick) : count_before(records, tick + 1)]
 
 

@@ -7,15 +7,14 @@ result. The code that needs a result calls `Experiments.get`, and need not know 
 from collections.abc import Callable, Generator, Hashable, Iterator, Sequence
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from io import StringIO
-from typing import Any, TypeAlias, TypeVar
+from typing import Any
 
 from ringscope.events import AnyEvent
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.scenario import Scenario
 from ringscope.support.yielding import yield_hook
 
-T = TypeVar("T")
-Steps: TypeAlias = Generator[float, None, T]
+type Steps[T] = Generator[float, None, T]
 
 #: The most ticks in one step of the built-in store. A user's code gets one tick per step.
 _STEP_TICKS = 8
@@ -39,7 +38,7 @@ class Experiments:
         self._running: dict[Hashable, Steps[Any]] = {}
         self._results: dict[Hashable, Any] = {}
 
-    def get(self, name: Hashable, start: Callable[[], Steps[T]]) -> T:
+    def get[T](self, name: Hashable, start: Callable[[], Steps[T]]) -> T:
         """Return the result of the experiment `name`, which `start` creates if it is new."""
         while name not in self._results:
             if name not in self._running:
@@ -110,7 +109,7 @@ def advance(
         yield cluster.tick / until
 
 
-def as_part(steps: Steps[T], first: float, last: float) -> Steps[T]:
+def as_part[T](steps: Steps[T], first: float, last: float) -> Steps[T]:
     """Run `steps` as the part of an experiment in which progress goes from `first` to `last`."""
     while True:
         try:

@@ -13,7 +13,7 @@ from itertools import accumulate
 from ringscope.checking.course.debug_log import LogLine
 from ringscope.support.lazy import lazy_pattern
 
-Matcher = Callable[[str], bool]
+type Matcher = Callable[[str], bool]
 
 #: If the number of words times the number of lines exceeds this, `count_matches` uses set lookups.
 MANY_COMPARISONS = 1_000_000

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from itertools import groupby
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -136,9 +136,6 @@ class ComparedRun(NamedTuple):
     numbers: Mapping[str, float | None] = {}
 
 
-HashableValue = TypeVar("HashableValue", bound=Hashable)
-
-
 def compare(
     a: ComparedRun,
     b: ComparedRun,
@@ -214,7 +211,7 @@ def _by_tick(actions: Sequence[Action]) -> dict[int, list[str]]:
     return {tick: [str(action) for action in group] for tick, group in grouped}
 
 
-def _multiset_difference(
+def _multiset_difference[HashableValue: Hashable](
     here: Sequence[HashableValue],
     there: Sequence[HashableValue],
     key: Callable[[HashableValue], Hashable] = lambda value: value,
@@ -250,7 +247,7 @@ def _operations(
     ]
 
 
-Name = tuple[int, str, str, int]
+type Name = tuple[int, str, str, int]
 
 
 def _by_name(operations: Iterable[OperationView], until: int) -> dict[Name, OperationView]:

@@ -4,7 +4,7 @@ from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Collection, Sequence
 from operator import itemgetter
-from typing import Any, TypeAlias
+from typing import Any
 
 from ringscope.checking.history.membership_matrix import MembershipMatrix
 from ringscope.events import AnyEvent, CopyDropped, CopyStored, PeerFailed, PeerLeft, PeerStarted
@@ -12,7 +12,7 @@ from ringscope.peers.ring import Placement
 from ringscope.peers.store.messages import Version
 
 #: The version of a copy, and whether it has a value. A copy without a value is a tombstone.
-CopyState: TypeAlias = tuple[Version, bool]
+type CopyState = tuple[Version, bool]
 _HAS_VALUE = itemgetter(1)
 
 

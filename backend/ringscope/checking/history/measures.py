@@ -38,7 +38,7 @@ from ringscope.simulation.scenario import Scenario
 from ringscope.support.user_classes import is_deferred, never_runs, own_copies, own_members
 from ringscope.workloads.shipped import LinKv
 
-Numbers = Mapping[str, int | float | None]
+type Numbers = Mapping[str, int | float | None]
 
 
 class Measure:

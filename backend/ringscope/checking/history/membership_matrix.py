@@ -5,7 +5,7 @@ The rows of peers that are down are empty, so a sum over a matrix covers only li
 """
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -26,8 +26,8 @@ from ringscope.events import (
 from ringscope.peers.ring import peer_positions
 from ringscope.support.kernel import kernel
 
-PeerIndexes: TypeAlias = NDArray[np.intp]
-RingHashes: TypeAlias = NDArray[np.uint64]
+type PeerIndexes = NDArray[np.intp]
+type RingHashes = NDArray[np.uint64]
 
 #: The number of entries of an event that are processed at once. If thousands of peers join in one
 #: tick, an event has millions of entries, which would need too much memory.

@@ -4,7 +4,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import repeat
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 import msgspec
 import numpy as np
@@ -31,9 +31,9 @@ _LAYERS: dict[str, Layer] = {letter: layer for layer, letter in _LETTERS.items()
 _ID = re.compile(r"([0-9]{1,9})([ms])([0-9]{1,9})(?:\+([1-9][0-9]{0,3}))?")
 
 #: Identifies a message in the event stream by its layer, send tick and number within that tick.
-EventPosition: TypeAlias = tuple[str, int, int]
+type EventPosition = tuple[str, int, int]
 #: The start events of client operations, by transaction number.
-Operations: TypeAlias = Mapping[int, OperationStarted]
+type Operations = Mapping[int, OperationStarted]
 
 
 class TracedMessage(msgspec.Struct, gc=False):

@@ -12,7 +12,7 @@ from ringscope.checking.history.mark_words import Lane
 from ringscope.checking.history.marks import Mark
 from ringscope.checking.history.run_history import History
 
-PlotlyFigure = dict[str, Any]
+type PlotlyFigure = dict[str, Any]
 
 BLUE = "#3a86d4"
 TEAL = "#12a08f"

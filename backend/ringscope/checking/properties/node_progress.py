@@ -17,7 +17,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from itertools import chain, filterfalse
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from ringscope.checking.properties.fault_free import FaultFreeProperty
 from ringscope.checking.properties.property import (
@@ -41,7 +41,7 @@ from ringscope.events import (
 from ringscope.support.phrasing import pluralize
 
 #: A group of operations: those on one key, those through one peer, all writes, or one kind.
-_Group: TypeAlias = tuple[Literal["key", "peer", "writes", "kind"], str]
+type _Group = tuple[Literal["key", "peer", "writes", "kind"], str]
 #: The number of timeouts from which on a peer, all writes or a kind can count as starved.
 _STARVING_TIMEOUTS = 3
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 from math import ceil
-from typing import Any, ClassVar, Literal, NamedTuple, TypeAlias
+from typing import Any, ClassVar, Literal, NamedTuple
 
 from ringscope.actions.action import Action
 from ringscope.checking.history.copies import CopyTracker
@@ -30,7 +30,7 @@ from ringscope.simulation.scenario import Scenario
 from ringscope.support import phrasing
 
 #: "open" means undecided, for example because the peers still have time to recover.
-PropertyStatus: TypeAlias = Literal["holds", "open", "violated"]
+type PropertyStatus = Literal["holds", "open", "violated"]
 
 #: The events that restart the recovery time: changes of peers and of faults.
 DISTURBANCES: tuple[type[Any], ...] = (
@@ -40,7 +40,7 @@ DISTURBANCES: tuple[type[Any], ...] = (
 
 #: The type of problem that a verdict reports, or "" for none. Most comments say what
 #: `Verdict.peers` contains for that type.
-VerdictKind: TypeAlias = Literal[
+VerdictKind = Literal[
     "",
     "outside",  # the run has broken the node's declared assumptions
     "unchecked",  # no peers; nothing in the run has tested the property

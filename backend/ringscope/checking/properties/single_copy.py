@@ -5,7 +5,7 @@ real store (`actions.operations`), because a bug in shared code would go unnotic
 """
 
 from collections.abc import Mapping
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -141,7 +141,7 @@ class Call(msgspec.Struct, frozen=True, gc=False):
         return (self.of_workload or CALL_RULES[self.kind]).reads and self.outcome == "success"
 
 
-State: TypeAlias = Any
+type State = Any
 #: The result of `apply_call` if the call cannot have its outcome in this state.
 REFUSED: Final = object()
 

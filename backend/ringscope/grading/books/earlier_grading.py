@@ -7,7 +7,6 @@ So two gradings are compared by their assignments and their students.
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -20,8 +19,6 @@ from ringscope.grading.books.person_mark import PersonMark
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.submissions.work_digest import NO_WORK, UNKNOWN_WORK, name_result
 from ringscope.support.phrasing import blank_unprintable, join_words, pluralize, verb
-
-_Value = TypeVar("_Value")
 
 
 class ChangedGrade(msgspec.Struct, frozen=True):
@@ -120,7 +117,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
             for kind, points in earned.items()
         )
 
-    def _index(self, values: Sequence[_Value]) -> dict[tuple[str, ...], _Value]:
+    def _index[Value](self, values: Sequence[Value]) -> dict[tuple[str, ...], Value]:
         return dict(zip(map(tuple, self.submitters), values, strict=False))
 
     @property

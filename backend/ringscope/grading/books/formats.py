@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from decimal import ROUND_HALF_UP, Decimal
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING, TextIO, TypeVar
+from typing import TYPE_CHECKING, TextIO
 
 import msgspec
 
@@ -28,8 +28,6 @@ from ringscope.support.phrasing import escape_unprintable
 
 if TYPE_CHECKING:
     from jinja2 import Environment
-
-T = TypeVar("T")
 
 
 def kind_title(grade: GradedLogSet) -> str:
@@ -136,7 +134,7 @@ def escape_csv_cell(text: str) -> str:
     return prefix + re.sub(r';(?="?[-=+@])', ";'", escape_unprintable(text))
 
 
-def for_excel(write: Callable[[T, TextIO], None]) -> Callable[[T, TextIO], None]:
+def for_excel[T](write: Callable[[T, TextIO], None]) -> Callable[[T, TextIO], None]:
     """Wrap a CSV writer so that it first writes a byte order mark, which Excel needs for UTF-8."""
 
     def marked(grades: T, out: TextIO) -> None:

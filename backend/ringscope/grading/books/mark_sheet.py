@@ -44,7 +44,7 @@ from ringscope.grading.submissions.work_digest import NO_WORK, STAMP_PREFIX, com
 from ringscope.support.intake.trees import Member, Student
 
 #: A person who gets the grade of a submission, with that person's final grade.
-_Owner = tuple[Member, FinalGrade]
+type _Owner = tuple[Member, FinalGrade]
 
 
 class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

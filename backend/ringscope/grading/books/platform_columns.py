@@ -39,7 +39,7 @@ _ALLOWED_WORDS = re.compile(
 )
 _ID = re.compile(r"\s*\((\d+)\)$")
 #: One person's final grades, by assignment.
-Grades = Mapping[Assignment | None, FinalGrade]
+type Grades = Mapping[Assignment | None, FinalGrade]
 
 
 class Column(NamedTuple):

@@ -17,7 +17,7 @@ from ringscope.grading.submissions.inventory import Inventory, describe_missing
 from ringscope.support.intake.trees import Member
 from ringscope.support.phrasing import blank_unprintable, join_words, pluralize, verb
 
-_FinalGrades = Mapping[Member, Mapping[Assignment | None, FinalGrade]]
+type _FinalGrades = Mapping[Member, Mapping[Assignment | None, FinalGrade]]
 _MAX_FILES_LISTED = 8
 
 

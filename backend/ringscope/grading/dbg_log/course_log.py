@@ -11,7 +11,7 @@ from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from functools import cached_property, partial
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from ringscope.actions.operations import OperationKind
 from ringscope.checking.course.debug_log import TIME_KEEPER, TIME_LINE_INTERVAL, LogLine
@@ -51,9 +51,6 @@ MAX_CANDIDATES = 20
 #: crash of one replica, and 3.1 that of two more. Step 3.2 follows stabilisation, 4 follows the
 #: crash of a peer without a copy, and 5 uses a key that does not exist.
 STEPS = ("1", "2", "3.1", "3.2", "4", "5")
-
-
-M = TypeVar("M", JoinedRecord, RemovedRecord)
 
 
 class RunConditions(NamedTuple):
@@ -193,7 +190,7 @@ def _count_peers(records: Records) -> int:
     return highest if highest <= 2 * len(known) else len(known)
 
 
-def _by_observer(records: list[M]) -> dict[int, dict[int, M]]:
+def _by_observer[M: (JoinedRecord, RemovedRecord)](records: list[M]) -> dict[int, dict[int, M]]:
     table: dict[int, dict[int, M]] = {}
     for record in records:
         table.setdefault(record.peer, {}).setdefault(record.member, record)

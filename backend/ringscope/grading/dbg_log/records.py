@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from heapq import merge
 from operator import attrgetter
-from typing import Literal, TypeVar
+from typing import Literal
 
 import msgspec
 
@@ -134,7 +134,6 @@ AnyRecord = (
     | TimeRecord
     | AbortRecord
 )
-R = TypeVar("R", bound=Record)
 
 
 class Records:
@@ -172,7 +171,7 @@ class Records:
             if len(self.samples) < SAMPLES:
                 self.samples.append(line)
 
-    def of(self, record_type: type[R]) -> list[R]:
+    def of[R: Record](self, record_type: type[R]) -> list[R]:
         """Return all records of one type, in the order of the file."""
         return self._by_type.get(record_type, [])  # type: ignore[return-value]
 

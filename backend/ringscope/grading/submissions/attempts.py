@@ -8,7 +8,6 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from hashlib import sha256
 from pathlib import Path
-from typing import TypeVar
 
 from ringscope.checking.course.official import TESTS, Assignment
 from ringscope.grading.dbg_log.log_runs import MAX_RESTORED
@@ -16,8 +15,6 @@ from ringscope.grading.students.owners import separate_namesakes
 from ringscope.grading.submissions.assignment import list_common_kinds
 from ringscope.support.intake.files import UserFile, head_of
 from ringscope.support.intake.trees import Student, parent_of
-
-_Work = TypeVar("_Work")
 
 
 def identify_attempts(
@@ -53,15 +50,15 @@ def _download_of(origin: Path, student: Student) -> object:
     return student.platform, student.task or (origin, parent_of(student.home))
 
 
-def drop_repeated(
-    works: Sequence[_Work],
-    describe: Callable[[_Work], tuple[Student, Mapping[str, UserFile], object]],
-) -> list[_Work]:
+def drop_repeated[Work](
+    works: Sequence[Work],
+    describe: Callable[[Work], tuple[Student, Mapping[str, UserFile], object]],
+) -> list[Work]:
     """Return `works` without the attempts that are in another download too, with the same files.
 
     `describe` returns the student from `identify_attempts`, the files, and what could not be read.
     """
-    homes: dict[Hashable, dict[str, list[_Work]]] = defaultdict(lambda: defaultdict(list))
+    homes: dict[Hashable, dict[str, list[Work]]] = defaultdict(lambda: defaultdict(list))
     for work in works:
         student, *_ = describe(work)
         if student.platform:

@@ -10,12 +10,12 @@ that call. A stack in a record is a list of four-byte return addresses, innermos
 """
 
 from collections.abc import Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 #: `(step, peer, time on the peer's clock, arguments)`. The step says which function to call. The
 #: arguments are message payloads or null-terminated strings.
-Call: TypeAlias = tuple[int, int, int, Sequence[bytes]]
-Record: TypeAlias = list[Any]
+type Call = tuple[int, int, int, Sequence[bytes]]
+type Record = list[Any]
 
 #: The name of the student's function for each step, as shown in messages.
 FUNCTIONS = (

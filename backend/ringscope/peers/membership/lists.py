@@ -20,7 +20,7 @@ only a newer heartbeat adds the member again.
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -28,9 +28,9 @@ from numpy.typing import NDArray
 from ringscope.emulnet.codes import KIND_SHIFT, PEER_BITS, PEER_MASK, Codes, encode
 from ringscope.support.kernel import kernel
 
-Row: TypeAlias = NDArray[np.signedinteger[Any]]
+type Row = NDArray[np.signedinteger[Any]]
 #: A matrix of rows, indexed by [peer, member].
-Rows: TypeAlias = np.ndarray[tuple[int, int], np.dtype[np.signedinteger[Any]]]
+type Rows = np.ndarray[tuple[int, int], np.dtype[np.signedinteger[Any]]]
 
 # These replace the tick in `last_seen` if a peer was never listed, or is no longer listed.
 ABSENT = -2

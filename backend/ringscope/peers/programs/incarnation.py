@@ -3,7 +3,7 @@
 import marshal
 from collections.abc import Mapping, Sequence
 from hashlib import blake2b
-from typing import Any, NamedTuple, Protocol, TypeAlias
+from typing import Any, NamedTuple, Protocol
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.programs.machine import (
@@ -18,11 +18,11 @@ from ringscope.peers.programs.tape import Tape
 from ringscope.peers.python.loading.sources import NodeSources
 
 #: The files that differ from the program's own, by path. None marks a deleted file.
-Disk: TypeAlias = Mapping[str, bytes | None]
+type Disk = Mapping[str, bytes | None]
 #: (kind, source port, destination port, data, TCP header).
-RawPacket: TypeAlias = tuple[str, int, int, bytes, tuple[int, ...]]
+type RawPacket = tuple[str, int, int, bytes, tuple[int, ...]]
 #: (cause, number of the packet or client, threads that ran, records). See `guest.journal`.
-Step: TypeAlias = tuple[str, int, list[str], list[tuple[Any, ...]]]
+type Step = tuple[str, int, list[str], list[tuple[Any, ...]]]
 
 #: The request that kills the program but leaves its simulated machine running.
 KILL: tuple[int, str, list[Any]] = 0, "kill", []

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, suppress
 from itertools import filterfalse
 from math import ceil
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -29,7 +29,7 @@ from ringscope.peers.programs.packet import kind_of
 from ringscope.support.time_limit import check_time
 
 #: A stream of client operations, as (name, arguments) pairs.
-Calls: TypeAlias = Iterator[tuple[str, list[Any]]]
+type Calls = Iterator[tuple[str, list[Any]]]
 
 #: The length of a tick in milliseconds: by default, and for a program with short timeouts.
 USUAL_TICK = 100

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Mapping
 from difflib import get_close_matches
 from functools import lru_cache
 from inspect import Parameter, getdoc, isfunction, isroutine, signature
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 from ringscope.peers.python.assumptions import Recovery
 from ringscope.peers.python.inspection.mentions import Mentions
@@ -23,7 +23,7 @@ from ringscope.workloads.vacuous import can_fail, returns_only
 #: The forms of a liveness condition, which are also the prefixes of the methods' names.
 #: `eventually_always` becomes true and stays true, and `always_eventually` is true again and
 #: again.  Plain `eventually` does not say which of the two is meant.
-LivenessForm: TypeAlias = Literal["eventually", "eventually_always", "always_eventually"]
+type LivenessForm = Literal["eventually", "eventually_always", "always_eventually"]
 
 #: The return values which mean that an invariant holds.
 _PASSING_RESULTS = (True, None)

@@ -8,13 +8,13 @@ import ast
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from inspect import get_annotations
-from typing import Any, Literal, NamedTuple, TypeAlias, get_args, get_origin
+from typing import Any, Literal, NamedTuple, get_args, get_origin
 
 from ringscope.support.intake.values import folded
 from ringscope.support.lazy import lazy_pattern
 from ringscope.support.user_classes import own_copies
 
-ConstantValue: TypeAlias = bool | int | float | str
+type ConstantValue = bool | int | float | str
 
 _NAME = lazy_pattern(r"[A-Z][A-Z0-9_]*")
 WORD = lazy_pattern(r"[\w.+-]{1,40}")

@@ -7,7 +7,7 @@ away. Its later sends and disk writes are only reported, as prevented by the cra
 
 import sys
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from ringscope.events import Interruption
 from ringscope.peers.python.crash_copy import copy_at_crash
@@ -16,7 +16,7 @@ from ringscope.peers.python.values import as_text, describe, kind_name, targets_
 
 #: Called on each send with the peer, the message kind ("" for a reply) and the targets. Returns the
 #: targets that are reached before the peer crashes, or None if it does not crash.
-CrashPoint: TypeAlias = Callable[[int, str, Sequence[int]], Sequence[int] | None]
+type CrashPoint = Callable[[int, str, Sequence[int]], Sequence[int] | None]
 
 _MISSING = object()
 

@@ -26,7 +26,7 @@ from functools import lru_cache
 from inspect import getattr_static, unwrap
 from numbers import Number
 from types import CodeType, FunctionType, SimpleNamespace
-from typing import Any, TypeAlias, cast
+from typing import Any, cast
 
 from ringscope.peers.python.conditions import NodeCondition
 from ringscope.peers.python.inspection.own_code import is_own
@@ -39,7 +39,7 @@ from ringscope.workloads.model_states import identity_of
 
 #: The steps from a node to one of its values. Each is applied as `getter(value, key, default)`. For
 #: example, `node.disk["term"]` is `((getattr, "disk"), (dict.get, "term"))`.
-_Path: TypeAlias = tuple[tuple[Callable[[Any, Any, Any], Any], Any], ...]
+type _Path = tuple[tuple[Callable[[Any, Any, Any], Any], Any], ...]
 
 _MISSING = object()
 _IMMUTABLE_TYPES = frozenset({int, bool, float, str, bytes, type(None)})

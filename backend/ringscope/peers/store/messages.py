@@ -6,7 +6,7 @@ hashes of stored runs stay the same.
 """
 
 from collections.abc import Callable, Mapping
-from typing import ClassVar, Final, NamedTuple, TypeAlias, cast
+from typing import ClassVar, Final, NamedTuple, cast
 
 import msgspec
 
@@ -18,7 +18,7 @@ from ringscope.peers.ring import Ring, listed_peers
 #: A tuple (time, transaction, author) that orders all writes of a key. The greatest is the newest.
 #: The time comes from the coordinator's clock, unless the coordinator has seen a later time. The
 #: author is the coordinator, or the number of a repair (see `make_repair_version`).
-Version: TypeAlias = tuple[int, int, int]
+type Version = tuple[int, int, int]
 #: The indexes of a `Version`. A named tuple would be several times slower to create.
 TIME: Final = 0
 TRANSACTION: Final = 1
@@ -30,7 +30,7 @@ NO_TRANSACTION: Final = 0
 #: Older than every version, whatever a clock shows.
 NO_VERSION: Version = (-(1 << 62), NO_TRANSACTION, 0)
 #: Maps each peer to its incarnation, a number that grows when it restarts. See `HandOver`.
-Incarnations: TypeAlias = Mapping[int, int]
+type Incarnations = Mapping[int, int]
 
 
 def make_repair_version(above: Version, now: int, repairer: int) -> Version:
@@ -449,10 +449,10 @@ class LeaveReply(msgspec.Struct, frozen=True, gc=False):
     is_leaving: bool = False
 
 
-StoreMessage: TypeAlias = (
+StoreMessage = (
     QueryRequest | WriteRequest | Reply | Digest | Offer | OfferReply | Transfer
     | HandOverRequest | HandOverReply | TermNotice | Relay | LeaveTransfer | LeaveReply
 )  # fmt: skip
-StoreEnvelope: TypeAlias = Envelope[StoreMessage]
+type StoreEnvelope = Envelope[StoreMessage]
 #: Sends a message to the peer with this number.
-SendMessage: TypeAlias = Callable[[int, StoreMessage], None]
+type SendMessage = Callable[[int, StoreMessage], None]

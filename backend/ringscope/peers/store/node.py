@@ -58,8 +58,8 @@ from ringscope.peers.store.roster import PeerRoster
 from ringscope.peers.store.settling import Settler
 from ringscope.peers.store.stabilisation import Stabiliser
 
-Emit = Callable[[AnyEvent], None]
-Post = Callable[[StoreEnvelope], None]
+type Emit = Callable[[AnyEvent], None]
+type Post = Callable[[StoreEnvelope], None]
 #: The messages that a leaving peer still handles. None of them changes its copies.
 _WHILE_LEAVING = (Reply, HandOverRequest, TermNotice, Relay, LeaveTransfer, LeaveReply)
 

@@ -31,7 +31,7 @@ from ringscope.server.commands.scenario_choice import (
     choose_scenario,
     served_run,
 )
-from ringscope.server.commands.table import F, rest
+from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
 from ringscope.server.jobs.omitted_corrections import Decision, StaffDecisions
 from ringscope.server.jobs.reports import (
@@ -120,7 +120,7 @@ _JunitFormat = Literal["junit", "jenkins"]
 _JUNIT_REPORTS = {form: REPORTS[form] for form in get_args(_JunitFormat)}
 
 
-def reports(
+def reports[F: Callable[..., Any]](
     address: str, forms: Mapping[str, tuple[str, str]] = REPORTS, **options: Any
 ) -> Callable[[F], F]:
     """Return a decorator that registers a command like `rest`, once for each report format."""

@@ -13,7 +13,7 @@ TypeScript types (`web.typescript`). The docstring becomes the description in Op
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
-from typing import Any, NamedTuple, TypeVar, get_origin
+from typing import Any, NamedTuple, get_origin
 
 import msgspec
 
@@ -22,8 +22,6 @@ from ringscope.server.arguments import arguments_of, call, return_type_of
 from ringscope.server.commands.uploads import Upload
 from ringscope.server.problems import unauthorized
 from ringscope.server.services import Services
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Command(NamedTuple):
@@ -93,7 +91,7 @@ ROUTES: list[Route] = []
 EVENTS: dict[str, Command] = {}
 
 
-def rest(
+def rest[F: Callable[..., Any]](
     address: str,
     *,
     status: int = 200,
@@ -136,7 +134,7 @@ def rest(
     return register
 
 
-def event(name: str, *, open_to: OpenTo = "nobody") -> Callable[[F], F]:
+def event[F: Callable[..., Any]](name: str, *, open_to: OpenTo = "nobody") -> Callable[[F], F]:
     """Return a decorator that registers a function as the handler of a Socket.IO event.
 
     `open_to` says who may send the event without the token.

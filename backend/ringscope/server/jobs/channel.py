@@ -9,14 +9,12 @@ import socket
 from collections.abc import Callable, Iterator
 from functools import cache
 from pkgutil import resolve_name
-from typing import Any, TypeVar, get_args
+from typing import Any, get_args
 
 import msgspec
 
 from ringscope.server.arguments import arguments_of, return_type_of
 from ringscope.server.jobs.task import Task
-
-T = TypeVar("T")
 
 LIMITS = b"#"
 TASK = b"?"
@@ -105,7 +103,7 @@ def encode_result(result: object) -> bytes:
     return result if isinstance(result, bytes) else encode(result)
 
 
-def decode_result(task: Task[T], content: bytearray) -> T:
+def decode_result[T](task: Task[T], content: bytearray) -> T:
     """Decode one result of `task`, using the return annotation of the task's function."""
     result: T = _decoder(task.function)(content)
     return result

@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -22,17 +22,13 @@ if TYPE_CHECKING:  # Worker processes import this module, and do not need these.
     from ringscope.server.wire.hunts import Hunt
     from ringscope.server.wire.submissions import ProgramGrading
 
-#: The state of a job as clients see it. Every such type has the fields `job` (its id), `state` and
-#: `error`.
-Job = TypeVar("Job", "Grading", "Hunt", "ProgramGrading")
-
 _POLL_SECONDS = 0.02
 #: How many ended jobs of one kind are kept in memory if they are not stored.
 _MAX_ENDED = 100
 
 
 @dataclass(slots=True)
-class _Running(Generic[Job]):
+class _Running[Job: (Grading, Hunt, ProgramGrading)]:
     """A job in progress.
 
     Attributes:
@@ -47,8 +43,11 @@ class _Running(Generic[Job]):
     is_ending: bool = False
 
 
-class Jobs(ABC, Generic[Job]):
+class Jobs[Job: (Grading, Hunt, ProgramGrading)](ABC):
     """The base class that tracks, finds and cancels the jobs of one kind.
+
+    `Job` is the state of a job as clients see it. Every such type has the fields `job` (its id),
+    `state` and `error`.
 
     A subclass validates a request and then calls `_launch`. It implements `_store` and `_load` to
     keep ended jobs. A job that no client has polled for `max_silence` seconds is cancelled at its

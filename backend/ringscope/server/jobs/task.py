@@ -13,14 +13,11 @@ or `WorkerPool.results`.
 from collections.abc import Callable, Hashable, Iterator
 from copy import copy
 from functools import wraps
-from typing import Any, Concatenate, Generic, NamedTuple, ParamSpec, TypeVar
+from typing import Any, Concatenate, NamedTuple
 
 import msgspec
 
 from ringscope.server.arguments import arguments_of, call
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class TaskContext:
@@ -41,7 +38,7 @@ class TaskContext:
     def __contains__(self, key: Hashable) -> bool:
         return key in self._cache
 
-    def cached(self, key: Hashable, make: Callable[[], T]) -> T:
+    def cached[T](self, key: Hashable, make: Callable[[], T]) -> T:
         """Return the value cached under `key`. If there is none, call `make` and cache its result.
 
         When the cache is full, the least recently used value is dropped.
@@ -58,13 +55,13 @@ class TaskContext:
         context.yield_now = yield_now
         return context
 
-    def run(self, task: "Task[T]") -> T:
+    def run[T](self, task: "Task[T]") -> T:
         """Run a task that yields exactly one result in this process, and return the result."""
         [result] = task.results(self)
         return result
 
 
-class Task(NamedTuple, Generic[T]):
+class Task[T](NamedTuple):
     """A deferred call of a generator function that has the decorator `@task`.
 
     Attributes:
@@ -82,7 +79,7 @@ class Task(NamedTuple, Generic[T]):
         return results
 
 
-def task(
+def task[**P, T](
     kind: str = "runs",
 ) -> Callable[[Callable[Concatenate[TaskContext, P], Iterator[T]]], Callable[P, Task[T]]]:
     """Return a decorator that makes a generator function return a `Task` instead of running.

@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
-from typing import TypeVar
 
 from ringscope.server.jobs.compilation import Compilation
 from ringscope.server.jobs.task import Task, TaskContext
@@ -12,8 +11,6 @@ from ringscope.server.jobs.worker_process import ChildProcess, Worker, end_proce
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import too_many
 from ringscope.server.runtime import ClientDisconnectedError, Runtime, always_wanted
-
-T = TypeVar("T")
 
 #: How often a waiting task checks for a free worker process, in seconds.
 _POLL_SECONDS = 0.05
@@ -37,7 +34,7 @@ class WorkerPool:
         self._local = TaskContext(runtime.now, _MAX_CACHED)
         self.compilation = Compilation(runtime)
 
-    def results(
+    def results[T](
         self,
         task: Task[T],
         topic: str = "",
@@ -105,7 +102,7 @@ class WorkerPool:
         self._reserved.add(worker)
         return worker
 
-    def results_in_turn(self, worker: Worker, task: Task[T]) -> Iterator[T]:
+    def results_in_turn[T](self, worker: Worker, task: Task[T]) -> Iterator[T]:
         """Wait until a reserved worker may start, then run `task` in it and yield the results.
 
         The worker waits for the compilation, and for a free process. Raises `WorkerDiedError` if it

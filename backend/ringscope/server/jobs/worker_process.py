@@ -3,7 +3,7 @@
 import subprocess
 from collections.abc import Callable, Iterator
 from threading import Lock
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import msgspec
 
@@ -25,8 +25,6 @@ from ringscope.server.wire.common import Problem
 from ringscope.support.parallel.start import python_command
 from ringscope.support.system.limits import limit_exceeded
 from ringscope.support.system.processes import describe_exit, start_connected
-
-T = TypeVar("T")
 
 _STANDARD_ERROR = 2
 
@@ -99,12 +97,12 @@ class Worker:
         assert self._process is not None
         return self._process.pid
 
-    def run(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> T:
+    def run[T](self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> T:
         """Run a task that yields exactly one result in the process, and return the result."""
         [result] = self.results(task, wanted)
         return result
 
-    def results(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
+    def results[T](self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
         """Run `task` in the process and yield its results. Concurrent calls run one at a time.
 
         Raises `WorkerDiedError` if the process ends. The process is killed if the caller stops

@@ -18,7 +18,7 @@ import logging
 import sys
 from collections.abc import Callable, Iterator
 from math import inf
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from msgspec.structs import replace
 
@@ -41,7 +41,6 @@ from ringscope.simulation.inputs import RunInputs
 
 _log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 #: The target duration of one batch of ticks in a worker process, in seconds. Other tasks for the
 #: same run, such as building a frame, have to wait for the batch.
@@ -252,7 +251,9 @@ class Session:
         """
         return self.run_query(explanations.stream_story(self.inputs))
 
-    def run_query(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
+    def run_query[T](
+        self, task: Task[T], wanted: Callable[[], bool] = always_wanted
+    ) -> Iterator[T]:
         """Run a task that recomputes this run from its inputs, and yield the task's results.
 
         The session is not affected. For a large run, the task runs in a worker process. It is
@@ -260,7 +261,7 @@ class Session:
         """
         return self._workers.results(task, self.id, small=not self.large, wanted=wanted)
 
-    def _run_past(self, task: Task[T]) -> T:
+    def _run_past[T](self, task: Task[T]) -> T:
         try:
             [result] = self.run_query(task)
             return result
@@ -269,7 +270,7 @@ class Session:
                 f"earlier ticks cannot be shown now: {error.reason}", "not-computable"
             ) from None
 
-    def _run_live(self, task: Task[T]) -> T:
+    def _run_live[T](self, task: Task[T]) -> T:
         try:
             return self._engine.run(task)
         except WorkerDiedError as error:

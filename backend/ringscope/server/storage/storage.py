@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
-from typing import Any, TypeAlias, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -41,10 +41,8 @@ from ringscope.server.wire.gradings import Grading
 from ringscope.simulation.inputs import RunInputs
 
 _log = logging.getLogger(__name__)
-T = TypeVar("T")
-_Run = TypeVar("_Run", StoredRun, RunInfo)
 #: A database row. Its first column identifies it in warnings.
-DatabaseRow: TypeAlias = tuple[Any, ...]
+type DatabaseRow = tuple[Any, ...]
 
 #: How many of the newest gradings of scenarios are kept.
 _MAX_GRADINGS = 100
@@ -288,7 +286,7 @@ class Storage:
         stored = replace(StoredRun(run, inputs, *others), of_lesson=bool(of_lesson))
         return self._with_progress(stored)
 
-    def _with_progress(self, stored: _Run) -> _Run:
+    def _with_progress[Run: (StoredRun, RunInfo)](self, stored: Run) -> Run:
         if unsaved := self._progress.get(stored.id):
             return replace(
                 stored,
@@ -343,7 +341,7 @@ class Storage:
         decode = msgspec.json.Decoder(Grading).decode
         return self._readable(lambda row: decode(row[1]), rows, "grading")
 
-    def _readable(
+    def _readable[T](
         self, read: Callable[[DatabaseRow], T], rows: Iterable[DatabaseRow], what: str
     ) -> Iterator[T]:
         """Yield `read(row)` for each row. Rows that cannot be decoded are reported and skipped.

@@ -1,7 +1,7 @@
 """The database record of a run: its inputs, its progress, and the run that it branched from."""
 
 from collections.abc import Iterable
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import msgspec
 
@@ -62,9 +62,6 @@ class RunEntry(NamedTuple):
     size: int
 
 
-_Run = TypeVar("_Run", StoredRun, RunEntry)
-
-
 def new_run(
     inputs: RunInputs,
     tick: int = 0,
@@ -87,7 +84,7 @@ def new_run(
     )  # fmt: skip
 
 
-def family(run: str, runs: Iterable[_Run], guest: str = "") -> list[_Run]:
+def family[Run: (StoredRun, RunEntry)](run: str, runs: Iterable[Run], guest: str = "") -> list[Run]:
     """Return the tree of branches that `run` belongs to, oldest first, starting with its root.
 
     Args:

@@ -11,14 +11,11 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from contextlib import contextmanager
 from threading import Lock
-from typing import Generic, TypeVar
 
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import too_many
 from ringscope.server.runtime import Runtime
 from ringscope.server.web.auth import Environ, StartResponse, Wsgi, address_of
-
-C = TypeVar("C", bound=Hashable)
 
 #: Seconds without a request after which an address is forgotten.
 _FORGET_SECONDS = 60.0
@@ -105,7 +102,7 @@ def _weight(environ: Environ) -> float:
     return min(int(length), _MAX_COUNTED_BYTES) / _BYTES_PER_REQUEST
 
 
-class ConnectionLimiter(Generic[C]):
+class ConnectionLimiter[C: Hashable]:
     """Keeps at most `max_connections` connections open, by calling `close` on old connections."""
 
     def __init__(self, max_connections: int, close: Callable[[C], object]) -> None:

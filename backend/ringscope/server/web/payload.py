@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec import inspect
@@ -12,13 +12,11 @@ from ringscope.server.problems import bad_request
 from ringscope.support.intake.typed_values import read_as
 from ringscope.support.intake.values import UnreadableError
 
-S = TypeVar("S", bound=msgspec.Struct)
-
 _FIELD_ERROR = re.compile(r"Object (?:(contains unknown)|missing required) field `(.*)`")
 _EMPTY_ERROR = re.compile(r"Expected `\w+` of length >= 1")
 
 
-def parse_payload(payload: object, kind: type[S]) -> S:
+def parse_payload[S: msgspec.Struct](payload: object, kind: type[S]) -> S:
     """Convert decoded JSON to the struct type `kind`. Raises `ProblemError` if it is invalid."""
     try:
         return msgspec.convert(payload, kind, dec_hook=_unchanged)

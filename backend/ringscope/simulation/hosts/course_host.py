@@ -15,13 +15,13 @@ from ringscope.events import AnyEvent
 from ringscope.peers.membership.lists import DOWN
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.faults.peers import Crash
-from ringscope.simulation.hosts.host import Host, Inbox, NodeT
+from ringscope.simulation.hosts.host import Host, HostedNode, Inbox
 from ringscope.simulation.member_lists import MemberLists, TickResults
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.rules import COURSE_BUFFER
 
 
-class CourseHost(Host[NodeT]):
+class CourseHost[NodeT: HostedNode](Host[NodeT]):
     """A host whose peers run their own membership protocol, as in the course's C++ framework.
 
     It imitates two details of that framework, because a student's points can depend on them:

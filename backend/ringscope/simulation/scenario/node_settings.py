@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal, NoReturn
 
 import msgspec
 
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 _NODE_OR_RULES = lazy_pattern(r"(?im)^.*(?:node|rules).*(?:\n(?!AT ).*)?")
 _PLAIN_KEY = lazy_pattern(r"(?m)^([A-Z][A-Z0-9_]{0,60}):")
 
-_Kind: TypeAlias = Literal["flag", "number", "word"]
+type _Kind = Literal["flag", "number", "word"]
 _KINDS: dict[type, _Kind] = {bool: "flag", int: "number", float: "number", str: "word"}
 
 

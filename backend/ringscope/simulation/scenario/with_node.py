@@ -3,7 +3,6 @@
 import re
 from os import PathLike
 from textwrap import dedent
-from typing import TypeAlias
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.python.assumptions import choose_crash
@@ -34,7 +33,7 @@ from ringscope.support.testcases import (
 from ringscope.workloads.draws import USUAL_KEY, Draws, translated
 
 #: A class derived from `Node`, the path of a `.py` or of a folder of C++, or a name as in `NODE`.
-NodeSource: TypeAlias = type | PathLike[str] | str
+type NodeSource = type | PathLike[str] | str
 
 _OPERATIONS = (
     "40 CREATE coffee black", "60 READ coffee", "80 UPDATE coffee white", "105 READ coffee",

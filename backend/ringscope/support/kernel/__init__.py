@@ -18,16 +18,13 @@ from importlib import import_module
 from importlib.util import find_spec
 from inspect import signature
 from types import FunctionType
-from typing import Any, ClassVar, ParamSpec, TypeVar, cast
+from typing import Any, ClassVar, cast
 
 from numpy import ndarray
 
 from ringscope.support.kernel import extension
 from ringscope.support.kernel.arrays import borrowed as borrowed
 from ringscope.support.kernel.digest import KernelDigest, digest_of
-
-P = ParamSpec("P")
-R = TypeVar("R")
 
 UNCOMPILED_NOTICE = (
     "numba is missing, switched off or too new, so nothing is compiled: the results are the same, "
@@ -60,12 +57,12 @@ def uncompiled_notice() -> str | None:
     return UNCOMPILED_NOTICE
 
 
-def kernel(function: Callable[P, R]) -> Callable[P, R]:
+def kernel[**P, R](function: Callable[P, R]) -> Callable[P, R]:
     """Decorate `function` to run as machine code. If that is impossible, return it unchanged."""
     return cast("Callable[P, R]", Kernel(function)) if COMPILED else function
 
 
-def kernel_with(loop: Callable[P, R], **functions: Callable[..., object]) -> Callable[P, R]:
+def kernel_with[**P, R](loop: Callable[P, R], **functions: Callable[..., object]) -> Callable[P, R]:
     """Return a copy of the function `loop` that calls `functions` in place of its own helpers.
 
     Each keyword replaces the global of that name. This lets one loop serve several protocols. The

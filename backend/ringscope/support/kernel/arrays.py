@@ -1,11 +1,7 @@
 """Array helpers for kernels. These are the Python versions, and `compiler` has the machine code."""
 
-from typing import TypeVar
 
-A = TypeVar("A")
-
-
-def borrowed(array: A) -> A:
+def borrowed[A](array: A) -> A:
     """Return `array`. In compiled code, the result is a view without reference counting.
 
     Use it only for arrays that the kernel's caller keeps alive. numba otherwise updates a reference

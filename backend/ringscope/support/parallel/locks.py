@@ -3,15 +3,12 @@
 from collections.abc import Callable
 from functools import cache
 from threading import Lock, RLock
-from typing import TypeVar
-
-Result = TypeVar("Result")
 
 #: Held while a user's node has instrumented functions, and by other threads while they run a node.
 USERS_CODE = RLock()
 
 
-def once(compute: Callable[[], Result]) -> Callable[[], Result]:
+def once[Result](compute: Callable[[], Result]) -> Callable[[], Result]:
     """Return a thread-safe function that calls `compute` once and then returns the cached result.
 
     Concurrent callers wait for the first call, so one thread can compute a value in advance for

@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Callable, Generator, Iterable
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import ringscope
 from ringscope.support.system.signals import result_of
@@ -12,15 +12,12 @@ from ringscope.support.system.signals import result_of
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
-Item = TypeVar("Item")
-Result = TypeVar("Result")
-
 
 class ReleaseError(RuntimeError):
     """A remote worker has a different Ringscope release than the process that sent it the work."""
 
 
-def same_release(work: Callable[..., Result]) -> Callable[..., Result]:
+def same_release[Result](work: Callable[..., Result]) -> Callable[..., Result]:
     """Wrap `work`, a function for remote workers, so that it first checks the worker's release.
 
     The wrapper raises `ReleaseError` if that Ringscope release differs from the one running here.
@@ -28,7 +25,9 @@ def same_release(work: Callable[..., Result]) -> Callable[..., Result]:
     return partial(_call_in_release, ringscope.__version__, work)
 
 
-def _call_in_release(release: str, work: Callable[..., Result], *arguments: object) -> Result:
+def _call_in_release[Result](
+    release: str, work: Callable[..., Result], *arguments: object
+) -> Result:
     if release != ringscope.__version__:
         raise ReleaseError(
             f"a worker has Ringscope {ringscope.__version__} and its client {release}; "
@@ -37,7 +36,7 @@ def _call_in_release(release: str, work: Callable[..., Result], *arguments: obje
     return work(*arguments)
 
 
-def map_parallel(
+def map_parallel[Item, Result](
     work: Callable[[Item], Result],
     items: Iterable[Item],
     executor: "Executor | None",
@@ -72,5 +71,5 @@ def map_parallel(
             future.cancel()
 
 
-def _map_batch(work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
+def _map_batch[Item, Result](work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
     return list(map(work, items))

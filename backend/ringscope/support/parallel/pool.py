@@ -26,7 +26,7 @@ from ringscope.support.system.processes import describe_exit, kill_group, start
 #: Seconds for which `reused_pool` keeps idle processes.
 IDLE_SECONDS = 60.0
 
-_Task = tuple[Future[Any], Callable[[], Any]]
+type _Task = tuple[Future[Any], Callable[[], Any]]
 
 
 class ProcessPool(Executor):

@@ -6,14 +6,13 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from ringscope.support.system import IS_BROWSER, IS_WINDOWS
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
 
-Result = TypeVar("Result")
 
 #: The signals for Ctrl-C and, on Windows, Ctrl-Break, which reaches all processes of a console.
 KEY_SIGNALS = [signal.SIGINT]
@@ -70,7 +69,7 @@ def _on_alarm(*_: object) -> None:
     raise TimeLimitError
 
 
-def result_of(future: "Future[Result]") -> Result:
+def result_of[Result](future: "Future[Result]") -> Result:
     """Wait for `future` and return its result. Ctrl-C interrupts the wait, even on Windows."""
     while IS_WINDOWS and not future.done():
         with suppress(TimeoutError):

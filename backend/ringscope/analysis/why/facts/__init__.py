@@ -9,8 +9,6 @@ A test checks each kind against the events of random runs, and fails if a kind h
 Start with `fact`. `headline` combines several facts into one summary sentence.
 """
 
-from typing import TypeAlias
-
 from ringscope.analysis.why.facts import (
     clients,
     code,
@@ -23,7 +21,7 @@ from ringscope.analysis.why.facts import (
     verdicts,
 )
 
-AnyFact: TypeAlias = (
+AnyFact = (
     incidents.FaultActive
     | incidents.FaultOver
     | incidents.PeersChanged

@@ -1,7 +1,7 @@
 """Facts about client operations, and about the copies of their keys."""
 
 from collections.abc import Mapping, Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.analysis.why.facts.fact import NAMED, Fact, name_copy
@@ -15,7 +15,7 @@ from ringscope.support.phrasing import (
     verb,
 )
 
-KeyState: TypeAlias = Literal["absent", "exists", "differs"]
+type KeyState = Literal["absent", "exists", "differs"]
 
 
 class ClientAsked(Fact, frozen=True):

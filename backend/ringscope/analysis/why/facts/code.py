@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import msgspec
 
@@ -11,7 +11,7 @@ from ringscope.analysis.why.facts.long_values import LONG, Fields, LongValues
 from ringscope.events import LoggedEnd, Outcome
 from ringscope.support.phrasing import capitalize, join_words, peer_list, peer_set, pluralize, verb
 
-ChangeKind: TypeAlias = Literal[
+type ChangeKind = Literal[
     "set", "changed", "deleted", "added", "removed", "appended", "cut", "replaced", "stored",
     "dropped",
 ]  # fmt: skip
@@ -36,7 +36,7 @@ _AFTER_RESTART: dict[ChangeKind, str] = _CHANGES | {
     "cut": "lost {old} from {place}",
 }
 
-Oddity: TypeAlias = Literal["restart", "forgets", "copy", "stale", "lowers"]
+type Oddity = Literal["restart", "forgets", "copy", "stale", "lowers"]
 
 _ODDITIES: dict[Oddity, str] = {
     "restart": "the peer restarts",

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Mapping, Sequence
-from typing import ClassVar, TypeAlias
+from typing import ClassVar
 
 import msgspec
 
@@ -14,7 +14,7 @@ NAMED = 6
 _MAX_NAMED_CAUSES = 10
 
 #: Maps each injected scenario line to what the user did, such as `crashed peer 3 at tick 40`.
-Deeds: TypeAlias = Mapping[str, str]
+type Deeds = Mapping[str, str]
 NO_DEEDS: Deeds = {}
 
 

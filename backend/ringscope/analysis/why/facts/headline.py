@@ -5,7 +5,7 @@ To keep it short, it avoids repeating ticks and peer numbers.
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -63,8 +63,6 @@ from ringscope.support.phrasing import (
     verb,
 )
 
-_Fact = TypeVar("_Fact", bound=Fact)
-
 #: A headline names at most this many causes, and counts the others.
 _NAMED = 3
 _DONE_TO_PEERS = {"returned": "restarted", "leaving": "shut down", "left": "shut down"}
@@ -118,7 +116,7 @@ class Headline(NamedTuple):
             return f"{capitalize(effect)}. The added actions did not cause this."
         return f"{capitalize(effect)}."
 
-    def _find(self, kind: type[_Fact]) -> _Fact | None:
+    def _find[FactT: Fact](self, kind: type[FactT]) -> FactT | None:
         return next((fact for fact in (*self.facts, *self.steps) if isinstance(fact, kind)), None)
 
     # --- the cause -------------------------------------------------------------------------------

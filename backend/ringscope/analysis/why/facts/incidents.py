@@ -1,13 +1,13 @@
 """Facts about faults, and about crashes and starts of peers."""
 
 from collections.abc import Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from ringscope.analysis.why.facts.fact import NAMED, NO_DEEDS, Deeds, Fact
 from ringscope.events import Interruption
 from ringscope.support.phrasing import capitalize, count, join_words, peer_list, verb
 
-PeerChange: TypeAlias = Literal["started", "joined", "returned", "crashed", "leaving", "left"]
+type PeerChange = Literal["started", "joined", "returned", "crashed", "leaving", "left"]
 
 _VERBS: dict[PeerChange, str] = {
     "started": "started",

@@ -1,14 +1,12 @@
 """Keep the sentences of an explanation short, by writing "the same" for a repeated long value."""
 
-from typing import TypeAlias
-
 from ringscope.peers.python.values import SHOWN_CHARACTERS, shorten
 
 #: A displayed value with at least this many characters is referred to instead of being repeated.
 LONG = 20
 
 #: The fields of a message or the arguments of a handler, as (name, displayed value) pairs.
-Fields: TypeAlias = tuple[tuple[str, str], ...]
+type Fields = tuple[tuple[str, str], ...]
 
 
 class LongValues:

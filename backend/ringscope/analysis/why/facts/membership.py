@@ -5,14 +5,14 @@ The *member* is the peer that an entry of the list is about.
 """
 
 from collections.abc import Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from ringscope.analysis.why.facts.fact import NAMED, NO_DEEDS, Deeds, Fact, Fates, because
 from ringscope.analysis.why.facts.incidents import PeersChanged
 from ringscope.support.phrasing import capitalize, peer_list, peer_set, verb
 
-DetectionVerb: TypeAlias = Literal["suspect", "remove"]
-Notice: TypeAlias = Literal["suspected", "removed", "added"]
+type DetectionVerb = Literal["suspect", "remove"]
+type Notice = Literal["suspected", "removed", "added"]
 _PAST = {"suspect": "suspected", "remove": "removed"}
 _LIMITS = {"suspect": "T_fail", "remove": "T_cleanup"}
 

@@ -1,7 +1,7 @@
 """Facts about single messages: their content, their delivery, and what they changed."""
 
 from collections.abc import Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from ringscope.analysis.why.facts.fact import NAMED, Fact, in_brackets
 from ringscope.analysis.why.facts.incidents import FaultActive, PeersChanged
@@ -10,13 +10,13 @@ from ringscope.checking.history.message_tracker import KEYS_LISTED
 from ringscope.events import Outcome
 from ringscope.support.phrasing import join_words, peer_list, peer_set, pluralize, verb
 
-Reaction: TypeAlias = Literal[
+type Reaction = Literal[
     "nothing", "began-writing", "handed-over", "lists-differ", "still-waits", "waits-no-more",
     "passed-on", "unwrapped", "refused-leaving", "replied", "goodbye-waits", "goodbye-free",
     "later-term", "in-term",
 ]  # fmt: skip
-Stage: TypeAlias = Literal["sent", "arrived", "missing", "in-flight", "too-early", "unhandled"]
-ListUpdate: TypeAlias = Literal["newer", "added", "trusted", "removed"]
+type Stage = Literal["sent", "arrived", "missing", "in-flight", "too-early", "unhandled"]
+type ListUpdate = Literal["newer", "added", "trusted", "removed"]
 
 #: A sentence names at most this many members. If there are more, it gives their number.
 _MEMBERS_NAMED = 12

@@ -1,7 +1,7 @@
 """Statements about the built-in store: its requests and replies, and writes it missed or lost."""
 
 from collections.abc import Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import msgspec
 
@@ -10,9 +10,9 @@ from ringscope.analysis.why.facts.fact import Fact, Fates, name_copy
 from ringscope.events import Outcome
 from ringscope.support.phrasing import capitalize, join_words, peer_list, peer_set, verb
 
-RoundKind: TypeAlias = Literal["query", "write", "repair"]
-Rejection: TypeAlias = Literal["newer-copy", "newer-query", "replica-gone"]
-NextRound: TypeAlias = Literal[
+type RoundKind = Literal["query", "write", "repair"]
+type Rejection = Literal["newer-copy", "newer-query", "replica-gone"]
+type NextRound = Literal[
     "replicas", "allowed", "unconfirmed", "declined", "newer-write", "too-few-promises"
 ]
 

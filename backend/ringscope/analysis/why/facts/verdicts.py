@@ -1,7 +1,7 @@
 """Facts about verdicts on properties and grading checks. They mostly quote the checker's text."""
 
 from collections.abc import Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from ringscope.analysis.why.facts.clients import CoordinatorLost, WrongResult
 from ringscope.analysis.why.facts.code import NoResult, PeerAnswered, ReplicasLogged
@@ -10,7 +10,7 @@ from ringscope.analysis.why.facts.store import NoTimeLeft, OperationSlow, Refusa
 from ringscope.support.phrasing import peer_list, pluralize
 
 #: The facts that say what decided an operation.
-OutcomeFact: TypeAlias = (
+type OutcomeFact = (
     CoordinatorLost
     | WrongResult
     | NoResult

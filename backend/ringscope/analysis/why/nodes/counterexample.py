@@ -18,7 +18,7 @@ from copy import copy
 from dataclasses import replace
 from inspect import ismethod
 from types import MethodType
-from typing import Any, NamedTuple, TypeAlias, cast
+from typing import Any, NamedTuple, cast
 
 from ringscope.analysis.why.causes import merge_facts
 from ringscope.analysis.why.facts.code import ValuesHeld
@@ -35,9 +35,9 @@ from ringscope.simulation.hosts.node_host import NodeHost
 from ringscope.simulation.rerun import Rerun, RerunCache
 
 #: Displayed values by variable or entry, such as `role`, `chosen['x']` or `log[4:]`.
-Values: TypeAlias = Mapping[str, str]
+type Values = Mapping[str, str]
 #: The dict keys and set elements that stay visible. None means that nothing is hidden.
-_Kept: TypeAlias = Collection[object] | None
+type _Kept = Collection[object] | None
 
 #: Keys are hidden in dicts that are nested up to this many levels deep.
 _DEPTH = 4

@@ -13,7 +13,6 @@ The estimate only selects calls. An explanation never states that a call read a 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
-from typing import TypeAlias
 
 from ringscope.analysis.why.nodes.handler_calls import HandlerCall
 from ringscope.analysis.why.nodes.state import copy_value, stem
@@ -21,7 +20,7 @@ from ringscope.analysis.why.nodes.writes import ABSENT, Write, contains, parts_o
 from ringscope.peers.python.values import describe
 
 #: The last write of each entry of one peer, by variable and path.
-_LastWrites: TypeAlias = dict[str, dict[object, Write]]
+type _LastWrites = dict[str, dict[object, Write]]
 
 #: A line with one of these names uses a whole container, and not just one entry.
 _AGGREGATES = frozenset({"all", "any", "items", "len", "max", "min", "sorted", "sum", "values"})

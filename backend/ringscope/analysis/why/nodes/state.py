@@ -6,14 +6,14 @@ from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, is_dataclass
 from enum import Enum
 from functools import lru_cache
-from typing import Any, TypeAlias
+from typing import Any
 
 from ringscope.analysis.why.facts.code import StateChange
 from ringscope.peers.python.node import Node
 from ringscope.peers.python.values import SHOWN_CHARACTERS, describe, shorten
 
 #: Copies of a node's values by names such as `role`, `disk['term']` or `len(log)`.
-NodeState: TypeAlias = Mapping[str, Any]
+type NodeState = Mapping[str, Any]
 
 _SCALARS = frozenset({str, int, float, bool, bytes, type(None)})
 _CONTAINERS = (list, dict, set, frozenset, deque)

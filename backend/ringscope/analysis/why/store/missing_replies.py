@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
 
@@ -26,7 +26,7 @@ from ringscope.checking.history.incidents import Incident
 from ringscope.checking.history.message_tracker import TracedMessage
 from ringscope.peers.store.messages import Reply, WriteRequest
 
-_MessageKind: TypeAlias = Literal["query", "copy", "reply"]
+type _MessageKind = Literal["query", "copy", "reply"]
 
 
 class MissingReply(NamedTuple):

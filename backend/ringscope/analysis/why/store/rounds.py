@@ -6,7 +6,7 @@ may receive a request and send no reply. `no_reply_reason` finds out why.
 
 from collections import defaultdict
 from collections.abc import Container, Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -26,7 +26,7 @@ from ringscope.simulation.scenario.rules import COUNTED_DECLINES, ROSTER
 from ringscope.simulation.silence import explain_silence
 
 #: The request that a coordinator sends to all replicas, and repeats until a quorum has replied.
-RoundMessage: TypeAlias = QueryRequest | WriteRequest
+type RoundMessage = QueryRequest | WriteRequest
 
 #: The ticks that a fault-free round takes: one for the requests and one for the replies.
 ROUND_TICKS = 2

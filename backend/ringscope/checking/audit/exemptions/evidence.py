@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property
 from itertools import takewhile
-from typing import Any, TypeVar
+from typing import Any
 
 from ringscope.checking.audit.lost_state import find_excess_loss
 from ringscope.checking.audit.violation import Violation
@@ -25,8 +25,6 @@ from ringscope.peers.ring import Ring
 from ringscope.simulation.observed_run import EventDispatcher, EventObserver
 from ringscope.simulation.scenario import Scenario
 
-_Observer = TypeVar("_Observer", bound=EventObserver)
-
 
 class Evidence:
     """The events of a finished run, with queries on whether extreme faults explain a violation."""
@@ -35,7 +33,9 @@ class Evidence:
         self.scenario = scenario
         self.events = events
 
-    def show(self, observer: _Observer, until: int | None = None) -> _Observer:
+    def show[Observer: EventObserver](
+        self, observer: Observer, until: int | None = None
+    ) -> Observer:
         """Pass the events up to and including tick `until` to `observer`, and return the observer.
 
         If `until` is None, all events are passed.

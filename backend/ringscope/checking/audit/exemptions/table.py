@@ -5,7 +5,7 @@
 
 from collections.abc import Callable, Collection
 from functools import lru_cache, partial
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -36,7 +36,7 @@ RECOVERING_PROPERTIES = tuple(
 LOST_STATE = "lost-newest"
 
 #: Returns the tick since which an exemption has applied to a violation, or None if it does not.
-Since: TypeAlias = Callable[[Evidence, Violation], int | None]
+type Since = Callable[[Evidence, Violation], int | None]
 
 
 class Exemption(NamedTuple):

@@ -7,17 +7,16 @@ request.
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from ringscope.grading.advice.live_run import LiveRun
 from ringscope.grading.advice.lost_check import LossCause, LostCheck
 from ringscope.grading.dbg_log.course_log import LoggedRequest
 
-LogDetector = Callable[[LostCheck], Iterator[LossCause]]
-LiveDetector = Callable[[LostCheck, LiveRun], Iterator[LossCause]]
+type LogDetector = Callable[[LostCheck], Iterator[LossCause]]
+type LiveDetector = Callable[[LostCheck, LiveRun], Iterator[LossCause]]
 #: A detector for a single request. The string describes the request, for use in messages.
-RequestDetector = Callable[[LostCheck, LoggedRequest, str], Iterator[LossCause]]
-D = TypeVar("D", LogDetector, LiveDetector, RequestDetector)
+type RequestDetector = Callable[[LostCheck, LoggedRequest, str], Iterator[LossCause]]
 
 
 class Found(NamedTuple):
@@ -36,7 +35,7 @@ def id_of(detector: Callable[..., Iterator[LossCause]]) -> str:
 
 
 @dataclass(frozen=True)
-class Stage(Generic[D]):
+class Stage[D: (LogDetector, LiveDetector, RequestDetector)]:
     """A group of detectors (functions that diagnose lost points) that run in order on a check.
 
     Attributes:

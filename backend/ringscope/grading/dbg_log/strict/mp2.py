@@ -15,7 +15,7 @@ AFTER = ("3.2", "4")
 
 #: A function that returns what is wrong with a request, as the end of a sentence about the request,
 #: or None if nothing is wrong.
-FindMistake = Callable[[CourseLog, LoggedRequest], str | None]
+type FindMistake = Callable[[CourseLog, LoggedRequest], str | None]
 
 
 # --- One request ----------------------------------------------------------------------------------

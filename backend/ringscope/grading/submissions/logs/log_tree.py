@@ -42,7 +42,7 @@ _PROJECT_FILE_ENDINGS = ("Makefile", ".cpp", ".py")
 _DOCUMENT = re.compile(r"(?i)(.*?)(\.log)?(\.txt)?\.(pdf|docx?|rtf|odt|pages|png|jpe?g|heic)")
 
 #: Returns the logs with the scenarios that follow from the assignment.
-Identify = Callable[[list[FoundLog]], list[FoundLog]]
+type Identify = Callable[[list[FoundLog]], list[FoundLog]]
 
 
 class Part(NamedTuple):

@@ -64,7 +64,7 @@ _MAX_INTEGER = 2**53 - 1
 #: A peer, and a member of that peer's list.
 Pair = tuple[int, int]
 #: The version of a copy: the tick, coordinator and number of the operation that wrote it.
-LoggedVersion = tuple[int, int, int]
+type LoggedVersion = tuple[int, int, int]
 #: A version that is older than every version written by an operation.
 _STALE: LoggedVersion = (0, 0, 0)
 

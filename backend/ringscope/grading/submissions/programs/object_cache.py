@@ -39,7 +39,7 @@ _FIRST_INCLUDE = lazy_pattern(
     rb'%b(?:%b%b)?#include[ \t]*"(?P<name>[\w.]+)"' % (_BLANK, _GUARD, _BLANK), re.DOTALL
 )
 
-Sources = dict[str, bytes]
+type Sources = dict[str, bytes]
 
 
 class _Unit(NamedTuple):

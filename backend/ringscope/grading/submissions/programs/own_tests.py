@@ -8,7 +8,7 @@ import tomllib
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Annotated, Any, Literal, TypeVar
+from typing import Annotated, Any, Literal
 
 import msgspec
 from msgspec.structs import replace
@@ -55,7 +55,6 @@ _VALUES = {
     "tolerates": 'a number of peers, or "minority"', "recovers_within": "a number of ticks",
 }  # fmt: skip
 _SYNTAX = 'each [[test]] needs conf = "NAME.conf" and points = NUMBER'
-_Table = TypeVar("_Table", "OwnTest", "OwnTests")
 
 
 class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -211,7 +210,9 @@ def _parse(text: str) -> OwnTests:
     return _convert(table, OwnTests, "")
 
 
-def _convert(table: dict[str, Any], kind: type[_Table], where: str) -> _Table:
+def _convert[Table: (OwnTest, OwnTests)](
+    table: dict[str, Any], kind: type[Table], where: str
+) -> Table:
     """Convert a TOML table to `kind`, or raise an `IntakeError` that names the invalid field."""
     fields = {field.name: field for field in msgspec.structs.fields(kind)}
     values = {}

@@ -29,7 +29,7 @@ _COUNTED: Mapping[CountedRun, Callable[[Sequence[int]], int]] = {
     "best": max,
 }
 #: The runs of one submission, by the name of the scenario.
-Runs = Mapping[str, Sequence[ProgramRun]]
+type Runs = Mapping[str, Sequence[ProgramRun]]
 
 
 class Spread(msgspec.Struct, frozen=True):

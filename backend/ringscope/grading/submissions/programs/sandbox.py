@@ -93,7 +93,7 @@ class CommandResult(NamedTuple):
 
 #: A function that runs a command in a sandbox. Its arguments are the command, the sandbox folder,
 #: the limits, and the file that receives the output.
-Runner = Callable[[Sequence[str], Path, SandboxLimits, Path], CommandResult]
+type Runner = Callable[[Sequence[str], Path, SandboxLimits, Path], CommandResult]
 
 
 def new_sandbox(folder: Path) -> Path:

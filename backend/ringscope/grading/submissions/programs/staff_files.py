@@ -17,7 +17,7 @@ from ringscope.support.intake.files import IntakeError
 
 #: A function that builds files, and runs the program once if its second argument is true. It
 #: returns the build and the last lines that the run printed.
-TryFiles = Callable[[Files, bool], tuple[Build, Sequence[str]]]
+type TryFiles = Callable[[Files, bool], tuple[Build, Sequence[str]]]
 
 #: Matches a build error in the code that students write, which a skeleton may leave unfinished.
 _ERROR_IN_STUDENT_CODE = re.compile(r"MP[12]Node(\.cpp|::|['’])")

@@ -14,10 +14,10 @@ from ringscope.support.intake.trees import Student
 from ringscope.support.phrasing import blank_unprintable, join_words
 
 #: Files by their relative paths.
-Files = Mapping[str, UserFile]
+type Files = Mapping[str, UserFile]
 #: The original files that a course gives to students, by assignment. The key is None if the
 #: assignment cannot be determined from the files.
-Skeleton = Mapping[Assignment | None, Files]
+type Skeleton = Mapping[Assignment | None, Files]
 
 #: The file that contains the student's solution for each assignment.
 SOLUTION: Mapping[Assignment, str] = {"mp1": "MP1Node.cpp", "mp2": "MP2Node.cpp"}

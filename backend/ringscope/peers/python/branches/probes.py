@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import count
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from ringscope.support.randomness import stream_key
 
@@ -20,8 +20,8 @@ PLACEHOLDER = "<the recorder of branches>"
 
 #: The numbers of the branches that lead to a point in the code. One of them must be taken to reach
 #: it.
-Ways: TypeAlias = tuple[int, ...]
-_Function: TypeAlias = ast.FunctionDef | ast.AsyncFunctionDef
+type Ways = tuple[int, ...]
+_Function = ast.FunctionDef | ast.AsyncFunctionDef
 _JUMPS = ast.Return, ast.Raise, ast.Break, ast.Continue
 
 
@@ -197,7 +197,7 @@ class _Prober:
                 return test, if_true, if_false
             case ast.BoolOp():
                 is_and = isinstance(test.op, ast.And)
-                decided = Ways()
+                decided: Ways = ()
                 for index, operand in enumerate(test.values):
                     test.values[index], if_true, if_false = self._test(operand, ways)
                     ways, decides = (if_true, if_false) if is_and else (if_false, if_true)

@@ -12,7 +12,7 @@ from copy import deepcopy
 from inspect import getattr_static, iscoroutine, signature
 from random import Random
 from types import FrameType
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from ringscope.peers.python.inspection.mentions import Mentions
 from ringscope.peers.python.inspection.tracing import silence, tracing
@@ -29,7 +29,7 @@ _MAX_CALLS = 3_000
 _MAX_ERRORS = 10
 
 #: The sender, target, kind and fields of a message in the trial.
-_Message: TypeAlias = tuple[int, int, str, dict[str, Any]]
+type _Message = tuple[int, int, str, dict[str, Any]]
 
 
 class FeatureUse(NamedTuple):

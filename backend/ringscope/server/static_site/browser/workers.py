@@ -5,7 +5,6 @@ Each task runs in the green thread that waits for its results, and yields after 
 
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
-from typing import TypeVar
 
 from ringscope.events import AnyEvent
 from ringscope.server.jobs.channel import decode_result, encode_result
@@ -16,8 +15,6 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker
 from ringscope.server.runtime import Runtime, always_wanted
 from ringscope.simulation.cluster import Cluster
-
-T = TypeVar("T")
 
 #: Kinds of tasks that execute many runs without yielding, because on a server they have their own
 #: process.
@@ -71,7 +68,7 @@ class _InlineWorker(Worker):
         self._runtime = runtime
         self._context = TaskContext(runtime.now)
 
-    def results(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
+    def results[T](self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
         time_slice = self._runtime.time_slice(wanted)
 
         def yield_now() -> None:

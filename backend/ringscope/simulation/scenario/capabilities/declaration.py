@@ -1,7 +1,7 @@
 """Types that describe the code that peers run: its features, and how messages refer to it."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from ringscope.actions.action import Action
 from ringscope.peers.python.assumptions import Assumptions, Recovery
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from ringscope.workloads.declared import DeclaredWorkload
 
 #: The built-in store, or the `language` of a user's code.
-PeerKind: TypeAlias = Literal["store", "Python", "C++", "program"]
+type PeerKind = Literal["store", "Python", "C++", "program"]
 
 
 def accept_any_words(action: Action) -> None:
