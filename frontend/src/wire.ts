@@ -3438,6 +3438,173 @@ export interface RequestInfo {
   readonly group: string;
 }
 /**
+ * The result of running the same node twice with the same seed.
+ *
+ * `difference` describes the first sign of nondeterminism. It is null if none was found.
+ */
+export interface Determinism {
+  readonly difference: string | null;
+}
+/**
+ * One of the course's scenarios, with its `text` changed so that the peers run a given node.
+ */
+export interface NodeScenario {
+  readonly name: string;
+  readonly text: string;
+}
+/**
+ * The current grade of a student's Python node or C++ folder, with advice on what to fix.
+ *
+ * Attributes:
+ *     source: The name of the student's code, for messages.
+ *     seed: The seed of all runs.
+ *     next: The defect to fix next, or None if there is nothing to fix.
+ *     scenario: The name of the scenario that shows this defect. It is empty if there is none, as
+ *         for a build error.
+ *     warnings: Warnings of the compiler or a memory checker about the student's code. They are
+ *         shown before the advice.
+ *     confirmation: The result of running C++ with the course's own driver. It is None for a
+ *         Python node.
+ *     subject: Whose code was graded, and its version.
+ */
+export interface Standing {
+  readonly source: string;
+  readonly seed: number;
+  readonly scenarios: readonly ScenarioPoints[];
+  readonly next: Cause | null;
+  readonly scenario: string;
+  readonly warnings: readonly Cause[];
+  readonly confirmation: Confirmation | null;
+  readonly subject: Subject | null;
+}
+/**
+ * The points that a student's code earned in one scenario.
+ *
+ * `text` is the text of the scenario, with which the run can be repeated on the same code.
+ */
+export interface ScenarioPoints {
+  readonly name: string;
+  readonly points: number;
+  readonly max: number;
+  readonly text: string;
+}
+/**
+ * The result of running a C++ solution with the course's own `make` and `Application`.
+ *
+ * Attributes:
+ *     state: "passed" or "failed" is the verdict. "pending" means that the points are still
+ *         provisional. "unconfirmed" means that the runs were impossible, or that an obstacle to
+ *         submission is suspected. The points are then those from Ringscope's simulator.
+ *     summary: The result in sentences. It is empty while pending, or if there is nothing to add.
+ *     done: The number of runs that have finished.
+ *     total: The number of runs that are planned.
+ *     notes: Further hints, for example that the student has changed a scenario file.
+ *     live_runs_decide: Whether the live runs give the verdict. They do if the state is
+ *         "unconfirmed" only because there were no official runs.
+ *     limit: The limit of the sandbox that has prevented the official runs, if any. The result is
+ *         then "Not decided", whatever the live runs show.
+ */
+export interface Confirmation {
+  readonly state: "failed" | "passed" | "pending" | "unconfirmed";
+  readonly summary: string;
+  readonly done: number;
+  readonly total: number;
+  readonly notes: readonly string[];
+  readonly live_runs_decide: boolean;
+  readonly limit: "memory" | "output" | "time" | null;
+}
+/**
+ * A lesson in which the learner writes a node in several steps.
+ *
+ * Attributes:
+ *     node: The name of the skeleton node, and of the learner's file without `.py`.
+ *     outlook: Suggestions for what to try after the last step.
+ */
+export interface Exercise {
+  readonly name: string;
+  readonly title: string;
+  readonly summary: string;
+  readonly minutes: number;
+  readonly node: string;
+  readonly outlook: string;
+  readonly steps: readonly ExerciseStep[];
+}
+/**
+ * One step of an exercise, with the tests that the learner's node must pass.
+ *
+ * Attributes:
+ *     goal: A description of what the tests require.
+ *     solution: The source of the methods to add or replace in order to pass the step.
+ */
+export interface ExerciseStep {
+  readonly title: string;
+  readonly text: string;
+  readonly goal: string;
+  readonly hint: string;
+  readonly tests: readonly StepTest[];
+  readonly solution: string;
+}
+/**
+ * A scenario that tests the learner's node, and the results that its runs must have.
+ *
+ * In every test, no handler may raise an exception and no invariant may be violated. A scenario
+ * that is one of the course's tests must also get full marks.
+ *
+ * Attributes:
+ *     scenario: The text of a scenario, or the name of a shipped scenario.
+ *     seeds: The scenario is run once with each seed from 1 to this number.
+ *     properties: The properties that must hold at the end.
+ *     answers: For each operation, the expected outcome, or the expected value for a read.
+ *         `|` separates alternatives.
+ *     expect: Conditions that must be true in certain ticks.
+ *     max_messages: The limit on the average number of messages per peer and tick.
+ */
+export interface StepTest {
+  readonly scenario: string;
+  readonly seeds: number;
+  readonly properties: readonly string[];
+  readonly answers: readonly string[];
+  readonly expect: readonly Expectation[];
+  readonly max_messages: number | null;
+}
+/**
+ * A condition that must be true during a range of ticks in an exercise's test run.
+ *
+ * Attributes:
+ *     condition: A lesson condition, such as `peer 3 removed by all`.
+ *     first: The first tick of the range.
+ *     last: The last tick of the range, inclusive.
+ *     otherwise: The sentence that the learner sees if the expectation is not met.
+ *     once: Whether it is enough that the condition is true in one tick, instead of in all.
+ */
+export interface Expectation {
+  readonly condition: string;
+  readonly first: number;
+  readonly last: number;
+  readonly otherwise: string;
+  readonly once: boolean;
+}
+/**
+ * The result of testing a learner's node against one step of an exercise.
+ *
+ * Attributes:
+ *     reason: Why the step failed or, if it passed, how many runs were checked.
+ *     conf: The scenario of the run that failed, or of the first run if the step passed.
+ *     tick: The number of completed ticks at which that run shows the result.
+ *     key: The key of the operation that got a wrong answer, if any.
+ *     operation: The number of that operation.
+ *     brief: A shorter form of `reason` if it quotes an exception, otherwise "".
+ */
+export interface StepResult {
+  readonly passed: boolean;
+  readonly reason: string;
+  readonly conf: string;
+  readonly tick: number;
+  readonly key: string | null;
+  readonly operation: number | null;
+  readonly brief: string;
+}
+/**
  * A hash of the whole state of peers and network after `tick` ticks.
  */
 export interface StateHash {
@@ -5338,173 +5505,6 @@ export interface DefectFound {
   readonly check: string;
   readonly title: string;
   readonly advice: string;
-}
-/**
- * The result of running the same node twice with the same seed.
- *
- * `difference` describes the first sign of nondeterminism. It is null if none was found.
- */
-export interface Determinism {
-  readonly difference: string | null;
-}
-/**
- * One of the course's scenarios, with its `text` changed so that the peers run a given node.
- */
-export interface NodeScenario {
-  readonly name: string;
-  readonly text: string;
-}
-/**
- * The current grade of a student's Python node or C++ folder, with advice on what to fix.
- *
- * Attributes:
- *     source: The name of the student's code, for messages.
- *     seed: The seed of all runs.
- *     next: The defect to fix next, or None if there is nothing to fix.
- *     scenario: The name of the scenario that shows this defect. It is empty if there is none, as
- *         for a build error.
- *     warnings: Warnings of the compiler or a memory checker about the student's code. They are
- *         shown before the advice.
- *     confirmation: The result of running C++ with the course's own driver. It is None for a
- *         Python node.
- *     subject: Whose code was graded, and its version.
- */
-export interface Standing {
-  readonly source: string;
-  readonly seed: number;
-  readonly scenarios: readonly ScenarioPoints[];
-  readonly next: Cause | null;
-  readonly scenario: string;
-  readonly warnings: readonly Cause[];
-  readonly confirmation: Confirmation | null;
-  readonly subject: Subject | null;
-}
-/**
- * The points that a student's code earned in one scenario.
- *
- * `text` is the text of the scenario, with which the run can be repeated on the same code.
- */
-export interface ScenarioPoints {
-  readonly name: string;
-  readonly points: number;
-  readonly max: number;
-  readonly text: string;
-}
-/**
- * The result of running a C++ solution with the course's own `make` and `Application`.
- *
- * Attributes:
- *     state: "passed" or "failed" is the verdict. "pending" means that the points are still
- *         provisional. "unconfirmed" means that the runs were impossible, or that an obstacle to
- *         submission is suspected. The points are then those from Ringscope's simulator.
- *     summary: The result in sentences. It is empty while pending, or if there is nothing to add.
- *     done: The number of runs that have finished.
- *     total: The number of runs that are planned.
- *     notes: Further hints, for example that the student has changed a scenario file.
- *     live_runs_decide: Whether the live runs give the verdict. They do if the state is
- *         "unconfirmed" only because there were no official runs.
- *     limit: The limit of the sandbox that has prevented the official runs, if any. The result is
- *         then "Not decided", whatever the live runs show.
- */
-export interface Confirmation {
-  readonly state: "failed" | "passed" | "pending" | "unconfirmed";
-  readonly summary: string;
-  readonly done: number;
-  readonly total: number;
-  readonly notes: readonly string[];
-  readonly live_runs_decide: boolean;
-  readonly limit: "memory" | "output" | "time" | null;
-}
-/**
- * A lesson in which the learner writes a node in several steps.
- *
- * Attributes:
- *     node: The name of the skeleton node, and of the learner's file without `.py`.
- *     outlook: Suggestions for what to try after the last step.
- */
-export interface Exercise {
-  readonly name: string;
-  readonly title: string;
-  readonly summary: string;
-  readonly minutes: number;
-  readonly node: string;
-  readonly outlook: string;
-  readonly steps: readonly ExerciseStep[];
-}
-/**
- * One step of an exercise, with the tests that the learner's node must pass.
- *
- * Attributes:
- *     goal: A description of what the tests require.
- *     solution: The source of the methods to add or replace in order to pass the step.
- */
-export interface ExerciseStep {
-  readonly title: string;
-  readonly text: string;
-  readonly goal: string;
-  readonly hint: string;
-  readonly tests: readonly StepTest[];
-  readonly solution: string;
-}
-/**
- * A scenario that tests the learner's node, and the results that its runs must have.
- *
- * In every test, no handler may raise an exception and no invariant may be violated. A scenario
- * that is one of the course's tests must also get full marks.
- *
- * Attributes:
- *     scenario: The text of a scenario, or the name of a shipped scenario.
- *     seeds: The scenario is run once with each seed from 1 to this number.
- *     properties: The properties that must hold at the end.
- *     answers: For each operation, the expected outcome, or the expected value for a read.
- *         `|` separates alternatives.
- *     expect: Conditions that must be true in certain ticks.
- *     max_messages: The limit on the average number of messages per peer and tick.
- */
-export interface StepTest {
-  readonly scenario: string;
-  readonly seeds: number;
-  readonly properties: readonly string[];
-  readonly answers: readonly string[];
-  readonly expect: readonly Expectation[];
-  readonly max_messages: number | null;
-}
-/**
- * A condition that must be true during a range of ticks in an exercise's test run.
- *
- * Attributes:
- *     condition: A lesson condition, such as `peer 3 removed by all`.
- *     first: The first tick of the range.
- *     last: The last tick of the range, inclusive.
- *     otherwise: The sentence that the learner sees if the expectation is not met.
- *     once: Whether it is enough that the condition is true in one tick, instead of in all.
- */
-export interface Expectation {
-  readonly condition: string;
-  readonly first: number;
-  readonly last: number;
-  readonly otherwise: string;
-  readonly once: boolean;
-}
-/**
- * The result of testing a learner's node against one step of an exercise.
- *
- * Attributes:
- *     reason: Why the step failed or, if it passed, how many runs were checked.
- *     conf: The scenario of the run that failed, or of the first run if the step passed.
- *     tick: The number of completed ticks at which that run shows the result.
- *     key: The key of the operation that got a wrong answer, if any.
- *     operation: The number of that operation.
- *     brief: A shorter form of `reason` if it quotes an exception, otherwise "".
- */
-export interface StepResult {
-  readonly passed: boolean;
-  readonly reason: string;
-  readonly conf: string;
-  readonly tick: number;
-  readonly key: string | null;
-  readonly operation: number | null;
-  readonly brief: string;
 }
 /**
  * The progress of a job that grades programs: `done` of `total` programs are graded.

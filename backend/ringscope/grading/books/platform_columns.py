@@ -222,6 +222,7 @@ def _remove_id(heading: str) -> str:
 
 
 def extract_id(heading: str) -> str:
+    """Return the id that Canvas adds to a column's heading, or "" if there is none."""
     return "".join(_ID.findall(heading))
 
 

@@ -65,7 +65,8 @@ def small_ringscope(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Make the grader copy a package of a few files, because the real one has hundreds."""
     package = tmp_path / "installed" / "ringscope"
     for name in (
-        "__init__.py", "support/kernel/_built_gossip.so", "__pycache__/events.pyc", "kernels/cached.nbi",
+        "__init__.py", "support/kernel/_built_gossip.so", "__pycache__/events.pyc",
+        "kernels/cached.nbi",
         "server/static/index.html", "manual/index.html", "testcases/nodes/solution.py",
     ):  # fmt: skip
         (package / name).parent.mkdir(parents=True, exist_ok=True)
