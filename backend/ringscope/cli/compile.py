@@ -1,8 +1,12 @@
 """`ringscope compile`: compile the simulation's inner loops now, so that runs start quickly."""
 
+__lazy_modules__ = ["ringscope.precompile", "ringscope.support.kernel"]
+
 import click
 
 from ringscope.cli.group import main
+from ringscope.precompile import usual_calls
+from ringscope.support.kernel import ahead, uncompiled_notice
 
 
 @main.command("compile")
@@ -12,9 +16,6 @@ def compile_() -> None:
     Installing with pip does this for you, if you have a C++ compiler. So does `make setup` in a
     checkout. With a C++ compiler, commands also start faster.
     """
-    from ringscope.precompile import usual_calls
-    from ringscope.support.kernel import ahead, uncompiled_notice
-
     if notice := uncompiled_notice():
         click.echo(notice, err=True)
     else:

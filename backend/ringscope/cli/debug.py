@@ -1,22 +1,41 @@
 """`ringscope debug`: replay a run of a student's C++ in a debugger, up to a chosen point."""
 
+__lazy_modules__ = [
+    "ringscope.analysis.runs.cpp_replay",
+    "ringscope.peers.cpp.build",
+    "ringscope.peers.cpp.code",
+    "ringscope.peers.cpp.debugger",
+    "ringscope.peers.cpp.folder",
+    "ringscope.peers.python.loading.sources",
+    "ringscope.simulation.rerun",
+    "ringscope.simulation.run_name",
+]
+
 import os
 import shlex
 import shutil
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, cast
+from typing import NamedTuple, cast
 
 import click
 
+from ringscope.analysis.runs.cpp_replay import Recording
 from ringscope.cli.group import BadInput, main
 from ringscope.cli.scenarios import load, takes_runs
+from ringscope.peers.cpp.build import build
+from ringscope.peers.cpp.code import CppCode
+from ringscope.peers.cpp.debugger import (
+    LAUNCH,
+    Stop,
+    debugger_command,
+    installed_debugger,
+    write_replay,
+)
+from ringscope.peers.cpp.folder import folder_of
+from ringscope.peers.python.loading.sources import NodeSources
+from ringscope.simulation.rerun import QueryError
+from ringscope.simulation.run_name import RunName
 from ringscope.support.system import missing_posix
-
-if TYPE_CHECKING:
-    from ringscope.analysis.runs.cpp_replay import Recording
-    from ringscope.peers.cpp.debugger import Stop
-    from ringscope.peers.python.loading.sources import NodeSources
-    from ringscope.simulation.run_name import RunName
 
 #: This file marks an output folder as written by Ringscope, so it may be overwritten.
 _MARKER_FILE = "RINGSCOPE_SEED"
@@ -56,7 +75,7 @@ _MARKER_FILE = "RINGSCOPE_SEED"
     help="Write the compiled program and its replay to this folder.",
 )
 def debug(
-    name: "RunName",
+    name: RunName,
     tick: int | None,
     peer: int | None,
     at: str | None,
@@ -73,12 +92,6 @@ def debug(
     ringscope debug read --node my-mp2/ --message 150s2
     ringscope debug update --node my-mp2/
     """
-    from ringscope.analysis.runs.cpp_replay import Recording
-    from ringscope.peers.cpp.build import build
-    from ringscope.peers.cpp.code import CppCode
-    from ringscope.peers.cpp.debugger import LAUNCH, debugger_command, write_replay
-    from ringscope.simulation.rerun import QueryError
-
     target = _Target(tick, peer, at, message)
     target.check()
     if refusal := missing_posix("debugging C++"):
@@ -135,7 +148,7 @@ class _Target(NamedTuple):
                 "--at must be a function name or a source line, such as MP1Node.cpp:120"
             )
 
-    def find_stop(self, recording: "Recording") -> "Stop":
+    def find_stop(self, recording: Recording) -> Stop:
         if self.tick is not None and self.peer is not None:
             return recording.stop_at_turn(self.tick, self.peer, self.at)
         if self.message:
@@ -144,8 +157,6 @@ class _Target(NamedTuple):
 
 
 def _choose_debugger(named: str | None) -> str:
-    from ringscope.peers.cpp.debugger import installed_debugger
-
     debugger = named or installed_debugger()
     if debugger is None or not (debugger == "none" or shutil.which(debugger)):
         raise BadInput(f"{debugger or 'gdb or lldb'} is not installed on this machine; install it")
@@ -160,7 +171,7 @@ def _check_output_folder(out: Path) -> None:
         )
 
 
-def _describe(stop: "Stop") -> str:
+def _describe(stop: Stop) -> str:
     where = f"at {stop.location}" if stop.location else "at the crash"
     return (
         f"The debugger stops {where}, in the turn of peer {stop.peer} at tick {stop.tick}. You "
@@ -169,14 +180,12 @@ def _describe(stop: "Stop") -> str:
     )
 
 
-def _source_folder(sources: "NodeSources", named: Path, out: Path) -> Path:
+def _source_folder(sources: NodeSources, named: Path, out: Path) -> Path:
     """Return a folder in which the debugger can find the files of `sources`.
 
     `named` is the path that the user gave, and normally leads to the student's own folder. For a
     zip file or an older version of the code, the files are copied into `out` instead.
     """
-    from ringscope.peers.cpp.folder import folder_of
-
     if home := folder_of(sources, named):
         return home.resolve()
     copy = out.resolve() / "sources"

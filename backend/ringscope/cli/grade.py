@@ -1,5 +1,26 @@
 """The commands `ringscope grade`, which applies the course's rules, and `ringscope lesson`."""
 
+__lazy_modules__ = [
+    "ringscope.analysis.lessons.conditions",
+    "ringscope.analysis.lessons.lesson_file",
+    "ringscope.analysis.lessons.old_rules",
+    "ringscope.analysis.lessons.resolve",
+    "ringscope.analysis.search",
+    "ringscope.checking.audit.report",
+    "ringscope.checking.result.campaign",
+    "ringscope.cli.advice",
+    "ringscope.cli.nearby_solution",
+    "ringscope.grading.submissions.current_grade",
+    "ringscope.grading.submissions.official_runs.grading",
+    "ringscope.grading.submissions.parallel_grading",
+    "ringscope.peers.cpp.compiler_errors",
+    "ringscope.simulation.determinism",
+    "ringscope.simulation.run_name",
+    "ringscope.simulation.scenario",
+    "ringscope.simulation.scenario.run_id",
+    "ringscope.support.system.shell",
+]
+
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress
@@ -7,16 +28,23 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from textwrap import shorten
-from typing import TYPE_CHECKING
 
 import click
 import msgspec
 
+from ringscope.analysis.lessons.conditions import LessonError
+from ringscope.analysis.lessons.lesson_file import read_lesson
+from ringscope.analysis.lessons.old_rules import NOTE_PREFIX
+from ringscope.analysis.lessons.resolve import resolve_lesson
+from ringscope.analysis.search import RandomSchedules, search
+from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, Section
+from ringscope.checking.result.campaign import grade_seed, list_runs_to_grade, needs_confirmation
 from ringscope.checking.result.decision import Result
 from ringscope.checking.result.text import has_only_course_tests, summary_of
 from ringscope.checking.result.verdict import verdict_of, worst_of
 from ringscope.cli import grade_report
+from ringscope.cli.advice import AdvicePrinter
 from ringscope.cli.grade_report import (
     confirmation_progress,
     print_report,
@@ -24,6 +52,7 @@ from ringscope.cli.grade_report import (
     print_verdict,
 )
 from ringscope.cli.group import MAX_SEED, BadInput, exit_with_result, jobs_option, main
+from ringscope.cli.nearby_solution import find_solution
 from ringscope.cli.parallel import dask_option, open_executor, progress
 from ringscope.cli.scenarios import (
     announce,
@@ -32,18 +61,24 @@ from ringscope.cli.scenarios import (
     print_code_warnings,
     takes_runs,
 )
+from ringscope.grading.submissions.current_grade import (
+    Standing,
+    current_grade_of,
+    is_for_the_course,
+)
+from ringscope.grading.submissions.official_runs.grading import decide_grading, folders_of
+from ringscope.grading.submissions.parallel_grading import grade_at_once
+from ringscope.peers.cpp.compiler_errors import BuildError
+from ringscope.simulation.determinism import find_memory_dependence
+from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.scenario.run_id import run_id
 from ringscope.support.intake.values import UnreadableError, read_range
 from ringscope.support.parallel.map import map_parallel
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import escape_unprintable, pluralize
+from ringscope.support.system.shell import command_line
 from ringscope.support.testcases import COURSE_SCENARIOS, shipped_scenario
-
-if TYPE_CHECKING:
-    from ringscope.checking.audit.report import ToleranceReport
-    from ringscope.cli.advice import AdvicePrinter
-    from ringscope.grading.submissions.current_grade import Standing
-    from ringscope.simulation.run_name import RunName
-    from ringscope.simulation.scenario import Scenario
 
 MAX_SEEDS = 1_000_000
 #: With fewer runs than this, starting worker processes costs more time than it saves.
@@ -67,7 +102,7 @@ WORTH_PROCESSES = 40
 @click.pass_context
 def grade(
     context: click.Context,
-    names: "list[RunName]",
+    names: list[RunName],
     seeds: tuple[str, ...],
     as_json: bool,
     shows_table: bool,
@@ -86,9 +121,6 @@ def grade(
     A C++ folder is also built as it would be submitted, and its Application is run with many seeds.
     These official runs decide the grade.
     """
-    from ringscope.checking.result.campaign import list_runs_to_grade, needs_confirmation
-    from ringscope.cli.advice import AdvicePrinter
-
     seed = names[0].seed
     if seed is not None and seeds:
         raise click.UsageError("give either --seed or --seeds, not both")
@@ -138,13 +170,11 @@ def grade(
 
 
 @contextmanager
-def _point_to_other_solutions(names: "Sequence[RunName]") -> Iterator[None]:
+def _point_to_other_solutions(names: Sequence[RunName]) -> Iterator[None]:
     """If the `with` block fails to build one of several solutions, say how to grade the others."""
     try:
         yield
     except Exception as error:
-        from ringscope.peers.cpp.compiler_errors import BuildError
-
         if isinstance(error, BuildError):
             for name in names:
                 if name.is_node and name._code.name != error.name:
@@ -158,22 +188,18 @@ def _point_to_ungraded_solution(report: Report, *, err: bool) -> None:
     """Say how to grade the solution in the current folder, if `report` has no code of the user."""
     if any(subject.kind == "user" for subject in report.subjects):
         return
-    from ringscope.cli.nearby_solution import find_solution
-
     if solution := find_solution():
-        from ringscope.support.system.shell import command_line
-
         command = command_line(["ringscope", "grade", solution])
         hint = f"Your code in this folder was not graded. To grade it, run: {command}"
         click.secho(escape_unprintable(hint), fg="yellow", err=err)
 
 
 def _confirm_with_official_runs(
-    runs: "Sequence[RunName]",
+    runs: Sequence[RunName],
     reports: list[Report],
     jobs: int | None,
-    advice: "AdvicePrinter | None",
-) -> "tuple[list[Report], list[Standing]]":
+    advice: AdvicePrinter | None,
+) -> tuple[list[Report], list[Standing]]:
     """Confirm the provisional grades of C++ solutions by running the course's own program on them.
 
     Returns the final reports, and the current grade (`Standing`) of each student's solution. If
@@ -184,15 +210,11 @@ def _confirm_with_official_runs(
         return reports, []
     from concurrent.futures import ThreadPoolExecutor
 
-    from ringscope.checking.result.campaign import needs_confirmation
-    from ringscope.grading.submissions.official_runs.grading import decide_grading, folders_of
-    from ringscope.simulation.determinism import find_memory_dependence
-
     unexamined = _pick_one_per_code(list(filter(needs_confirmation, scenarios)))
     shown = confirmation_progress(advice.print_provisional) if advice else confirmation_progress()
     with shown as show, ThreadPoolExecutor(1) as examiner:
 
-        def on_progress(current_grade: "Standing") -> None:
+        def on_progress(current_grade: Standing) -> None:
             show(current_grade)
             # The build leaves a core idle, so we use it for the memory check. `print_code_warnings`
             # later finds the results in the cache.
@@ -209,13 +231,13 @@ def _confirm_with_official_runs(
         )
 
 
-def _pick_one_per_code(scenarios: "Sequence[Scenario]") -> "list[Scenario]":
+def _pick_one_per_code(scenarios: Sequence[Scenario]) -> list[Scenario]:
     """Return the first scenario of each solution. The solution that is used last comes first."""
     return list({scenario.code: scenario for scenario in reversed(scenarios)}.values())
 
 
 def _print_advice(
-    advice: "AdvicePrinter", runs: "Sequence[RunName]", current_grades: "Sequence[Standing]"
+    advice: AdvicePrinter, runs: Sequence[RunName], current_grades: Sequence[Standing]
 ) -> None:
     by_reference = {current_grade._reference: current_grade for current_grade in current_grades}
     for code in dict.fromkeys(run.scenario.code for run in runs if run.scenario.code):
@@ -224,11 +246,11 @@ def _print_advice(
 
 
 def _print_text(
-    names: "Sequence[RunName]",
-    runs: "Sequence[RunName]",
+    names: Sequence[RunName],
+    runs: Sequence[RunName],
     reports: Sequence[Report],
     live_report: Report,
-    current_grades: "Sequence[Standing]",
+    current_grades: Sequence[Standing],
     shows_table: bool,
 ) -> None:
     scenarios = [run.scenario for run in runs]
@@ -245,7 +267,7 @@ def _print_text(
 
 
 def _print_json(
-    runs: "Sequence[RunName]", reports: Sequence[Report], current_grades: "Sequence[Standing]"
+    runs: Sequence[RunName], reports: Sequence[Report], current_grades: Sequence[Standing]
 ) -> None:
     scenarios = [run.scenario for run in runs]
     for report in reports:
@@ -270,15 +292,13 @@ def _print_cause(reports: Sequence[Report]) -> None:
 
 
 def _print_interrupted(
-    scenarios: "Sequence[Scenario]", reports: Sequence[Report], as_json: bool, has_cpp: bool
+    scenarios: Sequence[Scenario], reports: Sequence[Report], as_json: bool, has_cpp: bool
 ) -> None:
     """Print the results of the seeds that were finished before Ctrl-C.
 
     C++ solutions are not reported as passed, because their points are provisional until runs with
     the course's own driver confirm them.
     """
-    from ringscope.checking.result.campaign import needs_confirmation
-
     if has_cpp:
         reason = (
             "These points are not confirmed, because the grading was interrupted before the "
@@ -304,7 +324,7 @@ def _print_interrupted(
             click.echo(report_json(report, run_ids(scenarios, report.seed)))
 
 
-def common_seed(scenarios: "Sequence[Scenario]") -> int:
+def common_seed(scenarios: Sequence[Scenario]) -> int:
     """Return the seed that all scenarios share. Raises `BadInput` if their seeds differ."""
     seeds = {scenario.seed: scenario.name for scenario in scenarios}
     if len(seeds) > 1:
@@ -346,7 +366,7 @@ def join_seeds(ranges: Sequence[str]) -> Sequence[int]:
     return sorted(joined)
 
 
-def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None) -> int:
+def processes_for(scenarios: Sequence[Scenario], seeds: Sequence[int], jobs: int | None) -> int:
     """Return how many processes to use for running every scenario with every seed.
 
     The result is 1 for small amounts of work. It is at most `jobs`, or at most the number of cores
@@ -358,35 +378,29 @@ def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: i
 
 
 def grade_seeds(
-    scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None, dask: str | None = None
+    scenarios: Sequence[Scenario], seeds: Sequence[int], jobs: int | None, dask: str | None = None
 ) -> Generator[Report]:
     """Grade the scenarios with each seed, and yield one report per seed, in order.
 
     The work runs in up to `jobs` processes, or on the Dask cluster at the address `dask`. A caller
     that stops early must close the generator, to end the processes.
     """
-    from ringscope.checking.result.campaign import grade_seed
-
     processes = processes_for(scenarios, seeds, jobs)
     batch = max(1, min(4, len(seeds) // (4 * processes)))
     audited_seed = next(iter(seeds), None)
     grade_one = partial(grade_seed, tuple(scenarios), audited_seed=audited_seed)
     has_idle_cores = processes == 1 and jobs != 1 and not dask
     if has_idle_cores and all(scenario.capabilities.is_remote for scenario in scenarios):
-        from ringscope.grading.submissions.parallel_grading import grade_at_once
-
         grade_one = partial(grade_at_once, scenarios, audited_seed=audited_seed)
     with open_executor(processes, dask) as executor:
         yield from map_parallel(grade_one, seeds, executor, batch)
 
 
-def run_ids(scenarios: "Sequence[Scenario]", seed: int) -> dict[str, str]:
+def run_ids(scenarios: Sequence[Scenario], seed: int) -> dict[str, str]:
     """Return the run id that each scenario has with `seed`, keyed by scenario name.
 
     Further runs with the same name are called "NAME (2)", and so on.
     """
-    from ringscope.simulation.scenario.run_id import run_id
-
     ids = {}
     counts = Counter[str]()
     named = dict.fromkeys((scenario.name, run_id(scenario, seed)) for scenario in scenarios)
@@ -416,7 +430,7 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
     return msgspec.json.encode(value).decode()
 
 
-def _find_tolerance_by_run(report: Report, runs: Mapping[str, str]) -> "dict[str, ToleranceReport]":
+def _find_tolerance_by_run(report: Report, runs: Mapping[str, str]) -> dict[str, ToleranceReport]:
     """Return the answers on faults by the keys of `runs`. The report has only one for each name."""
     tolerance = dict(report.tolerance)
     for name, run in runs.items():
@@ -450,7 +464,7 @@ def _check_fields(check: Check) -> dict[str, object]:
 # --- a student's code in other commands -----------------------------------------------------------
 
 
-def print_current_grades(names: "Sequence[RunName]", err: bool) -> None:
+def print_current_grades(names: Sequence[RunName], err: bool) -> None:
     """Print the current grade and advice for each solution of a course assignment in `names`.
 
     `names` come from the command line. Those that refer to a scenario file are skipped. If `err` is
@@ -458,12 +472,6 @@ def print_current_grades(names: "Sequence[RunName]", err: bool) -> None:
     """
     for name in names:
         if (code := name.scenario.code) and name.scenario.name == code.name:
-            from ringscope.grading.submissions.current_grade import (
-                current_grade_of,
-                is_for_the_course,
-            )
-            from ringscope.simulation.scenario import ScenarioError
-
             if is_for_the_course(code):
                 # Even if grading fails, the requested run may still work.
                 with suppress(ScenarioError):
@@ -479,8 +487,6 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        from ringscope.peers.cpp.compiler_errors import BuildError
-
         if is_shown and isinstance(error, BuildError) and error.errors:
             location = f"{error.errors[0].file}:{error.errors[0].line}"
             click.secho(f"{error.name}/ does not build, so it has no points yet.", bold=True)
@@ -488,7 +494,7 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
         raise
 
 
-def _print_lines(current_grade: "Standing", err: bool) -> None:
+def _print_lines(current_grade: Standing, err: bool) -> None:
     mark_as_reported(current_grade)
     heading, *advice = map(escape_unprintable, current_grade.lines())
     click.secho(heading, bold=True, err=err)
@@ -508,11 +514,6 @@ def lesson(files: tuple[Path, ...]) -> None:
     Prints the tick of each step, and the correct answer to each question according to the
     simulation. If a step searches for a failure, it also prints how soon a failure is found.
     """
-    from ringscope.analysis.lessons.conditions import LessonError
-    from ringscope.analysis.lessons.lesson_file import read_lesson
-    from ringscope.analysis.lessons.old_rules import NOTE_PREFIX
-    from ringscope.analysis.lessons.resolve import resolve_lesson
-
     for path in files:
         try:
             lesson = resolve_lesson(read_lesson(path))
@@ -539,9 +540,6 @@ def _describe_search(conf: str, file: str, step: int) -> str:
 
     Raises `BadInput` if it finds none. `file` and `step` locate the lesson step for that error.
     """
-    from ringscope.analysis.search import RandomSchedules, search
-    from ringscope.simulation.scenario import parse_scenario
-
     for tried in search(RandomSchedules(parse_scenario(conf, "hunt")), findings=0):
         if tried.broken:
             first = min(numbers[0] for numbers in tried.broken.values()) + 1

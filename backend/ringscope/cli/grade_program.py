@@ -3,6 +3,23 @@
 The first builds, runs and grades submissions. The second packages it for a grading platform.
 """
 
+__lazy_modules__ = [
+    "ringscope.grading.autograder",
+    "ringscope.grading.autograder.options",
+    "ringscope.grading.books.book_choice",
+    "ringscope.grading.books.book_folder",
+    "ringscope.grading.books.command_options",
+    "ringscope.grading.books.grade_book",
+    "ringscope.grading.books.grading_plan",
+    "ringscope.grading.books.logs_in_book",
+    "ringscope.grading.books.platform_columns",
+    "ringscope.grading.books.platform_tables",
+    "ringscope.grading.submissions.programs.batch",
+    "ringscope.grading.submissions.programs.batch_options",
+    "ringscope.grading.submissions.programs.machine_failures",
+    "ringscope.support.intake.files",
+]
+
 import io
 import os
 import shutil
@@ -10,7 +27,7 @@ import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TextIO
+from typing import Any, TextIO
 
 import click
 import msgspec
@@ -33,16 +50,24 @@ from ringscope.cli.staff_options import (
     staff_options,
     warn_of_unbound,
 )
+from ringscope.grading.autograder import PLATFORMS
+from ringscope.grading.autograder.options import make_autograder
+from ringscope.grading.books.book_choice import UnclearBookError
+from ringscope.grading.books.book_folder import BookFolder
+from ringscope.grading.books.command_options import CommandOptions, OptionConflictError
+from ringscope.grading.books.grade_book import BOOK_FORMATS, GradeBook
+from ringscope.grading.books.grading_plan import GradingPlan, list_exposed_secrets
+from ringscope.grading.books.logs_in_book import counting_logs
+from ringscope.grading.books.platform_columns import IMPORTERS
+from ringscope.grading.books.platform_tables import check_importable
+from ringscope.grading.submissions.programs.batch import Batch
+from ringscope.grading.submissions.programs.batch_options import BatchOptions
+from ringscope.grading.submissions.programs.machine_failures import GraderError
+from ringscope.support.intake.files import IntakeError
 from ringscope.support.output import REPORT_MARKER, check_output
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import join_words, pluralize
 from ringscope.support.system import missing_posix
-
-if TYPE_CHECKING:
-    from ringscope.grading.books.book_folder import BookFolder
-    from ringscope.grading.books.grade_book import GradeBook
-    from ringscope.grading.books.grading_plan import GradingPlan
-    from ringscope.grading.submissions.programs.batch_options import BatchOptions
 
 #: Output formats that can hold the grade of only one student.
 _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
@@ -145,11 +170,6 @@ def _grading_options(command: Callable[..., None]) -> Callable[..., None]:
 
 @contextmanager
 def _errors_as_bad_input() -> Iterator[None]:
-    from ringscope.grading.books.book_choice import UnclearBookError
-    from ringscope.grading.books.command_options import OptionConflictError
-    from ringscope.grading.submissions.programs.machine_failures import GraderError
-    from ringscope.support.intake.files import IntakeError
-
     try:
         yield
     except UnclearBookError as error:
@@ -268,10 +288,6 @@ def grade_program(
         raise click.UsageError(
             "make is not installed on this machine; install make and a C++ compiler"
         )
-    from ringscope.grading.books.book_folder import BookFolder
-    from ringscope.grading.books.command_options import CommandOptions
-    from ringscope.grading.books.grading_plan import GradingPlan
-
     command = CommandOptions(**values)
     with _errors_as_bad_input():
         plan = GradingPlan(folders, command, _list_given(context, values))
@@ -297,11 +313,8 @@ def grade_program(
     exit_after_grading(context, sets, has_problems=bool(graded.problems))
 
 
-def _check_format(plan: "GradingPlan", form: str | None) -> None:
+def _check_format(plan: GradingPlan, form: str | None) -> None:
     """Refuse the output format `form` before anything runs, if it cannot hold these grades."""
-    from ringscope.grading.books.platform_columns import IMPORTERS
-    from ringscope.grading.books.platform_tables import check_importable
-
     if form in IMPORTERS:
         people = (who for work in plan.found.submissions for who in work.student.people)
         check_importable(people, form, plan.found.roster)
@@ -313,23 +326,18 @@ def _check_format(plan: "GradingPlan", form: str | None) -> None:
 
 
 def _grade(
-    plan: "GradingPlan",
-    options: "BatchOptions",
+    plan: GradingPlan,
+    options: BatchOptions,
     jobs: int,
-    folder: "BookFolder | None",
+    folder: BookFolder | None,
     form: str,
     file: TextIO,
-) -> "GradeBook":
+) -> GradeBook:
     """Grade the submissions of `plan`, write the grades to `file`, and return the grade book.
 
     `form` is the output format. For text, and usually for JSON, each grade is written as soon as it
     is known. If there is a `folder`, the grade book is also saved there.
     """
-    from ringscope.grading.books.grade_book import BOOK_FORMATS
-    from ringscope.grading.books.logs_in_book import counting_logs
-    from ringscope.grading.books.platform_columns import IMPORTERS
-    from ringscope.grading.submissions.programs.batch import Batch
-
     submissions = plan.found.submissions
     if plan.is_notable or form != "json":
         print_heading(plan.heading, file if form == "text" else None)
@@ -365,7 +373,7 @@ def _grade(
     return book
 
 
-def _warn_of_old_logs(folder: Path, book: "GradeBook") -> None:
+def _warn_of_old_logs(folder: Path, book: GradeBook) -> None:
     for grade in book.grades:
         if not grade.built and any((folder / grade.name).glob("*.log")):
             click.echo(
@@ -375,9 +383,7 @@ def _warn_of_old_logs(folder: Path, book: "GradeBook") -> None:
             )
 
 
-def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
-    from ringscope.grading.books.grading_plan import list_exposed_secrets
-
+def _warn_of_exposed_secrets(options: BatchOptions) -> None:
     if exposed := list_exposed_secrets(options):
         click.echo(
             f"Without bubblewrap, the students' programs can read {join_words(exposed, 5)}. "
@@ -386,10 +392,8 @@ def _warn_of_exposed_secrets(options: "BatchOptions") -> None:
         )
 
 
-def _print_closing(plan: "GradingPlan", book: "GradeBook", form: str, file: TextIO) -> None:
+def _print_closing(plan: GradingPlan, book: GradeBook, form: str, file: TextIO) -> None:
     """Print the summary of a text report to `file`, and the errors and notes to stderr."""
-    from ringscope.grading.books.platform_columns import IMPORTERS
-
     if form == "text":
         print_summary(book, file)
         if not file.isatty():
@@ -404,7 +408,7 @@ def _print_closing(plan: "GradingPlan", book: "GradeBook", form: str, file: Text
         print_notes_and_errors(book.staff_notes, [])
 
 
-def _print_book_location(folder: "BookFolder", *, unchanged: int) -> None:
+def _print_book_location(folder: BookFolder, *, unchanged: int) -> None:
     line = f"Grade book: {folder.folder / 'index.html'}"
     if unchanged:
         line += f"; reused the runs of {pluralize(unchanged, 'unchanged submission')}"
@@ -451,10 +455,6 @@ def autograder(context: click.Context, /, platform: str, out: Path, **values: An
 
     The autograder runs grade-program on each submission, with the options that you give here.
     """
-    from ringscope.grading.autograder import PLATFORMS
-    from ringscope.grading.autograder.options import make_autograder
-    from ringscope.grading.books.command_options import CommandOptions
-
     check_output(out, "autograder")
     target = PLATFORMS[platform]
     command = CommandOptions(**values)

@@ -1,5 +1,12 @@
 """Print the result of `ringscope grade`: the verdict, advice, and one line per scenario."""
 
+__lazy_modules__ = [
+    "ringscope.checking.result.campaign",
+    "ringscope.grading.submissions.current_grade",
+    "ringscope.simulation.scenario",
+    "ringscope.simulation.scenario.run_id",
+]
+
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -9,18 +16,19 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 
 from ringscope.checking.course.report import Check, Report, Section, wilson_interval
+from ringscope.checking.result.campaign import sections_by_scenario, split_report
 from ringscope.checking.result.decision import is_missing_run
 from ringscope.checking.result.text import WORDS, describe_result
 from ringscope.checking.result.verdict import all_checks, list_applying_checks, verdict_of, worst_of
 from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
+from ringscope.grading.submissions.current_grade import Standing
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.run_id import run_id
 from ringscope.support.phrasing import escape_unprintable, join_words
 
 if TYPE_CHECKING:
     from rich.table import Table
-
-    from ringscope.grading.submissions.current_grade import Standing
-    from ringscope.simulation.scenario import Scenario
 
 #: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more
 #: reasons would be repetitive.
@@ -30,8 +38,8 @@ _COLOURS = {"passed": "green", "failed": "red", "undecided": "yellow"}
 
 @contextmanager
 def confirmation_progress(
-    on_provisional: "Callable[[Standing], object]" = lambda current_grade: None,
-) -> "Iterator[Callable[[Standing], None]]":
+    on_provisional: Callable[[Standing], object] = lambda current_grade: None,
+) -> Iterator[Callable[[Standing], None]]:
     """Provide a callback that shows the progress of re-grading C++ with the course's own program.
 
     Call it with the solution's current grade after each step. Any progress bar is closed when the
@@ -41,7 +49,7 @@ def confirmation_progress(
         advance: Callable[[], object] | None = None
         total = 0
 
-        def show(current_grade: "Standing") -> None:
+        def show(current_grade: Standing) -> None:
             nonlocal advance, total
             step = current_grade.confirmation
             if step is None or step.state != "pending":
@@ -69,7 +77,7 @@ def confirmation_progress(
 
 
 def print_scenarios(
-    scenarios: "Sequence[Scenario]",
+    scenarios: Sequence[Scenario],
     reports: Sequence[Report],
     live_report: Report,
     has_advice: bool = False,
@@ -82,9 +90,6 @@ def print_scenarios(
             driver may have changed the points since.
         has_advice: Whether advice was printed. If so, errors in the code are not repeated here.
     """
-    from ringscope.checking.result.campaign import sections_by_scenario, split_report
-    from ringscope.simulation.scenario.run_id import run_id
-
     width = max(len(scenario.name) for scenario in scenarios)
     by_seed = [split_report(scenarios, report) for report in reports]
     live_sections = sections_by_scenario(scenarios, live_report)
@@ -167,7 +172,7 @@ def _describe_check(check: Check) -> str:
     return f"{check.id}{points}{premise}: {check.reason}"
 
 
-def print_verdict(reports: Sequence[Report], current_grades: "Sequence[Standing]") -> None:
+def print_verdict(reports: Sequence[Report], current_grades: Sequence[Standing]) -> None:
     """Print the result of `ringscope grade`, with its cause and what to do next.
 
     For C++, it also says whether runs with the course's own driver confirmed the points.

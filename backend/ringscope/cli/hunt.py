@@ -1,5 +1,16 @@
 """`ringscope hunt`: search for runs that violate a guarantee, and save them as scenarios."""
 
+__lazy_modules__ = [
+    "ringscope.analysis.search",
+    "ringscope.analysis.search.coverage",
+    "ringscope.analysis.search.schedules",
+    "ringscope.analysis.search.search",
+    "ringscope.checking.course.subject",
+    "ringscope.simulation.run_name",
+    "ringscope.simulation.scenario",
+    "ringscope.simulation.scenario.run_id",
+]
+
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -12,6 +23,18 @@ import msgspec
 from rich.markup import escape
 from rich.table import Table
 
+from ringscope.analysis.search import (
+    ExhaustiveSchedules,
+    Finding,
+    RandomSchedules,
+    SearchProgress,
+    quiet_scenario,
+    search,
+)
+from ringscope.analysis.search.coverage import SHORT_REPORT_GAPS
+from ringscope.analysis.search.schedules import allowing
+from ringscope.analysis.search.search import preparing
+from ringscope.checking.course.subject import describe_subjects, subject_of
 from ringscope.cli.grade import number_range
 from ringscope.cli.group import (
     FAILED,
@@ -28,21 +51,15 @@ from ringscope.cli.group import (
 from ringscope.cli.option_types import ignore_empty
 from ringscope.cli.parallel import open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
+from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario.run_id import run_link
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import verb
 from ringscope.support.testcases import look_up
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    from ringscope.analysis.search import (
-        ExhaustiveSchedules,
-        Finding,
-        RandomSchedules,
-        SearchProgress,
-    )
-    from ringscope.simulation.run_name import RunName
-    from ringscope.simulation.scenario import Scenario
 
 #: The default URL of a local server, which is used for links to findings.
 SERVER = "http://127.0.0.1:5000"
@@ -53,9 +70,7 @@ NO_PROOF = (
 _DEFAULT_OPERATIONS = 50
 
 
-def _quiet_scenario() -> "list[Scenario]":
-    from ringscope.analysis.search import quiet_scenario
-
+def _quiet_scenario() -> list[Scenario]:
     return [quiet_scenario()]
 
 
@@ -145,7 +160,7 @@ def _quiet_scenario() -> "list[Scenario]":
 @click.pass_context
 def hunt(
     context: click.Context,
-    name: "RunName",
+    name: RunName,
     faults: str | None,
     every: str | None,
     ticks: str | None,
@@ -177,11 +192,6 @@ def hunt(
     ringscope hunt bully.py --allow delay      # ignore one of the node's assumptions
     ringscope hunt --schedules 20000 --count   # count the schedules with a violation
     """
-    from ringscope.analysis.search import SearchProgress, search
-    from ringscope.analysis.search.search import preparing
-    from ringscope.checking.course.subject import describe_subjects, subject_of
-    from ringscope.simulation.scenario import ScenarioError
-
     with preparing(seconds) as seconds_left:
         plan = _plan(name, faults, every, ticks, operations, seed, allow)
     tried = SearchProgress()
@@ -217,17 +227,14 @@ def hunt(
 
 
 def _plan(
-    name: "RunName",
+    name: RunName,
     faults: str | None,
     every: str | None,
     ticks: str | None,
     operations: int,
     seed: int,
     allow: str | None,
-) -> "RandomSchedules | ExhaustiveSchedules":
-    from ringscope.analysis.search import ExhaustiveSchedules, RandomSchedules
-    from ringscope.analysis.search.schedules import allowing
-
+) -> RandomSchedules | ExhaustiveSchedules:
     scenario = allowing(load([name])[0], allow or None)
     announce([scenario])
     if every is None:
@@ -244,13 +251,11 @@ def _plan(
     return ExhaustiveSchedules(scenario, every, within[0], within[-1])
 
 
-def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -> None:
+def _report(finding: Finding, out: Path, as_json: bool, searched: RunName) -> None:
     """Save a violation that the search found as a `.conf` file in the folder `out`, and print it.
 
     `searched` is the run that the user named. It is used to suggest follow-up commands.
     """
-    from ringscope.simulation.scenario.run_id import run_link
-
     name = f"{finding.broken.property}-{finding.schedule}"
     out.mkdir(parents=True, exist_ok=True)
     path = _finding_path(out, name, finding.conf)
@@ -271,14 +276,12 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
     )
 
 
-def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> None:
+def _report_coverage(tried: SearchProgress, is_asked: bool, as_json: bool) -> None:
     """Print what the search has checked.
 
     If `is_asked` (--coverage) or if nothing was violated, also print which situations and code the
     search has reached.
     """
-    from ringscope.analysis.search.coverage import SHORT_REPORT_GAPS
-
     coverage = tried.coverage
     is_clean = bool(tried.schedules) and not tried.broken
     lines = []
@@ -320,7 +323,7 @@ def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
         yield lambda tried: status.update(_describe_progress(tried))
 
 
-def _describe_progress(tried: "SearchProgress") -> str:
+def _describe_progress(tried: SearchProgress) -> str:
     count = tried.schedules.total()
     broken = sum(len(numbers) for numbers in tried.broken.values())
     rate = f", {count / tried.seconds:,.0f} a second" if tried.seconds else ""
@@ -331,7 +334,7 @@ def _describe_progress(tried: "SearchProgress") -> str:
     return text
 
 
-def _violations_by_fault_class(tried: "SearchProgress") -> Table:
+def _violations_by_fault_class(tried: SearchProgress) -> Table:
     properties = dict.fromkeys(name for _, name in tried.broken)
     table = Table(expand=False, show_footer=True)
     table.add_column("Faults", footer="all", no_wrap=True)

@@ -1,9 +1,13 @@
 """Find a student's solution in the current folder, when a grading has not tested it."""
 
+__lazy_modules__ = ["ringscope.peers.python.loading.files", "ringscope.simulation.scenario"]
+
 from contextlib import suppress
 from itertools import islice
 from pathlib import Path
 
+from ringscope.peers.python.loading.files import has_node
+from ringscope.simulation.scenario import ScenarioError
 from ringscope.support.testcases import CPP_FILES, assignments_in
 
 #: A folder with more Python files than this is hardly a solution, and reading them takes time.
@@ -46,9 +50,6 @@ def _is_node(path: Path) -> bool:
     # Most files are ruled out here, which saves importing the loader of nodes.
     if b"ringscope" not in start or not (b"Node" in start or b"Program" in start):
         return False
-    from ringscope.peers.python.loading.files import has_node
-    from ringscope.simulation.scenario import ScenarioError
-
     try:
         return has_node(path)
     except ScenarioError:  # An unfinished solution still needs the hint.

@@ -1,5 +1,7 @@
 """`ringscope new`: write a skeleton or an example of a node for the user to edit."""
 
+__lazy_modules__ = ["ringscope.peers.programs.guess"]
+
 import os
 import shutil
 from pathlib import Path
@@ -7,6 +9,7 @@ from pathlib import Path
 import click
 
 from ringscope.cli.group import BadInput, main
+from ringscope.peers.programs.guess import guess_class
 from ringscope.support.system import missing_posix
 from ringscope.support.system.shell import command_line
 from ringscope.support.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_nodes
@@ -74,8 +77,6 @@ def _copy_program(folder: Path) -> None:
 
 
 def _describe_program(folder: Path | None) -> None:
-    from ringscope.peers.programs.guess import guess_class
-
     if folder is None or not folder.is_dir():
         raise BadInput("pass the folder of your program, as in: ringscope new program mp2")
     resolved = folder.resolve()

@@ -1,5 +1,7 @@
 """Executors (`--jobs`, `--dask`) and progress bars for commands that take a long time."""
 
+__lazy_modules__ = ["ringscope.support.parallel.pool"]
+
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
@@ -11,6 +13,7 @@ import click
 from ringscope import __version__
 from ringscope.cli.group import BadInput, console_on
 from ringscope.support.parallel.map import same_release
+from ringscope.support.parallel.pool import ProcessPool
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor
@@ -40,8 +43,6 @@ def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor
         with _cluster(dask) as executor:
             yield executor
     elif processes > 1:
-        from ringscope.support.parallel.pool import ProcessPool
-
         with ProcessPool(processes) as pool:
             for _ in range(pool.processes):
                 # This dummy task starts a worker while the command is still preparing its work.

@@ -1,5 +1,24 @@
 """The commands `ringscope run`, which writes a run's logs, and `ringscope verify`."""
 
+__lazy_modules__ = [
+    "ringscope.analysis.exports.run_folder",
+    "ringscope.analysis.search.profiles",
+    "ringscope.checking.history.node_errors",
+    "ringscope.checking.history.observations",
+    "ringscope.checking.properties",
+    "ringscope.checking.result",
+    "ringscope.checking.result.run_verdict",
+    "ringscope.simulation.determinism",
+    "ringscope.simulation.faults.fault",
+    "ringscope.simulation.inputs",
+    "ringscope.simulation.observed_run",
+    "ringscope.simulation.run_name",
+    "ringscope.simulation.scenario",
+    "ringscope.simulation.scenario.course_driver",
+    "ringscope.simulation.scenario.settings",
+    "ringscope.support.phrasing",
+]
+
 import os
 import sys
 from collections import Counter
@@ -13,7 +32,21 @@ from typing import TYPE_CHECKING
 import click
 import msgspec
 
+from ringscope.analysis.exports.run_folder import write_run
+from ringscope.analysis.search.profiles import profile_of
 from ringscope.checking.course.report import Report
+from ringscope.checking.history.node_errors import NodeErrors
+from ringscope.checking.history.observations import Observations
+from ringscope.checking.properties import (
+    PropertyChange,
+    PropertyMonitor,
+    PropertySummary,
+    new_monitor,
+    summarize_properties,
+    violated_liveness,
+)
+from ringscope.checking.result import run_verdict
+from ringscope.checking.result.run_verdict import RunChecker, RunVerdict
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import GradingVerdict, verdict_of, worst_of, worst_outcome
 from ringscope.cli.grade import (
@@ -35,18 +68,20 @@ from ringscope.cli.group import (
 from ringscope.cli.parallel import late_progress, open_executor, progress
 from ringscope.cli.scenarios import announce, load, print_chosen_files, takes_runs
 from ringscope.events import AnyEvent, TickEnded
+from ringscope.simulation.determinism import THOROUGH_TURNS, check_after_run, find_nondeterminism
+from ringscope.simulation.faults.fault import Fault
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.observed_run import EventObserver
+from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.course_driver import course_timeline
+from ringscope.simulation.scenario.settings import ScenarioSettings
 from ringscope.support.parallel.map import map_parallel
 from ringscope.support.parallel.start import python_command
+from ringscope.support.phrasing import capitalize, name_peers, quoted, with_seconds
 
 if TYPE_CHECKING:
     from rich.table import Table
-
-    from ringscope.checking.properties import PropertyChange, PropertyMonitor, PropertySummary
-    from ringscope.checking.result.run_verdict import RunChecker, RunVerdict
-    from ringscope.simulation.inputs import RunInputs
-    from ringscope.simulation.observed_run import EventObserver
-    from ringscope.simulation.run_name import RunName
-    from ringscope.simulation.scenario import Scenario
 
 #: The number of ticks that a peer needs to join after it starts, in a fault-free run.
 _JOIN_TICKS = 3
@@ -107,7 +142,7 @@ class CheckedRun(msgspec.Struct, frozen=True):
 @click.pass_context
 def run(
     context: click.Context,
-    names: "list[RunName]",
+    names: list[RunName],
     out: Path,
     recorded: bool,
     properties: bool,
@@ -156,7 +191,7 @@ def run(
         exit_with_result(context, worst_outcome(run.verdict.outcome for run in checked))
 
 
-def _check_folders_differ(scenarios: "Sequence[Scenario]", out: Path) -> None:
+def _check_folders_differ(scenarios: Sequence[Scenario], out: Path) -> None:
     for folder, times in Counter(out / scenario.name for scenario in scenarios).items():
         if times > 1:  # On Windows, paths that differ only in case are equal too.
             raise BadInput(
@@ -176,10 +211,7 @@ class _ObservedRun:
         has_errors: Whether `print_warnings` has printed an error that fails the command.
     """
 
-    def __init__(self, inputs: "RunInputs", *, is_checked: bool) -> None:
-        from ringscope.checking.history.node_errors import NodeErrors
-        from ringscope.checking.history.observations import Observations
-
+    def __init__(self, inputs: RunInputs, *, is_checked: bool) -> None:
         self.has_errors = False
         self._inputs = inputs
         self._errors = NodeErrors()
@@ -191,22 +223,15 @@ class _ObservedRun:
         # run.
         scenario = inputs.scenario
         if is_checked or scenario.code or _may_need_warning(scenario, inputs.seed):
-            from ringscope.checking.properties import new_monitor
-
             self._monitor, observers = new_monitor(scenario)
             self._observers += observers
         if self._monitor and is_checked:
-            from ringscope.checking.result import run_verdict
-
             self._checker = run_verdict.RunChecker(inputs)
             self._observers += self._checker.observers
             self._checker.follow(self._monitor.changes)
 
     def write(self, folder: Path, *, is_recorded: bool) -> None:
         """Run the scenario, and write its logs into `folder`."""
-        from ringscope.analysis.exports.run_folder import write_run
-        from ringscope.simulation.determinism import check_after_run
-
         scenario = self._inputs.scenario
         with late_progress(scenario.name, scenario.ticks) as advance:
             observers: list[EventObserver] = [TickCounter(advance), *self._observers]
@@ -231,8 +256,6 @@ class _ObservedRun:
             _print_warning(short_timeouts[-1].advice)
 
     def _print_node_problems(self) -> None:
-        from ringscope.support.phrasing import capitalize, name_peers, with_seconds
-
         tick_ms = self._inputs.scenario.capabilities.tick_ms
         for first, peers in self._seen.all:
             who = f"{capitalize(name_peers(sorted(peers)))}, from tick {first.tick}"
@@ -241,9 +264,7 @@ class _ObservedRun:
             self.has_errors = True
             click.secho(with_seconds(self._errors.text, tick_ms), fg="red", err=True)
 
-    def _print_property_problems(self, changes: "Sequence[PropertyChange]") -> None:
-        from ringscope.checking.properties import summarize_properties, violated_liveness
-
+    def _print_property_problems(self, changes: Sequence[PropertyChange]) -> None:
         for violation in violated_liveness(changes):
             # Other liveness conditions do not fail the command, as an unfinished skeleton violates
             # them.
@@ -260,18 +281,14 @@ class _ObservedRun:
         """Return the verdict on the finished run, or None if it is not checked."""
         if not (self._monitor and self._checker):
             return None
-        from ringscope.checking.properties import summarize_properties
-
         found = summarize_properties(self._monitor.changes)
         checked, _ = _check_all_properties(self._inputs, self._checker, found)
         return checked
 
 
 def _check_all_properties(
-    inputs: "RunInputs", checker: "RunChecker", properties: "Sequence[PropertySummary]"
+    inputs: RunInputs, checker: RunChecker, properties: Sequence[PropertySummary]
 ) -> tuple[CheckedRun, Report]:
-    from ringscope.checking.result.run_verdict import RunVerdict
-
     report = checker.report(properties, checker.results(), requires_all=True)
     verdict = RunVerdict._of_report(inputs, report, properties, report.facts[0].tolerance)
     return CheckedRun(inputs.scenario.name, inputs.seed, inputs.run_id, properties, verdict), report
@@ -290,16 +307,12 @@ def _print_checked(checked: Sequence[CheckedRun], *, in_json: bool) -> None:
             print_result(result.verdict.answers[0].text)
 
 
-def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
+def _may_need_warning(scenario: Scenario, seed: int) -> bool:
     """Return whether the run should be monitored for mistakes in its scenario, to warn the user.
 
     It should if a line of the scenario may have no effect, or the operation timeout may be too
     short.
     """
-    from ringscope.simulation.faults.fault import Fault
-    from ringscope.simulation.scenario.course_driver import course_timeline
-    from ringscope.simulation.scenario.settings import ScenarioSettings
-
     joined = scenario.start_tick(scenario.peers) + _JOIN_TICKS
     return (
         any(isinstance(action, Fault) or action.tick < joined for action in scenario.timeline)
@@ -314,7 +327,7 @@ def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
 
 
 def check_seeds(
-    names: "Sequence[RunName]", seeds: Sequence[int], jobs: int | None, in_json: bool
+    names: Sequence[RunName], seeds: Sequence[int], jobs: int | None, in_json: bool
 ) -> GradingVerdict:
     """Run each scenario with each seed, check the properties, and print the results.
 
@@ -346,10 +359,7 @@ def check_seeds(
     return worst_outcome(outcomes)
 
 
-def _check_and_report(scenario: "Scenario", seed: int) -> tuple[CheckedRun, Report]:
-    from ringscope.checking.result.run_verdict import RunChecker
-    from ringscope.simulation.inputs import RunInputs
-
+def _check_and_report(scenario: Scenario, seed: int) -> tuple[CheckedRun, Report]:
     inputs = RunInputs.of(scenario, seed)
     checker = RunChecker(inputs)
     return _check_all_properties(inputs, checker, checker.run())
@@ -375,10 +385,8 @@ def _print_summary(name: str, runs: Sequence[CheckedRun]) -> None:
     console.print(table)
 
 
-def _summarize_property(results: "Sequence[tuple[int, PropertySummary]]") -> tuple[str, str]:
+def _summarize_property(results: Sequence[tuple[int, PropertySummary]]) -> tuple[str, str]:
     """Return how often a property was kept, in Rich markup, and details. `results` are by seed."""
-    from ringscope.support.phrasing import quoted
-
     checked = [prop for _, prop in results if not prop.is_unchecked]
     if not checked:
         seed, prop = results[0]
@@ -393,7 +401,7 @@ def _summarize_property(results: "Sequence[tuple[int, PropertySummary]]") -> tup
 
 
 def _describe_worst_status(
-    results: "Sequence[tuple[int, PropertySummary]]", checked: "Sequence[PropertySummary]"
+    results: Sequence[tuple[int, PropertySummary]], checked: Sequence[PropertySummary]
 ) -> tuple[str, str]:
     """Return a colour and a text for a property's first violation, or for its undecided runs."""
     undecided = sum(prop.standing == "open" for prop in checked)
@@ -409,14 +417,14 @@ def _describe_worst_status(
     return "green", ""
 
 
-def _list_never_exercised(checked: "Sequence[PropertySummary]") -> list[str]:
+def _list_never_exercised(checked: Sequence[PropertySummary]) -> list[str]:
     names = list(checked[0].unchanged)
     for prop in checked[1:]:
         names = [name for name in names if name in prop.unchanged]
     return names
 
 
-def _print_result_of_seeds(name: "RunName", reports: Sequence[Report]) -> None:
+def _print_result_of_seeds(name: RunName, reports: Sequence[Report]) -> None:
     print_result(describe_result(reports).text)
     if verdict_of(reports) != "passed":
         worst = replace(name, seed=worst_of(reports).seed)
@@ -464,14 +472,12 @@ _MAX_SHOWN_CHARACTERS = 160
 @main.command()
 @takes_runs(gives_verdict=True)
 @click.pass_context
-def verify(context: click.Context, name: "RunName") -> None:
+def verify(context: click.Context, name: RunName) -> None:
     """Check that two runs of a scenario are identical.
 
     Runs the scenario in two processes with different Python hash seeds. Then compares the
     recordings and logs byte by byte, and reports the first event that differs.
     """
-    from ringscope.simulation.determinism import THOROUGH_TURNS, find_nondeterminism
-
     print_chosen_files(name.files)
     scenario = name.scenario
     seed = name.inputs.seed
@@ -486,8 +492,6 @@ def verify(context: click.Context, name: "RunName") -> None:
             folders = run_twice(name, Path(scratch))
             difference = first_difference(*(folder / scenario.name for folder in folders))
         if difference and scenario.code:
-            from ringscope.analysis.search.profiles import profile_of
-
             difference += f"; {profile_of(scenario).repeat_advice()}"
     if difference is None:
         click.echo(f"{scenario.name}, seed {seed}: both runs are the same, byte by byte")
@@ -496,7 +500,7 @@ def verify(context: click.Context, name: "RunName") -> None:
     context.exit(FAILED)
 
 
-def run_twice(name: "RunName", scratch: Path) -> list[Path]:
+def run_twice(name: RunName, scratch: Path) -> list[Path]:
     """Execute the same run in two parallel processes, and return their two output folders.
 
     The folders are created in `scratch`. The processes have different hash seeds, so comparing

@@ -1,27 +1,41 @@
 """`ringscope sweep`: measure runs over parameters and seeds, and write the results as CSV."""
 
+__lazy_modules__ = [
+    "ringscope.checking.history",
+    "ringscope.checking.history.measures",
+    "ringscope.notebook.sweep",
+    "ringscope.simulation.run_name",
+    "ringscope.simulation.scenario.settings",
+]
+
 import csv
 import re
 from codecs import getwriter
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
+from ringscope.checking.history import measures as known
+from ringscope.checking.history.measures import Measure
 from ringscope.cli.grade import join_seeds, number_range
 from ringscope.cli.group import BadInput, jobs_option, main, warn_of_ignored_options
 from ringscope.cli.parallel import dask_option, open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
+from ringscope.notebook.sweep import (
+    DEFAULT_SEEDS,
+    SweepStopped,
+    map_on_demand,
+    map_runs,
+    sweep_rows,
+)
+from ringscope.simulation.run_name import RunName
+from ringscope.simulation.scenario.settings import OTHER_NAMES, Setting, word_of
 from ringscope.support.intake.values import RANGE_SIGN, UnreadableError, read_choice, read_list
 from ringscope.support.output import check_output
 from ringscope.support.parallel.start import usable_cores
-
-if TYPE_CHECKING:
-    from ringscope.checking.history.measures import Measure
-    from ringscope.simulation.run_name import RunName
-    from ringscope.simulation.scenario.settings import Setting
 
 #: The names of the built-in measures. They are repeated here so that `--help` need not import the
 #: simulation. A test checks that the list is complete.
@@ -71,7 +85,7 @@ MEASURES = (
 @jobs_option
 @dask_option
 def sweep(
-    name: "RunName",
+    name: RunName,
     measures: tuple[str, ...],
     varied: tuple[str, ...],
     seeds: tuple[str, ...],
@@ -87,15 +101,6 @@ def sweep(
     \b
     ringscope sweep singlefailure --measure detection --vary FANOUT=1,2,3 --vary T_FAIL=5,10
     """
-    from ringscope.checking.history import measures as known
-    from ringscope.notebook.sweep import (
-        DEFAULT_SEEDS,
-        SweepStopped,
-        map_on_demand,
-        map_runs,
-        sweep_rows,
-    )
-
     if out.name != "-":
         check_output(out.name, "csv")
     [scenario] = load([name])
@@ -122,10 +127,8 @@ def _write(out: Any, columns: list[str], rows: list[list[object]]) -> None:
     csv.writer(getwriter("utf-8")(out), lineterminator="\n").writerows([columns, *rows])
 
 
-def _parse_vary(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list[str]]:
+def _parse_vary(text: str, settings: Mapping[str, Setting]) -> tuple[str, list[str]]:
     """Parse a `--vary` value such as "FANOUT=1,2,3" into a `Scenario` field and its values."""
-    from ringscope.simulation.scenario.settings import OTHER_NAMES, word_of
-
     usage = f"--vary needs a name and its values, as in FANOUT=1,2,3, but you gave {text!r}"
     name, _, listed = text.replace(":", "=", "=" not in text).partition("=")
     try:

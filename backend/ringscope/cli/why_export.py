@@ -1,27 +1,63 @@
 """`ringscope why` and `ringscope export`: explain and export a run."""
 
+__lazy_modules__ = [
+    "ringscope.analysis.exports.formats",
+    "ringscope.analysis.exports.traces",
+    "ringscope.analysis.runs.saved_page",
+    "ringscope.analysis.why.check",
+    "ringscope.analysis.why.detection",
+    "ringscope.analysis.why.explanation",
+    "ringscope.analysis.why.incident",
+    "ringscope.analysis.why.key_copies",
+    "ringscope.analysis.why.listing",
+    "ringscope.analysis.why.message",
+    "ringscope.analysis.why.operation",
+    "ringscope.analysis.why.programs",
+    "ringscope.analysis.why.queries",
+    "ringscope.analysis.why.violation",
+    "ringscope.grading.submissions.current_grade",
+    "ringscope.simulation.inputs",
+    "ringscope.simulation.observed_run",
+    "ringscope.simulation.rerun",
+    "ringscope.simulation.run_name",
+    "ringscope.support.output",
+]
+
 import gc
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import click
 import msgspec
 
+from ringscope.analysis.exports.formats import FORMATS
+from ringscope.analysis.exports.traces import ExportTooLargeError
+from ringscope.analysis.runs.saved_page import SaveError, whole_page
+from ringscope.analysis.why.check import explain_check
+from ringscope.analysis.why.detection import WhyDetection
+from ringscope.analysis.why.explanation import Explanation
+from ringscope.analysis.why.incident import WhyIncident
+from ringscope.analysis.why.key_copies import WhyKey
+from ringscope.analysis.why.listing import WhyListed
+from ringscope.analysis.why.message import WhyMessage
+from ringscope.analysis.why.operation import WhyOperation, explain_each
+from ringscope.analysis.why.programs import with_output
+from ringscope.analysis.why.queries import Query
+from ringscope.analysis.why.violation import WhyProperty
 from ringscope.cli.group import BadInput, main, refuse_options, warn_of_ignored_options
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.events import OperationEnded
+from ringscope.grading.submissions.current_grade import causes_of_check
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.observed_run import deferred_gc
+from ringscope.simulation.rerun import QueryError, Rerun
+from ringscope.simulation.run_name import RunName
+from ringscope.support.output import check_output
 
-if TYPE_CHECKING:
-    from ringscope.analysis.why.explanation import Explanation
-    from ringscope.analysis.why.queries import Query
-    from ringscope.simulation.inputs import RunInputs
-    from ringscope.simulation.rerun import Rerun
-    from ringscope.simulation.run_name import RunName
 
-
-def _load_run(name: "RunName") -> "RunInputs":
+def _load_run(name: RunName) -> RunInputs:
     """Load the scenario, print any warnings about memory or speed, and return the run's inputs."""
     announce(load([name]))
     return name.inputs
@@ -98,7 +134,7 @@ def _load_run(name: "RunName") -> "RunInputs":
     help="Print the full explanation: the proof, every step, and the messages of each step.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per explanation.")
-def why(name: "RunName", full: bool, as_json: bool, **options: Any) -> None:
+def why(name: RunName, full: bool, as_json: bool, **options: Any) -> None:
     """Run a scenario and explain why something happened, step by step.
 
     With --full, message ids are shown in brackets. Pass an id to --message to learn more about that
@@ -116,9 +152,6 @@ def why(name: "RunName", full: bool, as_json: bool, **options: Any) -> None:
     ringscope why partition --violated accuracy
     ringscope why read --node my-mp2/ --check read.2
     """
-    from ringscope.analysis.why.operation import explain_each
-    from ringscope.simulation.rerun import QueryError
-
     asked = _Questions(**options)
     queries = asked.list_queries()
     asked.check_usage(queries)
@@ -171,32 +204,22 @@ class _Questions(NamedTuple):
     def uses_before(self) -> bool:
         return self.is_about_member_list or self.key is not None
 
-    def list_queries(self) -> "list[Query]":
+    def list_queries(self) -> list[Query]:
         """Return the queries for all questions, except for `check` and `failed`."""
-        from ringscope.analysis.why.operation import WhyOperation
-
         queries = self._list_member_queries()
         if self.key is not None:
-            from ringscope.analysis.why.key_copies import WhyKey
-
             queries.append(WhyKey(self.key, self.before))
         if self.incident is not None:
-            from ringscope.analysis.why.incident import WhyIncident
-
             queries.append(WhyIncident(self.incident))
         if self.operation is not None:
             queries.append(WhyOperation(self.operation))
         if self.message is not None:
-            from ringscope.analysis.why.message import WhyMessage
-
             queries.append(WhyMessage(self.message))
         if self.violated is not None:
-            from ringscope.analysis.why.violation import WhyProperty
-
             queries.append(WhyProperty(self.violated.lower()))
         return queries
 
-    def _list_member_queries(self) -> "list[Query]":
+    def _list_member_queries(self) -> list[Query]:
         if not self.is_about_member_list:
             return []
         if not self.by:
@@ -206,19 +229,15 @@ class _Questions(NamedTuple):
             )
         queries: list[Query] = []
         if self.suspect or self.removed:
-            from ringscope.analysis.why.detection import WhyDetection
-
             if self.suspect:
                 queries.append(WhyDetection("suspect", self.by, self.suspect, self.before))
             if self.removed:
                 queries.append(WhyDetection("remove", self.by, self.removed, self.before))
         if self.listed:
-            from ringscope.analysis.why.listing import WhyListed
-
             queries.append(WhyListed(self.by, self.listed, self.before))
         return queries
 
-    def check_usage(self, queries: "Sequence[Query]") -> None:
+    def check_usage(self, queries: Sequence[Query]) -> None:
         """Refuse a command without any question, and warn if `--by` is ignored."""
         if not (queries or self.failed or self.check):
             raise click.UsageError(
@@ -231,7 +250,7 @@ class _Questions(NamedTuple):
             warn_of_ignored_options(reason, "by")
 
 
-def _list_unsuccessful(rerun: "Rerun") -> list[int]:
+def _list_unsuccessful(rerun: Rerun) -> list[int]:
     """Return the numbers of the operations that have ended without success."""
     return [
         event.transaction
@@ -241,20 +260,13 @@ def _list_unsuccessful(rerun: "Rerun") -> list[int]:
     ]
 
 
-def _explain_check(inputs: "RunInputs", check: str) -> "Explanation":
-    # This import is slow, and only `--check` needs it.
-    from ringscope.analysis.why.check import explain_check
-    from ringscope.grading.submissions.current_grade import causes_of_check
-
+def _explain_check(inputs: RunInputs, check: str) -> Explanation:
     return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)
 
 
 def _print_answers(
-    answers: Iterable[object], rerun: "Rerun", *, is_full: bool, as_json: bool
+    answers: Iterable[object], rerun: Rerun, *, is_full: bool, as_json: bool
 ) -> None:
-    from ringscope.analysis.why.explanation import Explanation
-    from ringscope.analysis.why.programs import with_output
-
     separator = ""
     for answer in answers:
         assert isinstance(answer, Explanation)
@@ -273,8 +285,6 @@ def _check_ignored_before(answers: Iterable[object], before: int) -> None:
     If all explanations in `answers` end before that tick, the option is harmless, and only a
     warning is printed. Otherwise this raises `BadInput`.
     """
-    from ringscope.analysis.why.explanation import Explanation
-
     reason = "only questions with --by or --key can be limited to earlier ticks"
     for answer in answers:
         assert isinstance(answer, Explanation)
@@ -312,7 +322,7 @@ EXPORT_FORMATS = (
     type=click.Path(dir_okay=False, path_type=Path),
     help="Write to this file (default: standard output).",
 )
-def export(name: "RunName", form: str, first: int, to: int | None, out: Path | None) -> None:
+def export(name: RunName, form: str, first: int, to: int | None, out: Path | None) -> None:
     """Run a scenario and export the run in the format of another tool.
 
     \b
@@ -327,9 +337,6 @@ def export(name: "RunName", form: str, first: int, to: int | None, out: Path | N
 
     The formats conf and html always contain the whole run.
     """
-    from ringscope.analysis.exports.traces import ExportTooLargeError
-    from ringscope.support.output import check_output
-
     inputs = _load_run(name)
     if form in ("conf", "html"):
         reason = f"--format {form} always contains the whole run"
@@ -350,16 +357,12 @@ def export(name: "RunName", form: str, first: int, to: int | None, out: Path | N
         raise BadInput(str(error)) from None
 
 
-def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Iterator[bytes]:
+def _pieces(inputs: RunInputs, form: str, first: int, to: int | None) -> Iterator[bytes]:
     if form == "conf":
         yield inputs.conf.encode()
         return
     if form == "html":
-        from ringscope.simulation.observed_run import deferred_gc
-
         with deferred_gc():  # This also speeds up the import, which loads about 200 modules.
-            from ringscope.analysis.runs.saved_page import SaveError, whole_page
-
             try:
                 page = whole_page(inputs)
             except SaveError as error:
@@ -368,8 +371,6 @@ def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Itera
             gc.freeze()
         yield page.encode()
         return
-    from ringscope.analysis.exports.formats import FORMATS
-
     until = inputs.ticks
     last = until if to is None else min(to, until)
     if first > last:

@@ -1,5 +1,7 @@
 """Turn the arguments of `rs.load` into a `Scenario`, with errors that point at those arguments."""
 
+__lazy_modules__ = ["ringscope.peers.python.loading.code", "ringscope.peers.python.node"]
+
 import logging
 import re
 from collections.abc import Callable, Mapping
@@ -7,6 +9,8 @@ from os import PathLike
 from typing import Any
 
 from ringscope.notebook.errors import check_types, wrong_type
+from ringscope.peers.python.loading.code import NodeCode
+from ringscope.peers.python.node import Node
 from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.scenario.conf_syntax import normalize_text, with_final_newline
@@ -75,9 +79,6 @@ def _check_source(name: str, source: object, expected: str) -> None:
     """Raise `TypeError` unless the argument `name` can stand for a scenario or a node."""
     if isinstance(source, str | Scenario | type | PathLike | Named | ConfText):
         return
-    from ringscope.peers.python.loading.code import NodeCode
-    from ringscope.peers.python.node import Node
-
     if isinstance(source, NodeCode):
         return
     if isinstance(source, Node):

@@ -1,6 +1,21 @@
 """Run a scenario from a notebook or script, and inspect it with tables, plots and explanations."""
 
-from __future__ import annotations
+__lazy_modules__ = [
+    "ringscope.analysis.runs.saved_page",
+    "ringscope.analysis.why.check",
+    "ringscope.analysis.why.explanation",
+    "ringscope.analysis.why.programs",
+    "ringscope.grading.submissions.current_grade",
+    "ringscope.notebook.damaged_keys",
+    "ringscope.notebook.iframe",
+    "ringscope.notebook.memory_warning",
+    "ringscope.notebook.question",
+    "ringscope.notebook.ring_svg",
+    "ringscope.notebook.still",
+    "ringscope.notebook.summaries",
+    "ringscope.notebook.why_figures",
+    "ringscope.support.summary",
+]
 
 import logging
 from collections.abc import Iterator, Mapping, Sequence
@@ -11,7 +26,7 @@ from html import escape
 from operator import index
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex
+from typing import Any, NamedTuple, SupportsIndex
 
 import msgspec
 
@@ -20,6 +35,10 @@ from ringscope.analysis.exports.run_folder import write_run
 from ringscope.analysis.exports.tables import MESSAGES, OPERATIONS, SERIES
 from ringscope.analysis.exports.tables import RunTable as Rows
 from ringscope.analysis.runs.engine import RunEngine, is_graded_live
+from ringscope.analysis.runs.saved_page import SaveError, whole_page
+from ringscope.analysis.why.check import explain_check
+from ringscope.analysis.why.explanation import Explanation
+from ringscope.analysis.why.programs import with_output
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import grade_run
 from ringscope.checking.course.report import Check
@@ -49,9 +68,18 @@ from ringscope.events import (
     TickEnded,
     to_json_value,
 )
+from ringscope.grading.submissions.current_grade import causes_of_check
+from ringscope.notebook.damaged_keys import find_damage
 from ringscope.notebook.errors import briefly, check_types
+from ringscope.notebook.iframe import iframe_html
 from ringscope.notebook.loading import load_with_notes, with_lines
+from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
+from ringscope.notebook.question import Question
+from ringscope.notebook.ring_svg import SvgPicture, ring
+from ringscope.notebook.still import draw_still
+from ringscope.notebook.summaries import summarize_grade, summarize_property_results, with_advice
 from ringscope.notebook.tables import table, table_of, with_summary
+from ringscope.notebook.why_figures import figures_html
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import check_after_run, check_determinism
 from ringscope.simulation.inputs import RunInputs
@@ -64,12 +92,8 @@ from ringscope.support.intake.decoding import NotedText
 from ringscope.support.kernel import COMPILED, uncompiled_notice
 from ringscope.support.output import check_output
 from ringscope.support.phrasing import quoted
+from ringscope.support.summary import Summary
 from ringscope.support.tracebacks import brief
-
-if TYPE_CHECKING:
-    from ringscope.analysis.why.explanation import Explanation
-    from ringscope.notebook.ring_svg import SvgPicture
-    from ringscope.support.summary import Summary
 
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
 _CHANGE_NAMES = dict(zip(_CHANGES, ("joined", "suspected", "trusted", "removed"), strict=True))
@@ -242,9 +266,6 @@ class Run:
 
     def _repr_html_(self) -> str | None:
         """Return the run's dashboard in a sandboxed iframe, which cannot access the notebook."""
-        from ringscope.notebook.iframe import iframe_html
-        from ringscope.notebook.still import draw_still
-
         try:
             summary = repr(self)
         except ScenarioError:  # A notebook also calls `repr`, and would show the error twice.
@@ -300,8 +321,6 @@ class Run:
 
     @cached_property
     def _results(self) -> _RunResults:
-        from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
-
         changes = _AttributeChanges()
         # We do not keep the engine, because its cluster can take gigabytes of memory.
         engine = RunEngine(self._inputs, self.scenario.name, also=[changes])
@@ -416,8 +435,6 @@ class Run:
         return with_summary(table_of(PropertySummary, properties), summarize)
 
     def _summarize_properties(self, properties: Sequence[PropertySummary]) -> Summary:
-        from ringscope.notebook.summaries import summarize_property_results
-
         return summarize_property_results(properties, self.verdict.inapplicable or ())
 
     @property
@@ -431,8 +448,6 @@ class Run:
         return with_summary(table(CHECKS, map(check_row, checks)), summarize)
 
     def _summarize_grade(self, checks: Sequence[Check]) -> Summary:
-        from ringscope.notebook.summaries import summarize_grade, with_advice
-
         verdict = None
         if checks:
             with suppress(ScenarioError):  # A run that cannot be repeated has only its points.
@@ -452,8 +467,6 @@ class Run:
         return (event for tick in self._rerun.ticks() for event in tick.events)
 
     def _checks(self) -> list[Check]:
-        from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
-
         if self._has_results and is_graded_live(self.scenario):
             log = self._results.checker.log
         else:
@@ -522,28 +535,17 @@ class Run:
                 happened.
             TypeError: If the arguments do not form exactly one question.
         """
-        from ringscope.analysis.why.check import explain_check
-        from ringscope.notebook.question import Question
-
         question = Question(what, suspect, removed, by, before, violated, listed, key, check)
         question.validate()
         if check is None:
             return self._answer(question.to_query())
-        from ringscope.grading.submissions.current_grade import (
-            causes_of_check,  # This import is slow and rarely needed.
-        )
-
         ticks = self.scenario.ticks
         return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))
 
     def _answer(self, query: Any) -> Explanation:
-        from ringscope.analysis.why.programs import with_output
-
         return self._drawn(with_output(query.answer(self._rerun), self._rerun))
 
     def _drawn(self, explanation: Explanation) -> Explanation:
-        from ringscope.notebook.why_figures import figures_html
-
         return explanation.with_figures(partial(figures_html, inputs=self._inputs))
 
     def branch(self, tick: int, *actions: str) -> Run:
@@ -656,8 +658,6 @@ class Run:
                 )
 
     def _page(self) -> str:
-        from ringscope.analysis.runs.saved_page import SaveError, whole_page
-
         with briefly(SaveError):
             return whole_page(self._inputs)
 
@@ -715,9 +715,6 @@ class RunSnapshot:
 
     def ring(self) -> SvgPicture:
         """Return an SVG picture of the peers and keys on the hash ring."""
-        from ringscope.notebook.damaged_keys import find_damage
-        from ringscope.notebook.ring_svg import ring
-
         ticks = self.snapshot.tick
         damage = find_damage(self.run._history_until(ticks), ticks)
         return ring(self.snapshot, f"{self.run.scenario.name} after {ticks} ticks", damage=damage)

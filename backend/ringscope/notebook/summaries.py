@@ -1,5 +1,7 @@
 """Lay out a grade and the properties of a run for a notebook. A grade leads with the result."""
 
+__lazy_modules__ = ["ringscope.notebook.advice"]
+
 from collections import Counter
 from collections.abc import Sequence
 
@@ -10,6 +12,7 @@ from ringscope.checking.properties import PropertySummary
 from ringscope.checking.result.run_verdict import PROVISIONAL, RunVerdict
 from ringscope.checking.result.text import WORDS, ResultLine, describe_check, describe_result
 from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
+from ringscope.notebook.advice import advise
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario
 from ringscope.support.phrasing import verb
@@ -63,8 +66,6 @@ def with_advice(summary: Summary, losing: Sequence[RunInputs]) -> Summary:
     """Return `summary` with *Fix next* below its cause, if a user's code has `losing` runs."""
     if not any(run.scenario.code for run in losing):
         return summary
-    from ringscope.notebook.advice import advise  # Importing the grader is slow.
-
     paragraphs = list(summary.paragraphs)
     paragraphs.insert(_LEADING_PARAGRAPHS, "\n".join(advise(losing)))
     return summary._replace(paragraphs=paragraphs)

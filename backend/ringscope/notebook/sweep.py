@@ -1,5 +1,7 @@
 """Measure or grade many runs, over parameters and seeds, on all local cores or on a cluster."""
 
+__lazy_modules__ = ["ringscope.checking.course.subject", "ringscope.support.parallel.pool"]
+
 import json
 import logging
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
@@ -22,6 +24,7 @@ from ringscope.analysis.runs.sweep import (
     note_varied,
 )
 from ringscope.checking.course.report import Check, Report, Section
+from ringscope.checking.course.subject import subject_of
 from ringscope.checking.history.measures import Measure, Numbers
 from ringscope.checking.result.campaign import (
     GradedScenario,
@@ -50,6 +53,7 @@ from ringscope.support.intake.decoding import NotedText
 from ringscope.support.intake.values import UnreadableError, read_choice, read_range, read_whole
 from ringscope.support.output import check_output
 from ringscope.support.parallel.map import map_parallel
+from ringscope.support.parallel.pool import reused_pool
 from ringscope.support.summary import Summary
 from ringscope.support.tracebacks import brief
 
@@ -364,9 +368,6 @@ def grade(
         ScenarioError: If a scenario or a seed is invalid.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
-    from ringscope.checking.course.subject import subject_of
-    from ringscope.checking.result.verdict import verdict_of
-
     refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
     check_executor(executor)
     given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
@@ -444,8 +445,6 @@ def _map_on[Item, Result](
     """
     if executor is not None or len(runs) <= BATCH:
         return map_runs(work, runs, nullcontext(executor))
-    from ringscope.support.parallel.pool import reused_pool
-
     return map_runs(work, runs, reused_pool(code))
 
 
@@ -476,7 +475,7 @@ class SweepResults(dict[str, Numbers]):
         if names == self._names and isinstance(run, str) and isinstance(numbers, dict):
             self[run] = numbers
 
-    def __enter__(self) -> "SweepResults":
+    def __enter__(self) -> SweepResults:
         return self
 
     def __exit__(self, *_: object) -> None:
