@@ -120,7 +120,7 @@ def test_installed_package_works_in_a_bare_environment(
 
     assert "Passed (90 + 90 of" in in_shell(tmp_path, bare / "bin/ringscope", "grade")
     [notes] = bare.glob("lib/*/site-packages/ringscope-*.dist-info/WHEEL")
-    has_machine_code = any(bare.glob("lib/*/site-packages/ringscope/kernel/_built_*"))
+    has_machine_code = any(bare.glob("lib/*/site-packages/ringscope/support/kernel/_built_*"))
     assert has_machine_code == (package != "wheel" and extension.installed() is not None)
     assert ("Tag: py3-none-any" in notes.read_text()) != has_machine_code
     in_shell(tmp_path, bare / "bin/python", "-m", "ringscope", "new", "raft", "--example")

@@ -49,7 +49,7 @@ def test_internal_error_is_reported_as_a_bug_with_a_traceback_only_on_request(
     def broken(*_: object, **options: object) -> Report:
         raise ValueError("of ours")
 
-    monkeypatch.setattr("ringscope.checking.result.campaign.grade_seed", broken)
+    monkeypatch.setattr("ringscope.cli.grade.grade_seed", broken)
     result = invoke("grade", str(small))
     assert result.exit_code == 2
     assert "this is a bug in Ringscope (ValueError: of ours)" in result.stderr

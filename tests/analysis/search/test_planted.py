@@ -30,8 +30,8 @@ def test_scenario_of_a_planted_bug_fails_the_buggy_node_and_passes_the_correct_n
 
 def test_planted_bugs_match_their_scenarios_and_the_manual():
     assert {path.stem for path in SHOWN.iterdir()} == {*BUGS}
-    page = (SHOWN.parents[2] / "docs/explanation/why-and-search.md").read_text(encoding="utf-8")
-    figures = (SHOWN.parents[2] / "docs/reference/search.md").read_text(encoding="utf-8")
+    page = (SHOWN.parents[3] / "docs/explanation/why-and-search.md").read_text(encoding="utf-8")
+    figures = (SHOWN.parents[3] / "docs/reference/search.md").read_text(encoding="utf-8")
     assert f"| {len(BUGS)} bugs that" in figures
     assert sum(bool(bug.source) for bug in BUGS.values()) == 10
     assert "Ten of them are based on published bugs" in figures

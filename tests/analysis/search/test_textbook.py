@@ -91,7 +91,7 @@ def test_search_finds_nothing_in_the_correct_textbook_algorithms(name):
 
 
 def test_manual_lists_all_textbook_algorithms():
-    manual = (HERE.parents[1] / "docs/reference/assumptions.md").read_text("utf-8")
+    manual = (HERE.parents[2] / "docs/reference/assumptions.md").read_text("utf-8")
     assert "has twelve algorithms" in manual
     assert len(MISTAKES) == 12
     assert {path.stem for path in HERE.glob("textbook/*.py")} == {*MISTAKES}

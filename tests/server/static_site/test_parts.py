@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runtime import Runtime
 from ringscope.server.static_site.browser import mmh3 as stand_in
-from ringscope.server.static_site.browser.engine import restore_database
+from ringscope.server.static_site.browser.journal import restore_database
 from ringscope.server.static_site.browser.workers import InlineWorkerPool
 from ringscope.server.static_site.javascript import TranslationError, all_kernels, translate
 from ringscope.server.storage.open_database import open_database

@@ -4,11 +4,10 @@
 """
 
 import logging
-import sqlite3
 import time
 from collections import Counter
 from collections.abc import Iterable
-from contextlib import closing, suppress
+from contextlib import closing
 from io import BytesIO
 from pathlib import Path
 from typing import Any
@@ -26,6 +25,7 @@ from ringscope.server.problems import INTERNAL_ERROR, ProblemError
 from ringscope.server.runtime import Runtime
 from ringscope.server.services import create_services
 from ringscope.server.static_site.browser import commands
+from ringscope.server.static_site.browser.journal import restore_database
 from ringscope.server.static_site.browser.threads import sleep, spawn
 from ringscope.server.static_site.browser.workers import InlineWorkerPool, yield_between_ticks
 from ringscope.server.web.auth import IS_CONNECTED, IS_STAFF, IS_TRUSTED, AuthMiddleware
@@ -166,28 +166,3 @@ _json = msgspec.json.Encoder().encode
 
 def _post(kind: str, to: str = "", text: str = "", body: bytes = b"") -> None:
     bridge.post(kind, to, text, to_js(body))
-
-
-# Restore the database when a user returns to the static site. The page stores a copy of the
-# database file and a journal of later transactions. Each browser tab has its own engine. All tabs
-# append to the journal, so no tab overwrites the runs of another.
-
-
-def restore_database(file: Path, copy: bytes, journal: Iterable[bytes]) -> None:
-    """Write the saved database `copy` to `file`, and replay the transactions in `journal`.
-
-    Each transaction is a MessagePack list of SQL statements with their parameters. A transaction
-    that violates a constraint is skipped.
-    """
-    if not copy:  # This is the first visit. The server would refuse an empty file as damaged.
-        return
-    file.write_bytes(copy)
-    with closing(sqlite3.connect(file)) as database:
-        # Otherwise WAL mode needs shared memory.
-        database.execute("PRAGMA locking_mode = EXCLUSIVE")
-        database.execute("PRAGMA foreign_keys = ON")
-        for transaction in journal:
-            # A conflict means that another tab made its change first.
-            with suppress(sqlite3.IntegrityError), database:
-                for change, values in msgspec.msgpack.decode(transaction):
-                    database.execute(change, values)
