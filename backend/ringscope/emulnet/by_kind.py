@@ -1,6 +1,6 @@
 """Apply the faults that affect only one kind of message, or only a single message.
 
-The compiled code in `fates` decides what happens to a message from its source and target alone.
+The compiled code in `delivery` decides what happens to a message from its source and target alone.
 This module then adjusts that outcome for faults that depend on the message's kind. Its random draws
 depend on the tick and the link, but not on messages of other kinds or on other links.
 """

@@ -9,7 +9,7 @@ The result is called a `Standing`. Begin reading at `current_grade_of`, which ha
 
 A build error has the highest priority. Otherwise the advice is the earliest thing that was seen to
 go wrong: a broken step, a memory error, or the crash. A later crash is only a note on it. Memory
-errors are added during the confirmation, by `confirming/explanation.py`.
+errors are added during the confirmation, by `official_runs.explanation`.
 """
 
 from collections.abc import Iterator, Sequence
