@@ -16,6 +16,7 @@ from ringscope.grading.advice.detectors.stages import Found, id_of
 from ringscope.grading.advice.live_run import LiveRun
 from ringscope.grading.advice.location import with_location
 from ringscope.grading.advice.lost_check import LossCause, LostCheck
+from ringscope.grading.advice.steps.coordinator import RESULT_WAIT_TICKS
 from ringscope.grading.advice.steps.heartbeat import diagnose_before_crash, heartbeat
 from ringscope.grading.advice.steps.journey import OperationTrace
 from ringscope.grading.advice.steps.operation import find_broken_steps, operation
@@ -30,8 +31,6 @@ MAX_CAUSES = 6
 MAX_NAMED = 20
 #: The number of log lines per cause that have priority when the evidence is shortened.
 LINES_PER_CAUSE = 6
-#: The course's tests wait at most this long for the result of an operation.
-_RESULT_WAIT_TICKS = 50
 
 
 def explain_section(section: Section, log: CourseLog, live: LiveRun | None = None) -> Section:
@@ -259,9 +258,9 @@ def _ticks_until_certain(trace: OperationTrace, cause: LossCause) -> int:
     if defect == defects.WRONG_REQUEST:
         return 0
     if defect == defects.LATE_REPLIES:
-        return _RESULT_WAIT_TICKS  # A slow replica may still be in time.
+        return RESULT_WAIT_TICKS  # A slow replica may still be in time.
     if defect.step == "counted" and not trace.results:
         # A coordinator may wait for its timeout, unless all replicas have reported success.
         has_all_replies = len(trace.reached) == len(trace.requests) and trace.should_succeed
-        return ANSWER_DUE if has_all_replies else _RESULT_WAIT_TICKS
+        return ANSWER_DUE if has_all_replies else RESULT_WAIT_TICKS
     return 1  # The replicas handle a request in the next tick.

@@ -254,6 +254,30 @@ def request_cause(
     return LossCause(defect, finding, reasons, request.lines(), involved, key_lines=key_lines)
 
 
+def peer_cause(
+    defect: Defect,
+    finding: str,
+    peer: int,
+    tick: int,
+    location: str = "",
+    reasons: Sequence[str] = (),
+    *,
+    kind: CauseKind = "",
+    faulty: str = "",
+) -> LossCause:
+    """Create a diagnosis of what `peer` does in `tick` of a live run, with no log line to quote."""
+    return LossCause(
+        defect,
+        finding,
+        reasons,
+        peers=[peer],
+        kind=kind,
+        location=location,
+        tick=tick,
+        faulty=faulty,
+    )
+
+
 def has_one_address(request: LoggedRequest) -> bool:
     """Return whether the replicas of `request` seem to log with the coordinator's address.
 

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import Sent
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.journey import OperationTrace
 from ringscope.grading.advice.steps.replicas import find_wrong_field
 from ringscope.grading.dbg_log.course_log import ANSWER_DUE
@@ -13,7 +13,7 @@ from ringscope.grading.dbg_log.records import ResultRecord, quote_line
 from ringscope.support.phrasing import join_words
 
 #: The course's test waits this many ticks for an operation without a quorum to fail.
-_RESULT_WAIT_TICKS = 50
+RESULT_WAIT_TICKS = 50
 
 
 class _WrongResult(NamedTuple):
@@ -53,13 +53,8 @@ def find_counting_defect(trace: OperationTrace) -> LossCause | None:
     )
     if rival := _find_same_transaction(trace):
         finding += f" The same transID, {trace.own_id}, is also used for {rival.name}."
-        return LossCause(
-            defects.SHARED_NUMBER,
-            finding,
-            peers=[trace.coordinator],
-            location=run.sender(trace.requests[0]),
-            tick=trace.tick,
-        )
+        location = run.sender(trace.requests[0])
+        return peer_cause(defects.SHARED_NUMBER, finding, trace.coordinator, trace.tick, location)
     handler = run.handler("serve", replies[0]) if replies else run.function("serve")
     return LossCause(
         wrong.defect,
@@ -122,7 +117,7 @@ def _find_wrong_result(trace: OperationTrace) -> _WrongResult | None:
     expects_success = has_quorum and trace.should_succeed
     if not trace.results:
         # A much later line could belong to another operation.
-        logs = f"logs no result up to tick {min(trace.live.end, trace.tick + _RESULT_WAIT_TICKS)}"
+        logs = f"logs no result up to tick {min(trace.live.end, trace.tick + RESULT_WAIT_TICKS)}"
         if expects_success:
             return _WrongResult(defects.QUORUM_IGNORED, logs, None)
         if has_quorum:
@@ -147,7 +142,7 @@ def _find_wrong_result(trace: OperationTrace) -> _WrongResult | None:
             f"{quote_line(second.line)}"
         )
         return _WrongResult(defects.REPEATED_RESULTS, logs, second)
-    late_ticks = ANSWER_DUE + 1 if expects_success else _RESULT_WAIT_TICKS
+    late_ticks = ANSWER_DUE + 1 if expects_success else RESULT_WAIT_TICKS
     if first.tick - trace.tick >= late_ticks:
         logs = f"does not log the result until tick {first.tick}"
         return _WrongResult(defects.LATE_RESULTS, logs, first)
@@ -194,6 +189,6 @@ def _reasons(trace: OperationTrace, defect: defects.Defect) -> list[str]:
         return [
             "there is no timeout",
             "the timeout is checked only when a message arrives, or it never expires",
-            f"the timeout is longer than the {_RESULT_WAIT_TICKS - 1} ticks that the test waits",
+            f"the timeout is longer than the {RESULT_WAIT_TICKS - 1} ticks that the test waits",
         ]
     return []

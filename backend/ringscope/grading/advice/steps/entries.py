@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import Line, LiveRun, Turn, View
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.messages import described, has_number, is_readable
 from ringscope.support.phrasing import join_words
 
@@ -110,7 +110,7 @@ def find_inflated_heartbeat(run: LiveRun, member: int, until: int) -> LossCause 
             location = run.writer(message)
     elif old and new.heartbeat == old.heartbeat + 1 and not message:
         defect = defects.RAISED_BY_OTHERS
-    return LossCause(defect, finding, peers=[turn.peer], location=location, tick=turn.tick)
+    return peer_cause(defect, finding, turn.peer, turn.tick, location)
 
 
 def _inflating_turns(run: LiveRun, member: int) -> Iterator[Turn]:

@@ -4,7 +4,7 @@ from functools import partial
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import LiveRun, Turn
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.entries import (
     find_inflated_heartbeat,
     is_refresh,
@@ -105,13 +105,7 @@ class _MissingRemoval:
             if turn.tick >= removal.tick and not turn.before.entry(self.member):
                 finding += f" {turn.doing}, and adds peer {self.member} again."
                 location = run.function("receive").location
-                return LossCause(
-                    defects.COMES_BACK,
-                    finding,
-                    peers=[self.peer],
-                    location=location,
-                    tick=turn.tick,
-                )
+                return peer_cause(defects.COMES_BACK, finding, self.peer, turn.tick, location)
         return LossCause(
             defects.NOT_ERASED, finding, evidence=[removal], location=run.logger(removal)
         )
@@ -145,13 +139,13 @@ class _MissingRemoval:
         if named := {record.member for record in turn.logged if isinstance(record, RemovedRecord)}:
             finding += f" It logs the removal of {peer_set(named)}."
         can_log = self.run.lines_with(_LOGS_REMOVAL) or self.run.log.group.removals
-        return LossCause(
+        return peer_cause(
             defects.REMOVAL_UNLOGGED,
             finding,
+            self.peer,
+            turn.tick,
+            self.run.function("receive" if turn.handled else "tick").location,
             [] if can_log else ["your code never calls logNodeRemove"],
-            peers=[self.peer],
-            location=self.run.function("receive" if turn.handled else "tick").location,
-            tick=turn.tick,
         )
 
     def find_late_refresh(self) -> LossCause | None:
@@ -168,12 +162,12 @@ class _MissingRemoval:
         new = turn.after.entry(self.member)
         location, compared = locate_heartbeat_store(run, bool(turn.handled))
         is_same_heartbeat = old and new and old.heartbeat == new.heartbeat
-        return LossCause(
+        return peer_cause(
             defects.KEPT_FRESH,
             f"{turn.doing}. Its entry for {self.about} changes from {old} to {new}.{compared}",
-            peers=[turn.peer],
-            location=location,
-            tick=turn.tick,
+            turn.peer,
+            turn.tick,
+            location,
             faulty=locate_lenient_comparison(run) if turn.handled and is_same_heartbeat else "",
         )
 
@@ -192,18 +186,18 @@ class _MissingRemoval:
         others = [other for other, removed in removals.items() if self.member in removed]
         if not others:
             return None
-        return LossCause(
+        return peer_cause(
             defects.NOT_EVERYWHERE,
             f"{self._describe_end()} Only {peer_set(others)} logged the removal of peer "
             f"{self.member}.",
+            self.peer,
+            self.run.end,
+            self.run.function("tick").location,
             [
                 "the search for timed-out entries skips some entries",
                 "only some peers monitor a member, and they do not report its failure, or the "
                 "other peers ignore their reports",
             ],
-            peers=[self.peer],
-            location=self.run.function("tick").location,
-            tick=self.run.end,
         )
 
     def blame_timeout(self) -> LossCause:
@@ -231,9 +225,7 @@ class _MissingRemoval:
             finding += " Your code contains no call to logNodeRemove."
         defect = defects.NOT_TIMED_OUT if is_listed else defects.NOT_REMOVED
         location = calls[0].location if len(calls) == 1 else function.location
-        return LossCause(
-            defect, finding, reasons, peers=[self.peer], location=location, tick=run.end
-        )
+        return peer_cause(defect, finding, self.peer, run.end, location, reasons)
 
     def _describe_end(self) -> str:
         view = self.run.view(self.run.end, self.peer)
@@ -278,17 +270,17 @@ class _RepeatedRemoval:
             adding = run.turn_of(joined)
         if adding is None:
             return None
-        return LossCause(
+        return peer_cause(
             defects.COMES_BACK,
             f"{self.twice} {self._describe_adding(adding)}.",
+            self.peer,
+            adding.tick,
+            run.logger(joined) if joined else run.function("receive").location,
             [
                 "peers still send entries that have timed out",
                 "a peer does not remember which members it removed, so it treats an old entry as "
                 "a new member",
             ],
-            peers=[self.peer],
-            location=run.logger(joined) if joined else run.function("receive").location,
-            tick=adding.tick,
         )
 
     def _find_join(self) -> JoinedRecord | None:
@@ -330,13 +322,7 @@ class _RepeatedRemoval:
                     f"{self.twice} {turn.doing}, and its entry for peer {self.member} changes from "
                     f"{old} to {new}.{compared}"
                 )
-                return LossCause(
-                    defects.COMES_BACK,
-                    finding,
-                    peers=[self.peer],
-                    location=location,
-                    tick=turn.tick,
-                )
+                return peer_cause(defects.COMES_BACK, finding, self.peer, turn.tick, location)
         return None
 
     def find_kept_entry(self) -> LossCause | None:

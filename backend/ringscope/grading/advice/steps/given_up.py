@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from ringscope.grading.advice.defects import Defect
 from ringscope.grading.advice.live_run import LiveRun, Turn
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.entries import is_refresh
 from ringscope.grading.advice.steps.messages import sent_to_others
 from ringscope.grading.dbg_log.records import RemovedRecord
@@ -125,7 +125,7 @@ class GivenUp:
         self, defect: Defect, finding: str, reasons: Sequence[str] = (), *, location: str, tick: int
     ) -> LossCause:
         """Create a `LossCause` whose text names the peer and member, and then gives `finding`."""
-        cause = LossCause(defect, finding, reasons, peers=[self.peer], location=location, tick=tick)
+        cause = peer_cause(defect, finding, self.peer, tick, location, reasons)
         return self.with_moment(cause)
 
     def with_moment(self, cause: LossCause) -> LossCause:

@@ -2,12 +2,11 @@
 
 import re
 from collections.abc import Sequence
-from functools import partial
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.detectors.members import INTRODUCER
 from ringscope.grading.advice.live_run import LiveRun, Sent
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.messages import (
     find_refusal,
     find_refusal_in,
@@ -54,9 +53,7 @@ def find_group_exit(run: LiveRun) -> LossCause | None:
                 f"{turn.doing}, and sets inGroup to false. It is still false at tick {run.end}."
             )
             location = run.function("receive" if turn.handled else "tick").location
-            return LossCause(
-                defects.NOT_IN_GROUP, finding, (), (), [peer], location=location, tick=turn.tick
-            )
+            return peer_cause(defects.NOT_IN_GROUP, finding, peer, turn.tick, location)
     return None
 
 
@@ -81,7 +78,7 @@ def _diagnose_join_request(run: LiveRun, peer: int, end: int) -> LossCause | Non
     if peer == INTRODUCER:
         finding = "The introducer, peer 1, starts, but its inGroup stays false."
         location = run.function("join").location
-        return LossCause(defects.NOT_IN_GROUP, finding, peers=[peer], location=location, tick=0)
+        return peer_cause(defects.NOT_IN_GROUP, finding, peer, 0, location)
     sent = [message for message in run.gossip if message.source == peer]
     request = next((message for message in sent if message.target == INTRODUCER), None)
     if request is None:
@@ -103,7 +100,7 @@ def _diagnose_missing_request(run: LiveRun, peer: int, sent: Sequence[Sent]) -> 
         finding = f"Peer {peer} starts, but sends nothing."
         location = run.function("join").location
     tick = run.turns[peer][0].tick
-    return LossCause(defects.NO_JOIN_REQUEST, finding, peers=[peer], location=location, tick=tick)
+    return peer_cause(defects.NO_JOIN_REQUEST, finding, peer, tick, location)
 
 
 def _sent_in_response(request: Sent) -> Sequence[Sent]:
@@ -150,31 +147,30 @@ def _diagnose_ignored_answer(run: LiveRun, request: Sent, answer: Sent) -> LossC
         f"Peer {peer} asks to join at tick {request.tick}, and gets {answer.name} from peer "
         f"{answer.source} at tick {tick}. Its inGroup stays false."
     )
-    return LossCause(
-        defects.NOT_IN_GROUP, finding, reasons, peers=[peer], location=receive.location, tick=tick
-    )
+    return peer_cause(defects.NOT_IN_GROUP, finding, peer, tick, receive.location, reasons)
 
 
 def _diagnose_missing_answer(run: LiveRun, request: Sent) -> LossCause:
     peer = request.source
     tick = request.tick + 1
     receive = run.function("receive")
-    cause = partial(LossCause, peers=[INTRODUCER], tick=tick)
     asked = f"Peer {INTRODUCER} gets {request.name} from peer {peer} at tick {tick}"
     if is_readable(request) and not has_number(request, peer):
         finding = (
             f"{asked}, but the message's {len(request.payload)} bytes do not contain the id {peer}."
         )
-        return cause(defects.NAMELESS_REQUEST, finding, location=run.writer(request))
+        return peer_cause(defects.NAMELESS_REQUEST, finding, INTRODUCER, tick, run.writer(request))
     if request.turn and (refused := find_refusal_in(run, request.turn)):
         finding = f"{asked}, but peer {peer} never gets an answer. {refused.finding}"
-        return cause(defects.ANSWER_ASTRAY, finding, location=refused.location)
+        return peer_cause(defects.ANSWER_ASTRAY, finding, INTRODUCER, tick, refused.location)
     if receive.is_empty:
         finding = (
             f"{asked}, but {receive.name} is still empty. Make the introducer add the sender to "
             "its memberList, call logNodeAdd, and answer with a JOINREP."
         )
-        return cause(defects.FIRST_ANSWER, finding, location=receive.location, kind="start")
+        return peer_cause(
+            defects.FIRST_ANSWER, finding, INTRODUCER, tick, receive.location, kind="start"
+        )
     if answers := _replies_to(request) or _sent_in_response(request):
         last = answers[-1]
         targets = [message.target for message in answers if message.kind == last.kind]
@@ -184,6 +180,6 @@ def _diagnose_missing_answer(run: LiveRun, request: Sent) -> LossCause:
         )
         location = run.sender(last)
         faulty = location if set(targets) == {INTRODUCER} else ""
-        return cause(defects.ANSWER_ASTRAY, finding, location=location, faulty=faulty)
+        return peer_cause(defects.ANSWER_ASTRAY, finding, INTRODUCER, tick, location, faulty=faulty)
     finding = f"{asked}, but does not answer. Peer {peer} gets no message after its request."
-    return cause(defects.SILENT_INTRODUCER, finding, location=receive.location)
+    return peer_cause(defects.SILENT_INTRODUCER, finding, INTRODUCER, tick, receive.location)

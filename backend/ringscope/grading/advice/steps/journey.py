@@ -5,7 +5,7 @@ from functools import cached_property
 
 from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.events import OperationStarted
-from ringscope.grading.advice.live_run import LiveRun, Sent
+from ringscope.grading.advice.live_run import Copy, LiveRun, Sent
 from ringscope.grading.dbg_log.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
 from ringscope.grading.dbg_log.records import ResultRecord
 
@@ -48,16 +48,11 @@ class OperationTrace:
         ends the run, the caller must check which steps were due.
         """
         logged = request.tick, request.operation.kind, request.key
-        found = (
-            started
-            for started in run.operations
-            if (started.tick, started.kind, started.key) == logged
-        )
-        started = next(found, None)
         needed_ticks = 0 if run.errors else ANSWER_DUE
-        if started is None or started.tick + needed_ticks >= run.end:
-            return None
-        return cls(run, started, request)
+        for started in run.operations:
+            if (started.tick, started.kind, started.key) == logged:
+                return cls(run, started, request) if started.tick + needed_ticks < run.end else None
+        return None
 
     @property
     def reached(self) -> Sequence[Sent]:
@@ -78,10 +73,13 @@ class OperationTrace:
             return OperationTrace.of(self.live, creates[0])
         return None
 
+    def changes_at(self, peer: int) -> list[Copy]:
+        """Return the changes to the operation's key in the hash table of `peer`, in order."""
+        return [copy for copy in self.live.copies if (copy.peer, copy.key) == (peer, self.key)]
+
     def value_at(self, peer: int, tick: int) -> str | None:
         """Return the value that `peer` stores for the operation's key after `tick`, or None."""
-        copies = (copy for copy in self.live.copies if (copy.peer, copy.key) == (peer, self.key))
-        values = [copy.value for copy in copies if copy.tick <= tick]
+        values = [copy.value for copy in self.changes_at(peer) if copy.tick <= tick]
         return values[-1] if values else None
 
     def lines_of(self, replica: int) -> list[ResultRecord]:

@@ -6,7 +6,7 @@ from functools import partial
 from ringscope.checking.course.debug_log import address
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import LiveRun, Sent, Turn
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.entries import TFAIL
 from ringscope.grading.advice.steps.messages import (
     described,
@@ -134,7 +134,7 @@ def find_wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
         for turn in history
         if start < turn.tick <= until and turn.before is not turn.after
     ]
-    for turn in sorted(changing, key=_tick):
+    for turn in sorted(changing, key=lambda turn: turn.tick):
         if cause := _find_wrong_erasure_in(run, turn):
             return cause
     return None
@@ -160,9 +160,7 @@ def _find_wrong_erasure_in(run: LiveRun, turn: Turn) -> LossCause | None:
         f"but keeps the failed peer {failed} ({turn.before.entry(failed)})."
     )
     location = run.logger(logged[0]) if logged else run.function("tick").location
-    return LossCause(
-        defects.WRONG_ERASED, finding, peers=[turn.peer], location=location, tick=turn.tick
-    )
+    return peer_cause(defects.WRONG_ERASED, finding, turn.peer, turn.tick, location)
 
 
 def _is_too_fresh_to_erase(run: LiveRun, turn: Turn, member: int, failed: int) -> bool:
@@ -189,10 +187,6 @@ def find_bogus_target(run: LiveRun, until: int) -> LossCause | None:
     return None
 
 
-def _tick(turn: Turn) -> int:
-    return turn.tick
-
-
 def _timestamp(turn: Turn, member: int) -> int:
     return entry.timestamp if (entry := turn.before.entry(member)) else turn.tick
 
@@ -211,25 +205,33 @@ def _trace_bogus_entry(run: LiveRun, peer: int, member: int) -> LossCause:
         turn = _first_turn_with(run, turn.handled.source, member)
     signed_id = next(listed for listed in turn.after.ids if listed % 2**32 == member)
     added = f"{turn.doing}, and adds an entry with the id {signed_id}. No peer has this id."
-    cause = partial(LossCause, peers=[turn.peer], tick=turn.tick)
     location = _locate_join(run, turn, member)
     message = turn.handled
     if message is None:
         function = run.function("tick" if turn.before.in_group else "join")
-        return cause(defects.STRANGER, added, location=location or function.location)
+        return peer_cause(
+            defects.STRANGER, added, turn.peer, turn.tick, location or function.location
+        )
     example = _find_incomplete_example(run, message, turn.tick + 1)
     if example and len(example.payload) > _MAX_BYTES_WITHOUT_LIST:
         finding = (
             f"{added} At tick {example.tick} peer {example.source} sends {described(example)}. "
             f"This message leaves out {peer_set(_left_out(run, example))}, which the sender knows."
         )
-        return cause(defects.LEFT_OUT, finding, _MISREAD[::-1], location=run.writer(example))
+        return peer_cause(
+            defects.LEFT_OUT, finding, turn.peer, turn.tick, run.writer(example), _MISREAD[::-1]
+        )
     finding = (
         f"{added} The sender does not have this entry. It sent {len(message.payload)} bytes in "
         f"{run.writer(message)}."
     )
-    return cause(
-        defects.STRANGER, finding, _MISREAD, location=location or run.function("receive").location
+    return peer_cause(
+        defects.STRANGER,
+        finding,
+        turn.peer,
+        turn.tick,
+        location or run.function("receive").location,
+        _MISREAD,
     )
 
 

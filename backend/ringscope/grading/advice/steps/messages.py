@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import LiveRun, Refused, Sent, Turn
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.peers.cpp.wire import MAX_PAYLOAD
 
 #: The maximum size in bytes of a struct that holds a vector or a pointer instead of the list.
@@ -26,12 +26,10 @@ def find_refusal(run: LiveRun, ticks: range, source: int | None = None) -> LossC
 
     If `source` is given, only that peer's messages are considered.
     """
-    found = (
-        refused
-        for refused in run.refused
-        if refused.tick in ticks and source in (None, refused.source)
-    )
-    return next((_refusal_cause(run, refused) for refused in found), None)
+    for refused in run.refused:
+        if refused.tick in ticks and source in (None, refused.source):
+            return _refusal_cause(run, refused)
+    return None
 
 
 def find_refusal_in(run: LiveRun, turn: Turn) -> LossCause | None:
@@ -51,9 +49,7 @@ def _refusal_cause(run: LiveRun, refused: Refused) -> LossCause:
     finding = f"At tick {refused.tick} peer {refused.source} sends a message {problem}"
     finding += ", so the message never arrives."
     location = run.sender(refused)
-    return LossCause(
-        defects.REFUSED, finding, peers=[refused.source], location=location, tick=refused.tick
-    )
+    return peer_cause(defects.REFUSED, finding, refused.source, refused.tick, location)
 
 
 def sent_to_others(run: LiveRun, ticks: range, source: int | None = None) -> Sequence[Sent]:

@@ -1,12 +1,11 @@
 """Diagnose why a peer never logs that another member joined."""
 
 from collections.abc import Sequence
-from functools import partial
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.detectors.members import INTRODUCER
 from ringscope.grading.advice.live_run import LiveRun, Sent, Turn
-from ringscope.grading.advice.lost_check import LossCause, nearly_all
+from ringscope.grading.advice.lost_check import LossCause, nearly_all, peer_cause
 from ringscope.grading.advice.steps.joining import JOIN_END_TICK
 from ringscope.grading.advice.steps.messages import (
     described,
@@ -61,26 +60,23 @@ def diagnose_unlogged_join(run: LiveRun, peer: int, member: int) -> LossCause | 
         f"{peer_set((message.target for message in from_knowing), 9)}."
     )
     last = from_knowing[-1]
-    return LossCause(
-        defects.FEW_TARGETS, finding, peers=[peer], location=run.sender(last), tick=last.tick
-    )
+    return peer_cause(defects.FEW_TARGETS, finding, peer, last.tick, run.sender(last))
 
 
 def _diagnose_unlogged_entry(run: LiveRun, turn: Turn, member: int) -> LossCause:
     """Diagnose a peer that gets an entry for `member` in `turn`, but never logs the join."""
     location = run.function("receive").location
-    cause = partial(LossCause, peers=[turn.peer], location=location, tick=turn.tick)
     if len(turn.after.ids) <= len(turn.before.ids):
         old = _describe_ids(turn.before.ids)
         new = _describe_ids(turn.after.ids)
         finding = (
             f"{turn.doing}. Before that, its memberList contained {old}. Now it contains {new}."
         )
-        return cause(defects.OVERWRITTEN, finding)
+        return peer_cause(defects.OVERWRITTEN, finding, turn.peer, turn.tick, location)
     finding = f"{turn.doing}, and adds peer {member} to its memberList, but never logs this join."
     can_log = run.lines_with(r"[.>]\s*logNodeAdd\b") or run.log.group.joins
     reasons = [] if can_log else ["your code never calls logNodeAdd"]
-    return cause(defects.JOIN_UNLOGGED, finding, reasons)
+    return peer_cause(defects.JOIN_UNLOGGED, finding, turn.peer, turn.tick, location, reasons)
 
 
 def _knows(run: LiveRun, message: Sent, member: int) -> bool:
@@ -116,20 +112,19 @@ def _diagnose_left_out(run: LiveRun, message: Sent, member: int) -> LossCause:
         f"{peer} never logs the join of peer {member}."
     )
     location = run.writer(message)
-    return LossCause(defects.LEFT_OUT, finding, peers=[peer], location=location, tick=message.tick)
+    return peer_cause(defects.LEFT_OUT, finding, peer, message.tick, location)
 
 
 def _diagnose_unstored_member(run: LiveRun, message: Sent, member: int) -> LossCause:
     peer = message.target
     tick = message.tick + 1
     handler = run.handler("receive", message)
-    cause = partial(LossCause, peers=[peer], tick=tick)
     got = f"Peer {peer} gets {message.name} from peer {message.source} at tick {tick}"
     if message.source != member:
         got += f" (the sender knows peer {member})"
     if not run.has_introducer:
         finding = f"{got}, but {handler.name} does not put peer {member} into self.members."
-        return cause(defects.MEMBER_NOT_STORED, finding, location=handler.location)
+        return peer_cause(defects.MEMBER_NOT_STORED, finding, peer, tick, handler.location)
     if not run.shows_lists and run.log.group.has_formed:
         finding = f"{got}, but never logs that peer {member} has joined."
     else:
@@ -142,7 +137,7 @@ def _diagnose_unstored_member(run: LiveRun, message: Sent, member: int) -> LossC
         "the message does not include all members that the sender knows, or does not include the "
         "sender",
     ]
-    return cause(defects.MEMBER_NOT_STORED, finding, reasons, location=handler.location)
+    return peer_cause(defects.MEMBER_NOT_STORED, finding, peer, tick, handler.location, reasons)
 
 
 def _describe_ids(ids: Sequence[int]) -> str:

@@ -52,8 +52,6 @@ def _find_failed_step(trace: OperationTrace) -> LossCause | None:
         or replicas.find_store_defect(trace)
         or replicas.find_log_defect(trace)
     )
-    if cause:
+    if cause or is_correct:
         return cause
-    if is_correct:
-        return None
     return replicas.find_reply_defect(trace) or coordinator.find_counting_defect(trace)

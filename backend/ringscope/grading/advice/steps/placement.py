@@ -1,13 +1,12 @@
 """Check an operation's first step: the coordinator sends it to the right replicas."""
 
 from collections.abc import Sequence
-from functools import partial
 
 from ringscope.checking.course.official_mp2 import STORE_TESTS
 from ringscope.checking.course.report import Cause
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import UNSEEN, LiveRun
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.failed_member import diagnose_unremoved
 from ringscope.grading.advice.steps.joining import diagnose_joining
 from ringscope.grading.advice.steps.journey import OperationTrace
@@ -38,12 +37,12 @@ def find_send_defect(trace: OperationTrace) -> LossCause | None:
         return _diagnose_wrong_targets(trace, sends)
     run = trace.live
     if wrong := _wrong_content(trace):
-        return LossCause(
+        return peer_cause(
             defects.WRONG_REQUEST,
             f"{sends}, but {wrong}.",
-            peers=[trace.coordinator],
-            location=run.sender(trace.requests[0]),
-            tick=trace.tick,
+            trace.coordinator,
+            trace.tick,
+            run.sender(trace.requests[0]),
             faulty=run.builder(trace.requests[0], of_type=_has_wrong_type(trace)),
         )
     for peer in trace.asked:
@@ -83,13 +82,7 @@ def _diagnose_wrong_targets(trace: OperationTrace, sends: str) -> LossCause:
         location = run.function("ring").location
     else:
         location = run.sender(trace.requests[0])
-    return LossCause(
-        defects.WRONG_TARGETS,
-        finding,
-        peers=[trace.coordinator],
-        location=location,
-        tick=trace.tick,
-    )
+    return peer_cause(defects.WRONG_TARGETS, finding, trace.coordinator, trace.tick, location)
 
 
 def find_empty_ring(run: LiveRun, crash: Cause) -> LossCause | None:
@@ -109,9 +102,9 @@ def find_empty_ring(run: LiveRun, crash: Cause) -> LossCause | None:
     )
     if not run.view(tick, peer).in_group:
         finding += " Its inGroup is false, so the driver does not call updateRing."
-        return _with_mp1_hint(LossCause(defects.NOT_IN_GROUP, finding, peers=[peer], tick=tick))
+        return _with_mp1_hint(peer_cause(defects.NOT_IN_GROUP, finding, peer, tick))
     location = run.function("ring").location
-    return LossCause(defects.EMPTY_RING, finding, peers=[peer], location=location, tick=tick)
+    return peer_cause(defects.EMPTY_RING, finding, peer, tick, location)
 
 
 def _diagnose_unsent(trace: OperationTrace) -> LossCause | None:
@@ -150,11 +143,10 @@ def _find_missing_members(trace: OperationTrace) -> LossCause | None:
         f"memberList{'' if view.in_group else ', and inGroup is false'}. It sends nothing for "
         f"{trace.name}."
     )
-    cause = partial(LossCause, peers=[peer], tick=trace.tick)
     if has_enough:
-        return _with_mp1_hint(cause(defects.NOT_IN_GROUP, finding))
+        return _with_mp1_hint(peer_cause(defects.NOT_IN_GROUP, finding, peer, trace.tick))
     return _with_mp1_hint(
-        cause(defects.NO_MEMBERS, finding, location=run.function("receive").location)
+        peer_cause(defects.NO_MEMBERS, finding, peer, trace.tick, run.function("receive").location)
     )
 
 
@@ -171,14 +163,14 @@ def _find_small_ring(trace: OperationTrace) -> LossCause | None:
         return None
     members = run.view(trace.tick, peer).ids
     is_blank = _is_store_unwritten(trace) and run.function(trace.kind).is_empty
-    return LossCause(
+    return peer_cause(
         defects.FIRST_RING if is_blank else defects.EMPTY_RING,
         f"At tick {trace.tick} peer {peer} has {len(members):,} members in its memberList, but its "
         f"ring has only {pluralize(len(ring), 'member')}. So the peer finds no replicas for "
         f"{trace.name}.",
-        peers=[peer],
-        location=run.function("ring").location,
-        tick=trace.tick,
+        peer,
+        trace.tick,
+        run.function("ring").location,
         kind="start" if is_blank else "",
     )
 
@@ -186,13 +178,13 @@ def _find_small_ring(trace: OperationTrace) -> LossCause | None:
 def _blame_client_function(trace: OperationTrace) -> LossCause:
     function = trace.live.function(trace.kind)
     is_blank = _is_store_unwritten(trace)
-    return LossCause(
+    return peer_cause(
         defects.FIRST_REQUEST if is_blank else defects.not_sent(trace.kind),
         f"Peer {trace.coordinator} gets {trace.name} at tick {trace.tick}, but {function.name} "
         "sends nothing.",
-        peers=[trace.coordinator],
-        location=function.location,
-        tick=trace.tick,
+        trace.coordinator,
+        trace.tick,
+        function.location,
         kind="start" if is_blank else "",
     )
 
@@ -263,13 +255,7 @@ def _diagnose_different_rings(
             if trace.coordinator not in ring:
                 finding += f" Peer {trace.coordinator} is not in its own ring."
             location = run.function("ring").location
-    return LossCause(
-        defects.DIFFERENT_RINGS,
-        finding,
-        peers=[trace.coordinator],
-        location=location,
-        tick=trace.tick,
-    )
+    return peer_cause(defects.DIFFERENT_RINGS, finding, trace.coordinator, trace.tick, location)
 
 
 def diagnose_stale_ring(
@@ -281,14 +267,13 @@ def diagnose_stale_ring(
     the run did not record the peers' member lists.
     """
     since = f"{symptom} Peer {failed} failed at tick {run.log.group.failed[failed].tick}"
-    cause = partial(LossCause, peers=[peer], tick=tick)
     if failed in run.view(tick - 1, peer).ids:
         finding = f"{since}, but it is still in the memberList of peer {peer}."
         is_never_removed = failed in run.view(run.end, peer).ids
         if is_never_removed and (found := diagnose_unremoved(run.with_mp1, peer, failed)):
             return _with_mp1_hint(found)
         return _with_mp1_hint(
-            cause(defects.REMOVED_LATE, finding, location=run.function("tick").location)
+            peer_cause(defects.REMOVED_LATE, finding, peer, tick, run.function("tick").location)
         )
     if not run.shows_lists:
         return None
@@ -301,7 +286,7 @@ def diagnose_stale_ring(
         else:
             finding += f", and it is not in the ring of peer {peer} either"
             task = "place"
-    return cause(defects.STALE_RING, f"{finding}.", location=run.function(task).location)
+    return peer_cause(defects.STALE_RING, f"{finding}.", peer, tick, run.function(task).location)
 
 
 def _with_mp1_hint(cause: LossCause) -> LossCause:

@@ -24,9 +24,7 @@ def find_unanswered_ping(trace: GivenUp) -> LossCause | None:
         return None
     ping = pings[-1]
     turn = ping.turn
-    if turn is None:
-        return None
-    if any(sent.target == trace.peer for sent in turn.sent):
+    if turn is None or any(sent.target == trace.peer for sent in turn.sent):
         return None
     if refused := find_refusal_in(trace.live, turn):
         return trace.with_moment(refused)

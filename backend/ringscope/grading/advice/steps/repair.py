@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import Sent
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.journey import OperationTrace
 from ringscope.grading.advice.steps.messages import find_refusal, is_readable
 from ringscope.grading.advice.steps.placement import diagnose_stale_ring
@@ -20,22 +20,16 @@ def find_repair_defect(trace: OperationTrace, peer: int, lacks: str) -> LossCaus
     `lacks` is a sentence that reports the missing key. The diagnosis begins with it.
     """
     run = trace.live
-    changes = [
-        copy
-        for copy in run.copies
-        if (copy.peer, copy.key) == (peer, trace.key) and copy.tick <= trace.tick
-    ]
+    changes = [copy for copy in trace.changes_at(peer) if copy.tick <= trace.tick]
     if changes:
         tick = changes[-1].tick
         finding = f"{lacks} This peer had the key earlier, but erased it at tick {tick}."
         location = run.function("stabilise").location
-        return LossCause(defects.COPY_ERASED, finding, peers=[peer], location=location, tick=tick)
+        return peer_cause(defects.COPY_ERASED, finding, peer, tick, location)
     failed_at = run.log.group.first_failure
     if failed_at is None or failed_at >= trace.tick:
         location = run.function("serve").location
-        return LossCause(
-            defects.KEY_MISSING, lacks, peers=[peer], location=location, tick=trace.tick + 1
-        )
+        return peer_cause(defects.KEY_MISSING, lacks, peer, trace.tick + 1, location)
     return _Repair(trace, peer, lacks, failed_at).diagnose()
 
 
@@ -80,34 +74,34 @@ class _Repair:
         if all(is_readable(message) for message in self.sent):
             return self._diagnose_unsent_copy()
         # A message with a pointer may have carried the key, so we cannot tell which step failed.
-        return LossCause(
+        return peer_cause(
             defects.KEY_MISSING,
             f"{self.lacks} This peer has not stored a copy since the failure at tick "
             f"{self.failed_at}.",
-            peers=[self.peer],
-            location=self.run.function("stabilise").location,
-            tick=self.trace.tick + 1,
+            self.peer,
+            self.trace.tick + 1,
+            self.run.function("stabilise").location,
         )
 
     def _diagnose_sent_copies(self, copies: Sequence[Sent]) -> LossCause:
         run = self.run
         if given := next((message for message in copies if message.target == self.peer), None):
-            return LossCause(
+            return peer_cause(
                 defects.COPY_NOT_KEPT,
                 f"{self.lacks} This peer got {given.name} with that key from peer {given.source} "
                 f"at tick {given.arrival} (sent in {run.sender(given)}), but did not store the "
                 "key.",
-                peers=[self.peer],
-                location=run.function("serve").location,
-                tick=given.arrival,
+                self.peer,
+                given.arrival,
+                run.function("serve").location,
             )
-        return LossCause(
+        return peer_cause(
             defects.COPIES_ASTRAY,
             f"{self.lacks} Since the failure at tick {self.failed_at}, a copy of the key has been "
             f"sent only to {peer_set(message.target for message in copies)}.",
-            peers=[self.peer],
-            location=run.sender(copies[-1]),
-            tick=self.trace.tick + 1,
+            self.peer,
+            self.trace.tick + 1,
+            run.sender(copies[-1]),
         )
 
     def _overdue_in_ring(self, holder: int) -> list[int]:

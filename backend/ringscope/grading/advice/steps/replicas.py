@@ -1,11 +1,12 @@
 """Check an operation's steps at its replicas: handling, storing, logging and replying."""
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from ringscope.checking.course.official_mp2 import STORE_TESTS
 from ringscope.grading.advice import defects
-from ringscope.grading.advice.live_run import Copy, Sent
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.live_run import Sent
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.journey import OperationTrace
 from ringscope.grading.advice.steps.messages import find_refusal_in
 from ringscope.grading.advice.steps.repair import find_repair_defect
@@ -32,9 +33,7 @@ def find_queue_defect(trace: OperationTrace) -> LossCause | None:
             continue
         if any(message.turn for message in run.store_messages if message.target == request.target):
             finding = f"{_gets(trace, request)}, but leaves the request in its queue in that tick."
-            return _cause_at(
-                request, defects.LATE_REPLIES, finding, location=run.function("serve").location
-            )
+            return _cause_at(request, defects.LATE_REPLIES, finding, run.function("serve").location)
     return None
 
 
@@ -52,7 +51,7 @@ def find_store_defect(trace: OperationTrace) -> LossCause | None:
                 return None  # A Python node's log has no line for a replica that has not answered.
             finding = f"{_gets(trace, request)}, but does not log or send any result."
             location = run.handler("serve", request).location
-            return _cause_at(request, defects.not_handled(trace.kind), finding, location=location)
+            return _cause_at(request, defects.not_handled(trace.kind), finding, location)
         if spoilt := _find_wrong_copy(trace, request):
             return spoilt
         if any(line.ok for line in lines) or not trace.should_succeed:
@@ -65,7 +64,7 @@ def find_store_defect(trace: OperationTrace) -> LossCause | None:
                     "names that the clients use."
                 )
                 location = run.handler("keep", request).location
-                return _cause_at(request, defects.NOT_KEPT, finding, location=location)
+                return _cause_at(request, defects.NOT_KEPT, finding, location)
         elif trace.value_at(request.target, trace.tick) is None and (lines or run.copies):
             return _diagnose_missing_key(trace, request)
     return None
@@ -73,10 +72,6 @@ def find_store_defect(trace: OperationTrace) -> LossCause | None:
 
 def _has_key_afterwards(trace: OperationTrace, request: Sent) -> bool:
     return trace.value_at(request.target, trace.tick + 1) is not None
-
-
-def _changes_of_key(trace: OperationTrace, peer: int) -> list[Copy]:
-    return [copy for copy in trace.live.copies if (copy.peer, copy.key) == (peer, trace.key)]
 
 
 def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
@@ -91,7 +86,7 @@ def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
     # course's hash table treats it as a missing key.
     if trace.kind != "read" and held:
         return None
-    tick = max(copy.tick for copy in _changes_of_key(trace, peer) if copy.tick <= trace.tick)
+    tick = max(copy.tick for copy in trace.changes_at(peer) if copy.tick <= trace.tick)
     finding = (
         f"{_gets(trace, request)}. At tick {tick} it stored {held!r} for that key, but the "
         f"correct value is {value!r}."
@@ -109,7 +104,7 @@ def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
         elif has_value:
             task = "keep"
     defect = defects.COPY_SPOILT if is_repair else defects.WRONG_COPY
-    return LossCause(defect, finding, peers=[peer], location=run.function(task).location, tick=tick)
+    return peer_cause(defect, finding, peer, tick, run.function(task).location)
 
 
 def _find_message_with_key(trace: OperationTrace, peer: int, arrival: int) -> Sent | None:
@@ -127,7 +122,7 @@ def _diagnose_missing_key(trace: OperationTrace, request: Sent) -> LossCause | N
         lacks = f"{_gets(trace, request)}, but its {run.names.store} does not have that key."
     else:  # The student may keep the keys outside the hash table.
         lacks = f"{_gets(trace, request)}, and logs a failure."
-    if trace.creation and not _changes_of_key(trace, peer):
+    if trace.creation and not trace.changes_at(peer):
         for create_request in trace.creation.requests:
             if create_request.target == peer:
                 return _diagnose_unkept_create(trace.creation, create_request, lacks)
@@ -155,7 +150,7 @@ def _diagnose_unkept_create(creation: OperationTrace, request: Sent, lacks: str)
     if is_deleted:
         finding += " While it handled the create request, it also logged a delete."
     handler = run.handler("serve" if is_deleted else "keep", request)
-    return _cause_at(request, defects.NOT_KEPT, finding, location=handler.location)
+    return _cause_at(request, defects.NOT_KEPT, finding, handler.location)
 
 
 def find_log_defect(trace: OperationTrace) -> LossCause | None:
@@ -186,7 +181,7 @@ def _diagnose_missing_line(trace: OperationTrace, request: Sent) -> LossCause:
     has_call = run.lines_with(rf"[.>]\s*{logger}\b")
     reasons = [] if has_call else [f"your code never calls {logger}"]
     finding = f"{_gets(trace, request)}, but logs no result. It should call {logger}."
-    return _cause_at(request, defect, finding, reasons, location=run.function("serve").location)
+    return _cause_at(request, defect, finding, run.function("serve").location, reasons)
 
 
 def _find_wrong_line(
@@ -273,7 +268,7 @@ def find_reply_type_defect(trace: OperationTrace) -> LossCause | None:
             )
             faulty = run.builder(reply, of_type=True) or run.builder(reply, of_type=False)
             return _cause_at(
-                request, defects.WRONG_REPLY, finding, location=run.sender(reply), faulty=faulty
+                request, defects.WRONG_REPLY, finding, run.sender(reply), faulty=faulty
             )
     return None
 
@@ -305,7 +300,7 @@ def _diagnose_missing_reply(trace: OperationTrace, request: Sent) -> LossCause |
         return refused
     finding = f"{_gets(trace, request)}, but sends no reply."
     location = run.handler("serve", request).location
-    return _cause_at(request, defects.NO_REPLIES, finding, location=location)
+    return _cause_at(request, defects.NO_REPLIES, finding, location)
 
 
 def _find_wrong_reply(
@@ -322,13 +317,13 @@ def _find_wrong_reply(
         location = run.sender(replies[0])
         # A wrong address may also come from the request, but not the replica's own address.
         faulty = location if replies[0].target == request.target else ""
-        return _cause_at(request, defects.REPLIES_ASTRAY, finding, location=location, faulty=faulty)
+        return _cause_at(request, defects.REPLIES_ASTRAY, finding, location, faulty=faulty)
     if wrong := _wrong_reply(trace, request, reply):
         return _cause_at(
             request,
             defects.WRONG_REPLY,
             f"{gets}, and answers with {reply.name} {wrong}.",
-            location=run.sender(reply),
+            run.sender(reply),
             faulty=run.builder(reply, of_type=False),
         )
     return None
@@ -364,16 +359,14 @@ def _cause_at(
     request: Sent,
     defect: defects.Defect,
     finding: str,
-    reasons: list[str] | None = None,
-    *,
     location: str,
+    reasons: Sequence[str] = (),
+    *,
     faulty: str = "",
 ) -> LossCause:
-    peers = [request.target]
+    """Create a diagnosis of what the replica does when it gets `request`."""
     tick = request.tick + 1
-    return LossCause(
-        defect, finding, reasons or (), peers=peers, location=location, tick=tick, faulty=faulty
-    )
+    return peer_cause(defect, finding, request.target, tick, location, reasons, faulty=faulty)
 
 
 def _sent_in(location: str) -> str:

@@ -2,7 +2,7 @@
 
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.live_run import LiveRun, Sent
-from ringscope.grading.advice.lost_check import LossCause
+from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.joining import JOIN_END_TICK
 from ringscope.grading.advice.steps.messages import find_refusal, sent_to_others
 from ringscope.support.phrasing import pluralize
@@ -30,7 +30,7 @@ def find_backlog(run: LiveRun) -> LossCause | None:
             )
             location = run.function("take").location
             tick = left[0].tick + 1
-            return LossCause(defects.BACKLOG, finding, peers=[peer], location=location, tick=tick)
+            return peer_cause(defects.BACKLOG, finding, peer, tick, location)
     return None
 
 
@@ -73,7 +73,7 @@ def _diagnose_silence(run: LiveRun, ticks: range, peer: int | None) -> LossCause
         finding += _describe_last_message(before[-1])
     sent_at = run.sender(to_self) if to_self else ""
     location = sent_at or function.location
-    return LossCause(defects.NO_HEARTBEATS, finding, peers=[sender], location=location, tick=since)
+    return peer_cause(defects.NO_HEARTBEATS, finding, sender, since, location)
 
 
 def _find_first_message(run: LiveRun, ticks: range, source: int | None) -> Sent | None:
