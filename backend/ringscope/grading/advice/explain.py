@@ -86,8 +86,7 @@ def _find_earlier_loss(checks: Sequence[Check], live: LiveRun, tick: int) -> Los
     if check is None:
         return None
     lost = LostCheck.of(live.log, check, live.names)
-    is_decided = lost.part == "join" and tick >= live.log.conditions.crash_tick
-    return next(heartbeat(lost, live), None) if is_decided else None
+    return next(heartbeat(lost, live), None) if lost.is_decided_at(tick) else None
 
 
 def _explain(lost: LostCheck, live: LiveRun | None) -> Check:

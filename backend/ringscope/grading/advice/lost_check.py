@@ -45,6 +45,9 @@ _STEPS = {
     "stored": ("1", "2", "3.2", "4"),
 }
 
+#: Maps each step to the next one, which ends its window. The last two windows have no end.
+_NEXT_STEP = {"1": "2", "2": "3.1", "3.1": "3.2", "3.2": "4"}
+
 
 Evidence = Sequence[Record | LogLine]
 
@@ -89,13 +92,7 @@ class LossCause:
         self.lines = [item.line if isinstance(item, Record) else item for item in evidence]
         self.key_lines = (key_lines or evidence)[:1]
         if peers is None:
-            peers = sorted(
-                {
-                    item.peer
-                    for item in evidence
-                    if isinstance(item, Record) and item.peer != UNNAMED
-                }
-            )
+            peers = sorted({item.peer for item in evidence if isinstance(item, Record)} - {UNNAMED})
         if keys is None:
             keys = dict.fromkeys(
                 item.key for item in evidence if isinstance(item, ResultRecord | OperationRecord)
@@ -144,7 +141,7 @@ class LostCheck(NamedTuple):
                     yield request, f"step {step} ({_describe_request(request)})"
             return
         is_about_invalid_key = self.part in ("2", "invalid.replicas", "invalid.coordinator")
-        for request in log.requests.of(log.operation_kind or "create"):
+        for request in log.tested:
             # The official count of all successes includes those for the invalid key.
             if (request.key == INVALID_KEY) == is_about_invalid_key or self.part == "1":
                 yield request, _describe_request(request)
@@ -155,6 +152,13 @@ class LostCheck(NamedTuple):
         This is step 3.1 of the read and update tests.
         """
         return self.log.test in ("read", "update") and request is self.log.steps["3.1"]
+
+    def is_decided_at(self, tick: int) -> bool:
+        """Return whether a stop of the program at `tick` comes too late to affect this check.
+
+        This holds for the join check once the test has crashed a peer, since joins are due by then.
+        """
+        return self.part == "join" and tick >= self.log.conditions.crash_tick
 
     def wants_outcome(self, request: LoggedRequest, result: ResultRecord) -> bool:
         """Return whether `result` has an outcome (success or fail) that this check counts.
@@ -183,6 +187,24 @@ class LostCheck(NamedTuple):
         is_lenient = self.is_official and log.test in ("read", "update")
         may_lack_one = after_failure or is_lenient or self.part in ("value", "stored")
         return log.copies - 1 if may_lack_one else log.copies
+
+    def lacks_replicas(self, request: LoggedRequest) -> bool:
+        """Return whether too few replicas answered `request` correctly to pass this check."""
+        right = sum(reply.ok != (request.key == INVALID_KEY) for reply in request.replies)
+        return right < self.replies_needed(request)
+
+    def lacks_quorum(self, request: LoggedRequest) -> bool:
+        """Return whether fewer replicas than a quorum logged success for `request`."""
+        quorum = self.log.conditions.quorum(request.operation.kind)
+        return sum(reply.ok for reply in request.replies) < quorum
+
+    def window_end(self, request: LoggedRequest) -> int | None:
+        """Return the tick at which the test step of `request` ends, or None if it has no end."""
+        for step, following in _NEXT_STEP.items():
+            if request is self.log.steps[step]:
+                after = self.log.steps[following]
+                return None if after is None else after.tick
+        return None
 
     def may_have_surplus(self, request: LoggedRequest) -> bool:
         """Return whether extra result lines for `request` could be why this check failed."""
@@ -290,3 +312,25 @@ def has_one_address(request: LoggedRequest) -> bool:
 def nearly_all(matching: Sized, cases: Sized) -> bool:
     """Return whether `matching` is not empty and at least 80% as long as `cases`."""
     return len(matching) >= max(1, NEARLY_ALL * len(cases))
+
+
+def tested_requests(log: CourseLog) -> list[LoggedRequest]:
+    """Return the requests that the log's test is about, such as the reads in a read test.
+
+    Requests that the program had no time to answer before it stopped are left out.
+    """
+    return [request for request in log.tested if not log.stopped_before(request.tick + 2)]
+
+
+def undisturbed_requests(log: CourseLog) -> list[LoggedRequest]:
+    """Return the test's requests that were sent before any peer failed or was wrongly removed.
+
+    Until then, all peers should have the same ring. Requests for the nonexistent key are left out.
+    """
+    changes = [*log.group.failures, *log.group.false_removals]
+    end = min((change.tick for change in changes), default=log.conditions.ticks)
+    return [
+        request
+        for request in tested_requests(log)
+        if request.tick < end and request.key != INVALID_KEY
+    ]

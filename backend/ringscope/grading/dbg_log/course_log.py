@@ -226,6 +226,11 @@ class LoggedRequest:
         return {reply.peer for reply in self.replies if not reply.ok}
 
     @property
+    def answered(self) -> set[int]:
+        """The replicas that logged any outcome of the operation."""
+        return {reply.peer for reply in self.replies}
+
+    @property
     def successes(self) -> list[ResultRecord]:
         """The records in which the coordinator logged that the operation succeeded."""
         return [result for result in self.results if result.ok]
@@ -449,9 +454,14 @@ class CourseLog:
         return min(self.conditions.replicas, self.group.peers)
 
     @property
-    def operation_kind(self) -> OperationKind | None:
-        """The kind of operation that this store test checks, or None for a membership test."""
-        return next((kind for kind in STORE_TESTS if kind == self.test), None)
+    def tested(self) -> list[LoggedRequest]:
+        """The requests that a store test is about, such as the reads of a read test, by tick."""
+        return self.requests.of(next((kind for kind in STORE_TESTS if kind == self.test), "create"))
+
+    @property
+    def tested_valid(self) -> list[LoggedRequest]:
+        """The requests in `tested`, except those for the key that does not exist."""
+        return [request for request in self.tested if request.key != INVALID_KEY]
 
     @cached_property
     def steps(self) -> dict[str, LoggedRequest | None]:

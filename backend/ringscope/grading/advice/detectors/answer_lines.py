@@ -8,11 +8,6 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations
 
 from ringscope.grading.advice import defects, wording
-from ringscope.grading.advice.detectors.request_facts import (
-    lacks_quorum,
-    lacks_replicas,
-    window_end,
-)
 from ringscope.grading.advice.detectors.store_defects import logged_copies
 from ringscope.grading.advice.lost_check import LossCause, LostCheck, has_one_address, request_cause
 from ringscope.grading.advice.wording import OfCpp
@@ -205,7 +200,7 @@ def _lines_with_wrong_value(
     if lost.is_official:  # The official grader accepts the value as a substring.
         wrong = [line for line in wrong if written not in (line.value or "")]
     # The coordinator has no value to log in this case.
-    if request.refused and lacks_quorum(lost, request):
+    if request.refused and lost.lacks_quorum(request):
         wrong = [line for line in wrong if line.role == "server"]
     return wrong
 
@@ -274,7 +269,7 @@ def _explain_value_of_replica(
 
 def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect success lines that come too late for the official grader to count them."""
-    end = window_end(lost, request)
+    end = lost.window_end(request)
     if end is None or not lost.is_official or lost.must_fail(request):
         return
     counted = [result for result in (*request.results, *request.replies) if result.ok]
@@ -296,7 +291,7 @@ def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
     """Detect an earlier request's late result, which the official grader counts for `request`."""
     if not lost.is_official or request not in lost.log.steps.values():
         return
-    end = window_end(lost, request) or lost.log.conditions.ticks
+    end = lost.window_end(request) or lost.log.conditions.ticks
     earlier = lost.log.requests.for_key(request.operation.kind, request.key)
     late = [
         (other, result)
@@ -304,7 +299,7 @@ def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
         for result in other.results
         if other.tick < request.tick <= result.tick < end and lost.is_counted(request, result)
     ]
-    if late and not lacks_replicas(lost, request):
+    if late and not lost.lacks_replicas(request):
         other, result = late[0]
         again = len(other.results) > 1
         yield LossCause(

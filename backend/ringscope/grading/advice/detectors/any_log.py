@@ -74,7 +74,7 @@ def nothing_logged(lost: LostCheck) -> Iterator[LossCause]:
 def aborted(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that the course's framework aborted the run, and explain its abort message."""
     aborts = lost.log.records.of(AbortRecord)
-    if not aborts or _was_decided(lost, aborts[0].tick):
+    if not aborts or lost.is_decided_at(aborts[0].tick):
         return
     first = aborts[0]
     finding = f"At tick {first.tick} the program aborted: {first.message!r}{at_lines(aborts)}."
@@ -96,19 +96,11 @@ def aborted(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(defects.DRIVER_ABORTS, finding, (), aborts)
 
 
-def _was_decided(lost: LostCheck, tick: int) -> bool:
-    """Return whether a stop of the program at `tick` comes too late to affect this check.
-
-    This holds for the join check once the test has crashed a peer, since joins are due by then.
-    """
-    return lost.part == "join" and tick >= lost.log.conditions.crash_tick
-
-
 def stopped(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that the program stopped early, because its log ends before the scenario does."""
     log = lost.log
     end = log.stopped_at
-    if end is None or _was_decided(lost, end):
+    if end is None or lost.is_decided_at(end):
         return
     if log.records.last is not None and not log.records.of(AbortRecord):
         last = log.records.last

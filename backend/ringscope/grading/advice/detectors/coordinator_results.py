@@ -7,11 +7,6 @@ from collections.abc import Collection, Iterator, Sequence
 
 from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.grading.advice import defects, wording
-from ringscope.grading.advice.detectors.request_facts import (
-    lacks_quorum,
-    lacks_replicas,
-    window_end,
-)
 from ringscope.grading.advice.lost_check import LossCause, LostCheck, has_one_address, request_cause
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
@@ -36,7 +31,7 @@ def success_without_quorum(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
     """Detect that the coordinator logs success without a quorum, while two replicas are down."""
-    if lost.must_fail(request) and request.successes and lacks_quorum(lost, request):
+    if lost.must_fail(request) and request.successes and lost.lacks_quorum(request):
         first = request.successes[0]
         accepted = request.accepted_by(first.tick)
         yield request_cause(
@@ -84,7 +79,7 @@ def wrong_result_of_other_key(
     # The search below is slow, so do it only for the few test steps and invalid keys.
     if request.results or not (must_fail or request in log.steps.values()):
         return
-    if lacks_quorum(lost, request) != must_fail:
+    if lost.lacks_quorum(request) != must_fail:
         return  # The replicas are at fault, not the coordinator.
     results = _results_with_other_key(lost, request)
     if not results or any(result.ok != must_fail for result in results):
@@ -110,7 +105,7 @@ def wrong_result_of_other_key(
 def _results_with_other_key(lost: LostCheck, request: LoggedRequest) -> list[ResultRecord]:
     """Return the coordinator's lines that match no request, but could be about `request`."""
     expected = request.coordinator, "coordinator", request.operation.kind
-    end = window_end(lost, request) or request.tick + ANSWER_LIMIT
+    end = lost.window_end(request) or request.tick + ANSWER_LIMIT
     return [
         result
         for result in lost.log.requests.unmatched
@@ -128,7 +123,7 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     """Detect that the coordinator does not log a fail in time when two replicas are down."""
     if not lost.must_fail(request):
         return
-    end = window_end(lost, request)
+    end = lost.window_end(request)
     if end is None:
         return
     # Only the official grader ignores a result after the end of the step.
@@ -241,7 +236,7 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that the coordinator logs a fail although the replicas logged enough successes."""
     fails = [result for result in request.failures if result.peer == request.coordinator]
-    if not fails or lacks_quorum(lost, request):
+    if not fails or lost.lacks_quorum(request):
         return
     first = fails[0]
     if request.successes and first.transaction not in request.transactions:
@@ -341,8 +336,8 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
         "the coordinator does not log success as soon as a quorum has succeeded",
     ]
     defect = defects.QUORUM_IGNORED
-    if lacks_quorum(lost, request):
-        if lost.is_official and request.key != INVALID_KEY and lacks_replicas(lost, request):
+    if lost.lacks_quorum(request):
+        if lost.is_official and request.key != INVALID_KEY and lost.lacks_replicas(request):
             return  # Even if the coordinator logged a fail, that would earn no points.
         defect = defects.REFUSALS_IGNORED
         reasons = [

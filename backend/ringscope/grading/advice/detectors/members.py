@@ -9,11 +9,7 @@ from ringscope.checking.course.official_mp1 import COURSE_PEERS
 from ringscope.checking.course.report import CauseKind
 from ringscope.checking.course.rubric import ticks_of
 from ringscope.grading.advice import defects, wording
-from ringscope.grading.advice.lost_check import (
-    LossCause,
-    LostCheck,
-    misread_lines,
-)
+from ringscope.grading.advice.lost_check import LossCause, LostCheck, misread_lines
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.records import (
     UNNAMED,
@@ -210,9 +206,7 @@ def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
 def late_joins(lost: LostCheck) -> Iterator[LossCause]:
     """Detect joins logged after the test's first crash, unless the check is an official one."""
     group = lost.log.group
-    first = min(
-        (failure.tick for failure in group.failures), default=lost.log.conditions.crash_tick
-    )
+    first = lost.log.conditions.crash_tick if group.first_failure is None else group.first_failure
     late = [
         joined
         for added in group.joins.values()
@@ -522,11 +516,7 @@ def _repeated_removals(lost: LostCheck) -> list[list[RemovedRecord]]:
         # Removing a live peer twice is a different defect.
         if not lost.log.group.is_alive(removal.member, removal.tick):
             of_pair.append(removal)
-    repeated = []
-    for removals in by_pair.values():
-        if len({removal.tick for removal in removals}) > 1:
-            repeated.append(removals)
-    return repeated
+    return [lines for lines in by_pair.values() if len({line.tick for line in lines}) > 1]
 
 
 def added_twice(lost: LostCheck) -> Iterator[LossCause]:

@@ -9,7 +9,6 @@ from typing import NamedTuple
 from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.report import MAX_EVIDENCE
 from ringscope.grading.advice import defects, wording
-from ringscope.grading.advice.detectors.request_facts import lacks_quorum, lacks_replicas
 from ringscope.grading.advice.detectors.store_targets import ring_defects
 from ringscope.grading.advice.lost_check import LossCause, LostCheck, has_one_address, request_cause
 from ringscope.grading.advice.wording import OfCpp
@@ -58,7 +57,7 @@ def _why_other_peers(lost: LostCheck) -> list[str]:
 
 def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that replies are missing after live peers were removed, which makes rings differ."""
-    if not lacks_replicas(lost, request) or request.key == INVALID_KEY:
+    if not lost.lacks_replicas(request) or request.key == INVALID_KEY:
         return
     # Only the rings of these peers decide where the key is stored and where it is looked up.
     involved = {request.coordinator, *request.accepted, *lost.log.requests.creators(request.key)}
@@ -97,7 +96,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     repaired = log.steps["3.2"]
     if repaired is None or request.tick < repaired.tick or len(repaired.replies) >= log.copies:
         return
-    if not lacks_replicas(lost, request):
+    if not lost.lacks_replicas(request):
         return
     failures = [crash for crash in log.group.failed.values() if crash.tick < repaired.tick]
     sign = (
@@ -108,7 +107,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     if sign is None:
         return
     reasons = list(sign.reasons)
-    holders = log.requests.creators(request.key) - request.accepted - request.refused
+    holders = log.requests.creators(request.key) - request.answered
     if any(log.group.is_alive(peer, request.tick + 1) for peer in holders):
         reasons.append(wording.NETWORK_FULL)
     yield LossCause(
@@ -173,7 +172,7 @@ def _find_unreplaced(
 ) -> _StaleRingSign | None:
     """Check whether only the key's first replicas answered `repaired`, the request of step 3.2."""
     requests = lost.log.requests
-    new_replicas = (repaired.accepted | repaired.refused) - requests.creators(repaired.key)
+    new_replicas = repaired.answered - requests.creators(repaired.key)
     if not failures or new_replicas:
         return None
     had_done = (
@@ -291,7 +290,7 @@ def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 
 def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
     """Detect that the request went to replicas which do not have its key."""
-    if request.refused and request.key != INVALID_KEY and lacks_replicas(lost, request):
+    if request.refused and request.key != INVALID_KEY and lost.lacks_replicas(request):
         lines = [reply for reply in request.replies if not reply.ok]
         were = verb(
             len(request.refused),
@@ -299,7 +298,7 @@ def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
             "got the request as replicas, but do",
         )
         more, reasons = _why_missing(lost, request)
-        if request.successes and lacks_quorum(lost, request):
+        if request.successes and lost.lacks_quorum(request):
             more += (
                 f" Even so, the coordinator logged success{at_lines(request.successes)}. Perhaps "
                 "negative replies are sent or counted as successes. If not, the coordinator uses "
@@ -388,11 +387,11 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
     """Detect that too few replicas log success for a key that exists."""
     group = lost.log.group
     wanted = lost.log.copies
-    if request.key == INVALID_KEY or not lacks_replicas(lost, request) or has_one_address(request):
+    if request.key == INVALID_KEY or not lost.lacks_replicas(request) or has_one_address(request):
         return
     creators = lost.log.requests.creators(request.key)
     holders = {peer for peer in creators if group.is_alive(peer, request.tick + 1)}
-    silent = holders - request.accepted - request.refused
+    silent = holders - request.answered
     if silent:
         yield request_cause(
             request,
@@ -422,7 +421,7 @@ def few_refusals(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 
     `lost` is the grading check that lost points, and `name` describes the request in the text.
     """
-    if request.key == INVALID_KEY and not request.accepted and lacks_replicas(lost, request):
+    if request.key == INVALID_KEY and not request.accepted and lost.lacks_replicas(request):
         replicas = f"Only {peer_set(request.refused)}" if request.refused else "No replica"
         yield request_cause(
             request,

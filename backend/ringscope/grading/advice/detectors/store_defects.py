@@ -11,8 +11,13 @@ import msgspec
 from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.report import MAX_EVIDENCE
 from ringscope.grading.advice import defects, wording
-from ringscope.grading.advice.detectors.request_facts import tested_requests, undisturbed_requests
-from ringscope.grading.advice.lost_check import LossCause, LostCheck, request_cause
+from ringscope.grading.advice.lost_check import (
+    LossCause,
+    LostCheck,
+    request_cause,
+    tested_requests,
+    undisturbed_requests,
+)
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.course_log import (
     ANSWER_DUE,
@@ -310,7 +315,7 @@ def _is_own_reply(request: LoggedRequest, result: ResultRecord) -> bool:
     mistake if its replica line is missing, and `result` is no later than the other replicas' lines.
     """
     others = [reply.tick for reply in request.replies] or [request.tick + 1]
-    is_missing = request.coordinator not in request.accepted | request.refused
+    is_missing = request.coordinator not in request.answered
     return is_missing and result.peer == request.coordinator and result.tick <= min(others)
 
 

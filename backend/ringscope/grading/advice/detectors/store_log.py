@@ -6,12 +6,7 @@ from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.shell import cut, without_brackets
 from ringscope.grading.advice import defects, wording
 from ringscope.grading.advice.detectors.store_defects import logged_copies
-from ringscope.grading.advice.lost_check import (
-    LossCause,
-    LostCheck,
-    has_one_address,
-    misread_lines,
-)
+from ringscope.grading.advice.lost_check import LossCause, LostCheck, has_one_address, misread_lines
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.course_log import STEPS
 from ringscope.grading.dbg_log.records import OperationRecord, ResultRecord, at_lines, quote_line
@@ -32,12 +27,7 @@ def no_operations(lost: LostCheck) -> Iterator[LossCause]:
 def never_created(lost: LostCheck) -> Iterator[LossCause]:
     """Detect keys of the test for which no replica logged a successful create."""
     log = lost.log
-    tested = [
-        request
-        for request in log.requests.of(log.operation_kind or "create")
-        if request.key != INVALID_KEY
-    ]
-    missing = [request for request in tested if not log.requests.creators(request.key)]
+    missing = [request for request in log.tested_valid if not log.requests.creators(request.key)]
     matters = lost.part == "replicas" or not any(request.accepted for request in missing)
     if missing and log.test != "create" and matters:
         keys = tuple(dict.fromkeys(request.key for request in missing))
@@ -211,7 +201,7 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
     log = lost.log
     if lost.is_official or log.test == "create":
         return
-    keys = dict.fromkeys(request.key for request in log.requests.of(log.operation_kind or "create"))
+    keys = dict.fromkeys(request.key for request in log.tested)
     creates = [create for key in keys for create in log.requests.for_key("create", key)]
     wrong = [create for create in creates if has_one_address(create)]
     if wrong:

@@ -5,8 +5,14 @@ from collections.abc import Iterator
 
 from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.grading.advice import defects
-from ringscope.grading.advice.detectors.request_facts import tested_requests, undisturbed_requests
-from ringscope.grading.advice.lost_check import LossCause, LostCheck, nearly_all, request_cause
+from ringscope.grading.advice.lost_check import (
+    LossCause,
+    LostCheck,
+    nearly_all,
+    request_cause,
+    tested_requests,
+    undisturbed_requests,
+)
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.course_log import CourseLog
 from ringscope.grading.dbg_log.records import at_lines
@@ -63,9 +69,7 @@ def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that all messages of a request go to the same replica."""
     requests = [request for request in tested_requests(lost.log) if request.replies]
     same = [
-        request
-        for request in requests
-        if len(request.replies) > 1 and len(request.accepted | request.refused) == 1
+        request for request in requests if len(request.replies) > 1 and len(request.answered) == 1
     ]
     if nearly_all(same, requests) and not _only_coordinators_answer(lost.log):
         replies = same[0].replies
@@ -89,13 +93,9 @@ def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
     doubled = {
         create.key: create
         for create in log.requests.of("create")
-        if len(create.replies) == log.copies == len(create.accepted | create.refused) + 1
+        if len(create.replies) == log.copies == len(create.answered) + 1
     }
-    affected = [
-        request
-        for request, _ in lost.requests
-        if len(request.accepted | request.refused) < log.copies
-    ]
+    affected = [request for request, _ in lost.requests if len(request.answered) < log.copies]
     same = [request for request in affected if request.key in doubled or request.key == INVALID_KEY]
     if doubled and same:
         create = doubled.get(same[0].key) or next(iter(doubled.values()))
@@ -104,7 +104,7 @@ def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
             f"{pluralize(len(doubled), 'key')} {verb(len(doubled))} only {log.copies - 1} "
             f"different replicas. The create operation for {create.key} was logged {log.copies} "
             "times, but only by "
-            f"{peer_set(create.accepted | create.refused)}{at_lines(create.replies)}.",
+            f"{peer_set(create.answered)}{at_lines(create.replies)}.",
             [
                 f"{lost.names.replicas} returns one replica twice",
                 "the ring contains a peer twice, for example the peer that builds the ring",
@@ -175,7 +175,7 @@ def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
             defects.DIFFERENT_RINGS,
             f"Key {first.key} was stored at {peer_set(creators(first.key))}, but the {log.test} "
             "request for this key went to "
-            f"{peer_set(first.accepted | first.refused)}{at_lines(first.replies)}.",
+            f"{peer_set(first.answered)}{at_lines(first.replies)}.",
             ring_defects(log)
             or [
                 f"{lost.names.client(log.test)} and {lost.names.client('create')} choose the "

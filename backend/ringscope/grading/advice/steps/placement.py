@@ -67,8 +67,7 @@ def _has_wrong_targets(trace: OperationTrace) -> bool:
     asked = set(trace.asked)
     if len(asked) < len(trace.asked):
         return True
-    serving = {reply.peer for reply in trace.request.replies}
-    return trace.live.log.copies not in (len(asked), len(serving))
+    return trace.live.log.copies not in (len(asked), len(trace.request.answered))
 
 
 def _diagnose_wrong_targets(trace: OperationTrace, sends: str) -> LossCause:

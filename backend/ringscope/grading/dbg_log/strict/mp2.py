@@ -62,7 +62,7 @@ def _success_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 def _reply_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     """Return an error text if a replica answered `request` twice or after its crash, else None."""
-    if len({reply.peer for reply in request.replies}) < len(request.replies):
+    if len(request.answered) < len(request.replies):
         return "has more than one server line from the same peer"
     dead = [
         reply.peer for reply in request.replies if not log.group.is_alive(reply.peer, reply.tick)
@@ -155,7 +155,7 @@ def created(log: CourseLog) -> RuleResult:
 )
 def deleted(log: CourseLog) -> RuleResult:
     """Score the share of deletes that were logged by exactly the peers that stored the key."""
-    deletes = _valid_requests(log)
+    deletes = log.tested_valid
     wrong = []
     for request in deletes:
         creators = log.requests.creators(request.key)
@@ -182,7 +182,7 @@ def all_succeed(log: CourseLog) -> RuleResult:
 
     The test's deliberate delete of a nonexistent key is left out.
     """
-    requests = _valid_requests(log)
+    requests = log.tested_valid
     wrong = []
     details = []
     for request in requests:
@@ -257,14 +257,6 @@ def refused_by_coordinator(log: CourseLog) -> RuleResult:
         _lines(requests),
         keys=(INVALID_KEY,),
     )
-
-
-def _valid_requests(log: CourseLog) -> list[LoggedRequest]:
-    return [
-        request
-        for request in log.requests.of(log.operation_kind or "create")
-        if request.key != INVALID_KEY
-    ]
 
 
 def _replicas_seen(requests: Sequence[LoggedRequest], wrong: Sequence[LoggedRequest]) -> str:
