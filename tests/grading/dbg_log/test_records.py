@@ -10,7 +10,6 @@ from ringscope.checking.course.official import read_log
 from ringscope.grading.dbg_log.records import (
     UNNAMED,
     AbortRecord,
-    AnyRecord,
     CreatedRecord,
     FailedRecord,
     JoinedRecord,
@@ -24,17 +23,16 @@ from ringscope.grading.dbg_log.records import (
     TimeRecord,
     parse_address,
     parse_line,
-    parse_records,
 )
 from ringscope.simulation.scenario import COURSE_SCENARIOS
 
 
-def parse(text: str) -> AnyRecord | None:
+def parse(text: str) -> Record | None:
     [line] = read_log(text)
     return parse_line(line)
 
 
-def values(record: AnyRecord | None) -> tuple[object, ...]:
+def values(record: Record | None) -> tuple[object, ...]:
     """Return type, tick and all other fields of a record except its line."""
     assert record is not None
     fields = [getattr(record, name) for name in type(record).__struct_fields__ if name != "line"]
@@ -136,7 +134,7 @@ def test_unrecognised_lines_have_no_record(text: str) -> None:
 
 def test_lines_without_a_record_are_counted_and_the_first_few_are_kept() -> None:
     text = "131\n\n [0] APP\n" + "what\n" * 7 + " 2.0.0.0:0 [9] Trying to join...\nthe end"
-    records = parse_records(read_log(text))
+    records = Records(read_log(text))
     assert (records.lines, records.unknown) == (12, 8)
     assert [line.number for line in records.samples] == [4, 5, 6, 7, 8]
     assert records.magic
@@ -145,14 +143,14 @@ def test_lines_without_a_record_are_counted_and_the_first_few_are_kept() -> None
 
 
 def test_an_empty_log_has_no_records() -> None:
-    records = parse_records([])
+    records = Records([])
     assert (records.lines, records.last, records.last_tick, records.magic) == (0, None, 0, False)
     assert list(records) == []
 
 
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
 def test_every_line_that_ringscope_logs_has_a_record(name: str, perfect: dict[str, Lines]) -> None:
-    records = parse_records(read_log("\n".join(perfect[name])))
+    records = Records(read_log("\n".join(perfect[name])))
     assert records.unknown == 0
     assert records.magic
     assert len(list(records)) == len(perfect[name]) - 2  # without the magic line and an empty one
@@ -188,9 +186,7 @@ def test_results_are_parsed_with_any_key_and_value(
 @pytest.mark.slow
 @given(st.text(max_size=200))
 def test_parsing_arbitrary_text_never_raises(text: str) -> None:
-    records = Records()
-    for line in read_log(text):
-        records.add(line)
+    records = Records(read_log(text))
     assert records.lines == len(read_log(text))
 
 
@@ -252,5 +248,5 @@ def printed(record: Record) -> str:
 def test_records_have_all_fields_of_the_lines_that_ringscope_logs(
     name: str, perfect: dict[str, Lines]
 ) -> None:
-    records = parse_records(read_log("\n".join(perfect[name])))
+    records = Records(read_log("\n".join(perfect[name])))
     assert [printed(record) for record in records] == perfect[name][2:]

@@ -17,7 +17,6 @@ from ringscope.grading.advice.wording import CPP_NAMES, Names
 from ringscope.grading.dbg_log.course_log import CourseLog, LoggedRequest
 from ringscope.grading.dbg_log.records import (
     UNNAMED,
-    AnyRecord,
     OperationRecord,
     Record,
     ResultRecord,
@@ -221,7 +220,7 @@ class LostCheck(NamedTuple):
         found = containing(phrase)
         return [line for line in self.lines if found(line.text)]
 
-    def stray_lines(self, phrase: str, *types: type[AnyRecord]) -> list[LogLine]:
+    def stray_lines(self, phrase: str, *types: type[Record]) -> list[LogLine]:
         """Return the log lines that contain `phrase` but do not parse as one of the `types`."""
         return [
             line
@@ -235,7 +234,7 @@ def _describe_request(request: LoggedRequest) -> str:
 
 
 def misread_lines(
-    lost: LostCheck, phrase: str, what: str, *types: type[AnyRecord]
+    lost: LostCheck, phrase: str, what: str, *types: type[Record]
 ) -> Iterator[LossCause]:
     """Yield a cause if the official grader miscounts debug output that contains `phrase`.
 

@@ -30,7 +30,6 @@ from ringscope.grading.dbg_log.records import (
     ResultRecord,
     StartedRecord,
     TimeRecord,
-    parse_records,
 )
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.course_driver import CRASH_TICK, TEST_TICKS
@@ -425,7 +424,7 @@ class CourseLog:
     @cached_property
     def records(self) -> Records:
         """The records parsed from the lines of the log."""
-        return parse_records(self.lines)
+        return Records(self.lines)
 
     @cached_property
     def group(self) -> LoggedGroup:

@@ -122,41 +122,28 @@ class AbortRecord(Record, frozen=True, gc=False):
     message: str
 
 
-AnyRecord = (
-    CreatedRecord
-    | StartedRecord
-    | JoinedRecord
-    | RemovedRecord
-    | FailedRecord
-    | LeftRecord
-    | OperationRecord
-    | ResultRecord
-    | TimeRecord
-    | AbortRecord
-)
-
-
 class Records:
     """The parsed records of a log, grouped by type and kept in file order.
 
     Attributes:
-        lines: The number of lines that were added.
+        lines: The number of lines.
         unknown: The number of non-empty lines that could not be parsed.
         samples: The first few of those lines.
         magic: Whether the first line is `131`, which the course's logger always writes.
         last: The last non-empty line, or None if there is none.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, lines: Iterable[LogLine]) -> None:
         self.lines = 0
         self.unknown = 0
         self.samples: list[LogLine] = []
         self.magic = False
         self.last: LogLine | None = None
         self._by_type: dict[type, list[Record]] = {}
+        for line in lines:
+            self._add(line)
 
-    def add(self, line: LogLine) -> None:
-        """Parse the next line of the log, and store its record or count it as unknown."""
+    def _add(self, line: LogLine) -> None:
         self.lines += 1
         record = parse_line(line)
         if record is not None:
@@ -183,14 +170,6 @@ class Records:
     def last_tick(self) -> int:
         """The tick of the last non-empty line, or 0 for an empty log."""
         return self.last.tick if self.last is not None else 0
-
-
-def parse_records(lines: Iterable[LogLine]) -> Records:
-    """Parse the lines of a log into records. `lines` may be an iterator of any length."""
-    records = Records()
-    for line in lines:
-        records.add(line)
-    return records
 
 
 _BYTE = r"-?\d{1,3}"
@@ -220,7 +199,7 @@ _RESULT_VALUE = lazy_pattern(r",\s*value\s*=", _I)
 _TRIM = "".join(map(chr, range(33))) + "\x7f"
 
 
-def parse_line(line: LogLine) -> AnyRecord | None:
+def parse_line(line: LogLine) -> Record | None:
     """Parse one line of a dbg.log into a record, or return None if the line is not recognised."""
     head = _HEAD.match(line.text)
     if head is None:
@@ -327,7 +306,7 @@ def _parse_result(line: LogLine, peer: int, message: str) -> ResultRecord | None
     )
 
 
-_PARSERS: dict[str, Callable[[LogLine, int, str], AnyRecord | None]] = {
+_PARSERS: dict[str, Callable[[LogLine, int, str], Record | None]] = {
     "node": _parse_member,
     "app": _parse_app,
     "starting": _parse_start,

@@ -333,7 +333,7 @@ def remembered(monkeypatch):
     monkeypatch.setattr(log_sets, "read_log_file", read_content)
     monkeypatch.setattr(log_scenarios, "read_log_file", read_content)
     # What is remembered stays alive, so its identity can be a key.
-    remember(log_scenarios, "parse_records", id)
+    remember(log_scenarios, "Records", id)
     remember(log_grades, "grade_official", lambda log, *rest: (log.test, id(log.lines), *rest))
     remember(log_grades, "with_causes", lambda section, log: (id(section), log.test))
     remember(batch.Batch, "_try_program", script_of)

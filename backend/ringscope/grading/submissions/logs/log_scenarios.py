@@ -12,13 +12,7 @@ from typing import BinaryIO, NamedTuple
 from ringscope.checking.course.official import TESTS, Assignment
 from ringscope.grading.dbg_log.log_file import read_log_file
 from ringscope.grading.dbg_log.log_runs import runs_in
-from ringscope.grading.dbg_log.records import (
-    CreatedRecord,
-    FailedRecord,
-    OperationRecord,
-    Records,
-    parse_records,
-)
+from ringscope.grading.dbg_log.records import CreatedRecord, FailedRecord, OperationRecord, Records
 from ringscope.simulation.scenario.course_driver import TEST_TICKS
 from ringscope.support.intake.files import IntakeError, UserFile
 from ringscope.support.phrasing import pluralize
@@ -215,7 +209,7 @@ def guess_scenario(file: UserFile, ignore_store: bool = False) -> Guess:
     """
     try:
         with file.open() as stream:
-            return guess_from_records(parse_records(read_log_file(stream).lines), ignore_store)
+            return guess_from_records(Records(read_log_file(stream).lines), ignore_store)
     except (IntakeError, OSError) as error:
         return Guess((), getattr(error, "strerror", None) or str(error))
 
