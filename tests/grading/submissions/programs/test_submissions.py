@@ -266,7 +266,4 @@ def test_headers_included_by_the_students_files_are_added_to_the_skeleton(tmp_pa
     files = files_to_build(handed_in, "mp1", read_skeleton(tmp_path / "skeleton"))
     assert {*files} == {*given, "Pending.h", "util/More.hpp"}
     assert files["Log.h"] != handed_in["Log.h"]
-    left_out, replaced = skeleton_notes(handed_in, files, is_built=False)
-    assert left_out.endswith(": Pending.cpp.")
-    assert replaced.endswith(": Log.h.")
-    assert skeleton_notes(handed_in, files, is_built=True) == []
+    assert skeleton_notes(handed_in, files) == []

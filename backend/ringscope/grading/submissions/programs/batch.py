@@ -27,9 +27,7 @@ from msgspec.structs import replace
 
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.advice import defects
-from ringscope.grading.submissions.programs.batch_options import (
-    BatchOptions,
-)
+from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.crash import find_crash
 from ringscope.grading.submissions.programs.discovery import is_whole_class, read_skeleton
 from ringscope.grading.submissions.programs.file_account import FileAccount, StarterCode
@@ -345,7 +343,7 @@ class Batch:
         files = files_to_build(submission.files, submission.kind, self._skeleton)
         [found] = self._results_with(files, submission, folder)
         # The notes on unused files follow in `_account_for_files`, also for a failed build.
-        found = replace(found, notes=skeleton_notes(submission.files, files, is_built=True))
+        found = replace(found, notes=skeleton_notes(submission.files, files))
         return [account_for_mp1(submission, files, found) if submission.kind == "mp2" else found]
 
     def _results_with(

@@ -80,6 +80,4 @@ def has_compiled(sandbox: Path) -> bool:
 
     This detects only the calls that go through the wrapper scripts of `with_compiler`.
     """
-    with suppress(OSError):
-        return (sandbox / "bin" / _USED).exists()
-    return False
+    return (sandbox / "bin" / _USED).exists()

@@ -19,7 +19,7 @@ from ringscope.peers.cpp.hand_in import SUBMITTED_FILES
 from ringscope.simulation.scenario import Scenario
 from ringscope.support.intake.files import DiskFile, IntakeError, UserFile
 from ringscope.support.intake.trees import FileTree
-from ringscope.support.phrasing import blank_unprintable, join_words
+from ringscope.support.phrasing import join_words
 
 #: Files larger than `MAX_FILE` bytes are not copied. A submission with more than `MAX_BYTES` bytes
 #: or `MAX_FILES` files cannot be graded.
@@ -27,8 +27,6 @@ MAX_FILE = 50 << 20
 MAX_BYTES = 200 << 20
 MAX_FILES = 10_000
 _SOURCES = (".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp", ".cpp", ".cc", ".cxx")
-#: The maximum number of files that a note lists.
-_MAX_FILES_LISTED = 8
 
 
 class IncompleteError(IntakeError):
@@ -95,38 +93,17 @@ def included_files(root: str, files: Files) -> Iterator[str]:
     return included(root, files, lambda name: source_text(files[name]))
 
 
-def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
-    """Return notes for a student whose `own` files were merged with the course's starter code.
+def skeleton_notes(own: Files, files: Files) -> list[str]:
+    """Return a note on the solution files that the starter code has supplied, if there are any.
 
-    `files` is the merged result. The notes name the solution files that the student did not submit.
-    If the build failed, they also name the student's files that were left out or replaced.
+    `files` is the result of merging the student's `own` files with the course's starter code.
     """
     from_skeleton = [name for name in SUBMITTED_FILES if name in files and name not in own]
-    notes = []
-    if from_skeleton:
-        notes.append(
-            "These files are not in the graded folder, so the skeleton's versions were used: "
-            f"{join_words(from_skeleton)}."
-        )
-    if is_built:
-        return notes
-    sources = [name for name in _regular_files(own) if name.endswith(_SOURCES)]
-    if left_out := [name for name in sources if name not in files]:
-        notes.append(
-            "Only the MP1Node and MP2Node files and the files that they include are used. These "
-            f"files were left out: {join_words(left_out, _MAX_FILES_LISTED)}."
-        )
-    if changed := [name for name in sources if name in files and _differs(own[name], files[name])]:
-        notes.append(
-            "These changed files were replaced by the skeleton's versions: "
-            f"{join_words(changed, _MAX_FILES_LISTED)}."
-        )
-    return [blank_unprintable(note) for note in notes]
-
-
-def _differs(submitted: UserFile, used: UserFile) -> bool:
-    """Return whether two source files differ in more than their whitespace."""
-    return used is not submitted and source_text(submitted).split() != source_text(used).split()
+    note = (
+        "These files are not in the graded folder, so the skeleton's versions were used: "
+        f"{join_words(from_skeleton)}."
+    )
+    return [note] if from_skeleton else []
 
 
 def source_text(file: UserFile) -> str:
@@ -162,7 +139,7 @@ def _is_regular(file: UserFile) -> bool:
     if file.size > MAX_FILE:
         return False
     if isinstance(file, DiskFile):
-        return _is_file(file.path) and not file.is_outside
+        return file.path.is_file() and not file.is_outside
     return True
 
 
@@ -216,16 +193,9 @@ def _is_copied(path: Path, origin: Path) -> bool:
     """Return whether `path` is a plain file of at most `MAX_FILE` bytes within `origin`."""
     if path.is_symlink() and not path.resolve().is_relative_to(origin):
         return False
-    return _is_file(path) and path.stat().st_size <= MAX_FILE
+    return path.is_file() and path.stat().st_size <= MAX_FILE
 
 
 def _copy_file(source: Path, target: Path) -> None:
     target.write_bytes(source.read_bytes())
     target.chmod(0o755 if source.stat().st_mode & stat.S_IXUSR else 0o644)
-
-
-def _is_file(path: Path) -> bool:
-    try:
-        return stat.S_ISREG(path.stat().st_mode)
-    except OSError:
-        return False
