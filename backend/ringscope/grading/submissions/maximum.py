@@ -5,10 +5,10 @@ from functools import cache
 from typing import TYPE_CHECKING
 
 from ringscope.checking.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.checking.course.official import TESTS, Assignment, evaluate_rules
+from ringscope.checking.course.official import TESTS, Assignment
 from ringscope.grading.dbg_log.course_log import CourseLog
 from ringscope.grading.dbg_log.strict import grade_strict
-from ringscope.simulation.scenario import load_scenario, shipped
+from ringscope.grading.submissions.logs.official_grade import grade_official
 
 if TYPE_CHECKING:
     from ringscope.grading.submissions.programs.own_tests import OwnTests
@@ -28,16 +28,13 @@ def compute_maxima(
     """
 
     def max_points_of(test: str) -> int:
-        if is_strict:
-            return grade_strict(CourseLog(test, [])).max
-        results = evaluate_rules(load_scenario(shipped()[test]), [], edition)
-        return sum(result.with_explanation.max for result in results)
+        empty = CourseLog(test, [])
+        return (grade_strict(empty) if is_strict else grade_official(empty, edition=edition)).max
 
     maxima = dict.fromkeys(TESTS, 0)
-    if tests is None or tests.official:
-        for kind, names in TESTS.items():
+    for kind, names in TESTS.items():
+        if tests is None or tests.official:
             maxima[kind] += sum(map(max_points_of, names))
-    if tests:
-        for kind in TESTS:
+        if tests:
             maxima[kind] += sum(test.points for test in tests.test if test.assignment == kind)
     return maxima

@@ -11,8 +11,7 @@ from ringscope.grading.advice import defects
 from ringscope.grading.advice.crash_notes import find_crash_text, with_crash_note
 from ringscope.grading.submissions.current_grade import Standing, current_grade_in
 from ringscope.grading.submissions.official_runs.explanation import _with_crash_report
-from ringscope.grading.submissions.programs.crash import CrashReport, FaultyLine
-from ringscope.grading.submissions.programs.harm import Harm
+from ringscope.grading.submissions.programs.crash import CrashReport, FaultyLine, Harm
 from ringscope.simulation.scenario import load_scenario, shipped
 from ringscope.simulation.scenario.with_node import course_scenarios, node_code
 

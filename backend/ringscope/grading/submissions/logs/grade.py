@@ -1,7 +1,7 @@
 """Grade log sets with the official rubric, the strict rubric or both, and summarize a class."""
 
 import os
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from hashlib import sha256
 from statistics import mean, median
 from typing import Literal, NamedTuple
@@ -264,7 +264,8 @@ class _SetGrader:
         sections: dict[Rubric, Section] = {}
         if self._rubric != "strict":
             official = grade_official(log, self._log_set.scenario, self._edition)
-            self._notes += _notes_on_unrestored_file(chosen, test, official, self._edition)
+            if isinstance(file := chosen.logs.get(test), RestoredLog):
+                self._note_effect_of_repair(test, file, official)
             sections["official"] = official
         if self._rubric != "official":
             sections["strict"] = grade_strict(log)
@@ -296,7 +297,7 @@ class _SetGrader:
             logs += outranked
         if len(logs) == 1:
             return logs[0]
-        points = [self._count_points(test, log) for log in logs]
+        points = [self._count_points(test, log.file, self._rubric) for log in logs]
         if self._is_in_class and min(points[: len(candidates)]) < max(points):
             rivals = sorted(f"{log.name} earns {n:g}" for log, n in zip(logs, points, strict=True))
             raise IntakeError(
@@ -329,14 +330,33 @@ class _SetGrader:
     def _refuse_misnamed_logs(self) -> None:
         """Raise `IntakeError` if a log would earn more in another scenario than that one's log."""
         for suspect, test in self._suspects:
-            if test in self._earned and self._count_points(test, suspect) > self._earned[test]:
+            earned = self._earned.get(test)
+            if earned is not None and self._count_points(test, suspect.file, self._rubric) > earned:
                 raise IntakeError(
                     f"{suspect.name} looks like a log of {test}, and would earn more there; name "
                     "each log after its scenario"
                 )
 
-    def _count_points(self, test: str, log: FoundLog) -> float:
-        return _count_points(self._log_set, test, self._rubric, self._edition, log.file)
+    def _count_points(self, test: str, file: UserFile, rubric: Rubric) -> float:
+        """Return the points that the log in `file` would earn in the scenario `test`."""
+        log, _ = open_log(self._log_set.with_logs({test: file}), test)
+        if rubric == "strict":
+            return grade_strict(log).total
+        return grade_official(log, self._log_set.scenario, self._edition).total
+
+    def _note_effect_of_repair(self, test: str, restored: RestoredLog, section: Section) -> None:
+        """Add a note if repairing the student's log file changed its points.
+
+        Ringscope grades the log that it recovers from a damaged file, but the course's script would
+        grade the file as it is. `section` has the checks of the recovered log.
+        """
+        given = self._count_points(test, restored.given, "official")
+        if given != section.total:
+            self._notes.append(
+                f"{test}: the log that Ringscope recovered from the file earns {section.total} of "
+                f"{section.max} points; the course's script would give {given} for the unchanged "
+                "file"
+            )
 
     def _compute_maximum(self, graded: GradedLogSet) -> int:
         scenario = self._log_set.scenario
@@ -359,34 +379,6 @@ def _list_files(log_set: LogSet, used: Mapping[str, FoundLog]) -> tuple[FileUse,
             replace(file, path=escape_undecoded(file.path), reason=escape_undecoded(file.reason))
         )
     return tuple(files)
-
-
-def _count_points(
-    log_set: LogSet, test: str, rubric: Rubric, edition: EditionName, file: UserFile
-) -> float:
-    log, _ = open_log(log_set.with_logs({test: file}), test)
-    if rubric == "strict":
-        return grade_strict(log).total
-    return grade_official(log, log_set.scenario, edition).total
-
-
-def _notes_on_unrestored_file(
-    log_set: LogSet, test: str, section: Section, edition: EditionName
-) -> Iterator[str]:
-    """Yield a note if repairing the student's log file changed its points.
-
-    Ringscope grades the log that it recovers from a damaged file, but the course's script would
-    grade the file as it is. `section` has the checks of the recovered log.
-    """
-    restored = log_set.logs.get(test)
-    if isinstance(restored, RestoredLog):
-        given = _count_points(log_set, test, "official", edition, restored.given)
-        if given != section.total:
-            yield (
-                f"{test}: the log that Ringscope recovered from the file earns {section.total} of "
-                f"{section.max} points; the course's script would give {given} for the unchanged "
-                "file"
-            )
 
 
 def _printable(check: Check) -> Check:

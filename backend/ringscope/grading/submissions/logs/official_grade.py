@@ -20,10 +20,11 @@ def grade_official(
     If `scenario` is None, the course's scenario for `log.test` is used. The result says which
     points were lost. Call `explain_section` to add the likely mistakes in the student's code.
     """
-    results = evaluate_rules(scenario or _course_scenario(log.test), log.printed, edition)
+    results = evaluate_rules(scenario or load_course_scenario(log.test), log.printed, edition)
     return Section.of([result.with_explanation for result in results])
 
 
 @cache
-def _course_scenario(test: str) -> Scenario:
+def load_course_scenario(test: str) -> Scenario:
+    """Return the course's scenario with the name `test`, such as "read"."""
     return load_scenario(shipped()[test])

@@ -43,9 +43,8 @@ from ringscope.grading.submissions.official_runs.memory_advice import (
     with_memory_error,
 )
 from ringscope.grading.submissions.official_runs.runs import FailedRun, OfficialRuns, has_passed
-from ringscope.grading.submissions.programs.crash import CrashReport, FaultyLine
+from ringscope.grading.submissions.programs.crash import CrashReport, FaultyLine, Harm
 from ringscope.grading.submissions.programs.full_network import full_network_cause
-from ringscope.grading.submissions.programs.harm import Harm
 from ringscope.grading.submissions.programs.program import ProgramRun
 from ringscope.grading.submissions.programs.run_grade import ProgramTest
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram

@@ -39,8 +39,7 @@ from ringscope.grading.advice.layers import is_about_mp1, is_in_mp1, is_in_store
 from ringscope.grading.advice.summary import in_fixing_order
 from ringscope.grading.submissions.current_grade import Standing
 from ringscope.grading.submissions.official_runs.runs import FailedRun, OfficialRuns, pad_seeds
-from ringscope.grading.submissions.programs.crash import MAX_ERRORS, FaultyLine
-from ringscope.grading.submissions.programs.harm import Harm
+from ringscope.grading.submissions.programs.crash import MAX_ERRORS, FaultyLine, Harm
 from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.grading.submissions.programs.silent_errors import READS_PAST_TEXT

@@ -15,12 +15,12 @@ Three things make this harder than reading the sanitizer's first report:
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from enum import IntEnum
 from io import BytesIO
 from itertools import product
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from ringscope.grading.submissions.programs.harm import Harm
 from ringscope.grading.submissions.programs.object_cache import ObjectCache
 from ringscope.grading.submissions.programs.program import PROGRAM, build, last_tick, log_of
 from ringscope.grading.submissions.programs.sandbox import Runner, SandboxLimits, new_sandbox
@@ -115,6 +115,18 @@ DAMAGING = {
     "negative-size-param": "copies a negative number of bytes",
     r"(heap|stack|dynamic-stack)-buffer-\w+[^\n]*\nWRITE": "writes outside of a buffer",
 }
+
+
+class Harm(IntEnum):
+    """How likely a memory error is to be the reason for a crash, the most likely first."""
+
+    #: A loop goes on with its iterator after an `erase`.
+    AFTER_ERASE = 0
+    #: The error first happens just before the crash.
+    LIKELY = 1
+    POSSIBLE = 2
+    #: Many solutions with full points have such errors.
+    UNLIKELY = 3
 
 
 class FaultyLine(NamedTuple):

@@ -16,7 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
-from ringscope.checking.course.editions import NEWEST_EDITION
+from ringscope.grading.submissions.logs.official_grade import load_course_scenario
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.crash import (
     SANITIZERS,
@@ -61,7 +61,6 @@ from ringscope.peers.cpp.build import DRIVER
 from ringscope.peers.cpp.compiler import Compiler, find_compiler
 from ringscope.peers.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.peers.python.loading.sources import NodeSources
-from ringscope.simulation.scenario import load_scenario, shipped
 
 #: The limits are the defaults of `grade-program`.
 _OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
@@ -97,7 +96,6 @@ class SeededProgram:
         self.has_real_time = False
         self._caches: dict[str, ObjectCache] = {}
         self._clocks: dict[bool, Path] = {}
-        self._tests: dict[str, ProgramTest] = {}
         self._slots: queue.Queue[int] = queue.Queue()
         for slot in range(jobs):
             self._slots.put(slot)
@@ -173,16 +171,12 @@ class SeededProgram:
 
         return self._pool.map(run_if_useful, wanted)
 
-    def run(self, name: str, seed: int) -> ProgramRun:
-        """Run one of the course's scenarios with the built program, and grade its log."""
-        return self._run(name, seed, [])
-
     def lacks_memory(self, name: str, seed: int) -> bool:
         """Repeat a run that has crashed, and return whether it reaches the limit on memory."""
         source = Path(__file__).with_name("failed_allocation.cpp")
         flags = ["-std=c++11", "-fPIC", "-shared", f"-DRINGSCOPE_EXIT_CODE={_NO_MEMORY_CODE}"]
         library = self._share_compiled([source], flags, "failed_allocation.so")
-        run = self._run(name, seed, [f"LD_PRELOAD={library}"])
+        run = self.run(name, seed, variables=[f"LD_PRELOAD={library}"])
         return run.ended == describe_exit(_NO_MEMORY_CODE)
 
     def _save_log(self, name: str, seed: int, digest: str) -> Path | None:
@@ -191,7 +185,7 @@ class SeededProgram:
         Returns None if the log now differs from the first one, whose hash is `digest`.
         """
         logs: list[bytes] = []
-        self._run(name, seed, [], on_log=logs.append)
+        self.run(name, seed, on_log=logs.append)
         if hashlib.sha256(logs[0]).hexdigest() != digest:
             return None
         path = cache.entry("official log", digest) / "dbg.log"
@@ -208,14 +202,14 @@ class SeededProgram:
         sandbox = self._base / "edited"
         if self._build(sandbox, edits).built:
             for seed in seeds:
-                yield self._run(name, seed, [], sandbox.name)
+                yield self.run(name, seed, build_name=sandbox.name)
 
     def run_sanitized(self, name: str, seeds: Iterable[int]) -> Iterator[CheckedRun]:
         """Build a copy with sanitizers, and run the scenario `name` with `seeds`.
 
         Nothing is yielded if the copy does not build. This method can be called only once.
         """
-        test = self._test(name)
+        test = ProgramTest(load_course_scenario(name))
         install_scenarios(self.sources, [test.scenario])
         program = SanitizedProgram(self._base / "checked", _OPTIONS.limits, COPY_HOOKS)
         objects = self._object_cache("sanitized-objects", SANITIZERS)
@@ -225,17 +219,22 @@ class SeededProgram:
                 run = program.run(name, partial(self._run_command, seed=seed), SILENT_ERROR_OPTIONS)
                 yield read_run(run, program.code, test)
 
-    def _run(
+    def run(
         self,
         name: str,
         seed: int,
-        variables: Sequence[str],
+        *,
+        variables: Sequence[str] = (),
         build_name: str = "build",
         on_log: Callable[[bytes], object] | None = None,
     ) -> ProgramRun:
+        """Run one of the course's scenarios with the built program, and grade its log.
+
+        `variables` are additional environment variables, as `NAME=VALUE`.
+        """
         built = self._base / build_name / "work"
         sandbox = self._base / f"{name}-{seed}"
-        test = self._test(name)
+        test = ProgramTest(load_course_scenario(name))
         # Huge pages also round up the heap, which could hide a crash that the course punishes.
         if not test.punishes_crash:
             variables = [*variables, _HUGE_PAGES]
@@ -255,7 +254,7 @@ class SeededProgram:
         `name` and `seed` identify the scenario and the run, which crashed at `last_tick`. Returns
         None if the sanitizers report no line of the student's code.
         """
-        install_scenarios(self.sources, [self._test(name).scenario])
+        install_scenarios(self.sources, [load_course_scenario(name)])
         reports = find_crash(
             self.sources,
             self._base / "sanitized",
@@ -267,11 +266,6 @@ class SeededProgram:
             self._with_clock,
         )
         return reports.get(name)
-
-    def _test(self, name: str) -> ProgramTest:
-        if name not in self._tests:
-            self._tests[name] = ProgramTest(load_scenario(shipped()[name]), NEWEST_EDITION)
-        return self._tests[name]
 
     def _object_cache(self, name: str, flags: str = "") -> ObjectCache:
         toolchain = flags, self._compiler, self._compiler.flags

@@ -15,6 +15,7 @@ from ringscope.grading.submissions.programs.crash import (
     DAMAGING,
     REPORT,
     FaultyLine,
+    Harm,
     SanitizedRun,
     faulty_lines,
     find_iterator_after_erase,
@@ -23,7 +24,6 @@ from ringscope.grading.submissions.programs.crash import (
     innermost,
     stack_after,
 )
-from ringscope.grading.submissions.programs.harm import Harm
 from ringscope.grading.submissions.programs.run_grade import ProgramTest
 
 COPY_HOOKS = Path(__file__).with_name("copy_hooks.cpp")
