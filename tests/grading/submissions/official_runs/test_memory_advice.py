@@ -14,7 +14,7 @@ from tests.peers.cpp.conftest import edited, line_of
 
 from ringscope.checking.result.campaign import grade_seed
 from ringscope.grading.submissions.current_grade import Standing, current_grade_in
-from ringscope.grading.submissions.official_runs.confirm import confirm
+from ringscope.grading.submissions.official_runs.confirm import Confirmer
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.peers.cpp.memory_repairs import find_oversized_copies
 from ringscope.simulation import cpp_memory
@@ -157,7 +157,7 @@ def store_with(folder: Path, *edits: Edit) -> Path:
 def confirmed(folder: Path, name: str = "create") -> Standing:
     scenarios = [s for s in course_scenarios(node_code(folder)) if s.name == name]
     live = current_grade_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
-    *_, last = confirm(live, scenarios, folder, [live.seed])
+    *_, last = Confirmer(live, scenarios, [live.seed]).run(folder)
     assert last.standing.confirmation.state == "failed"
     return last.standing
 

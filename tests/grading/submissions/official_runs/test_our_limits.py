@@ -86,7 +86,7 @@ def confirmed(folder: Path, test: str = "delete"):
     scenarios = [scenario for scenario in course_scenarios(code) if scenario.name == test]
     live = current_grade_of(code)
     live = replace(live, scenarios=[points for points in live.scenarios if points.name == test])
-    *_, last = confirm.confirm(live, scenarios, folder, [live.seed])
+    *_, last = confirm.Confirmer(live, scenarios, [live.seed]).run(folder)
     return last.standing
 
 

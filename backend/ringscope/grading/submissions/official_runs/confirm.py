@@ -107,30 +107,6 @@ class _FolderChangedError(_ImpossibleError):
     """Raised if the solution's folder no longer has the code that the live runs have used."""
 
 
-def confirm(
-    live: Standing,
-    scenarios: Sequence[Scenario],
-    folder: Path | None,
-    seeds: Sequence[int],
-    *,
-    explains: bool = True,
-    jobs: int | None = None,
-) -> Iterator[Confirmed]:
-    """Grade a C++ solution again with the course's own main program, and yield the progress.
-
-    The last item is the final grade. Close the iterator to cancel. If the machine prevents the
-    build or the runs, the grade is marked as unconfirmed.
-
-    Args:
-        live: The provisional grade, from running `scenarios` in Ringscope's simulator.
-        folder: The folder or zip file that the code was read from, or None if unknown.
-        seeds: The seeds to run. The list is extended to at least `MIN_RUNS` by counting up.
-        explains: Whether to search for the cause of lost points, which can double the time.
-        jobs: How many commands may run at the same time, or None for one per core.
-    """
-    return Confirmer(live, scenarios, seeds, explains=explains, jobs=jobs).run(folder)
-
-
 def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | None) -> Files:
     if any(scenario.membership != "NODE" for scenario in scenarios):
         raise _ImpossibleError(
@@ -154,7 +130,14 @@ def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | Non
 
 
 class Confirmer:
-    """Collects the evidence on a C++ solution for `decide_verdict`. See `confirm` for arguments."""
+    """Grades a C++ solution again with the course's own main program, to get its final verdict.
+
+    Args:
+        live: The provisional grade, from running `scenarios` in Ringscope's simulator.
+        seeds: The seeds to run. The list is extended to at least `MIN_RUNS` by counting up.
+        explains: Whether to search for the cause of lost points, which can double the time.
+        jobs: How many commands may run at the same time, or None for one per core.
+    """
 
     def __init__(
         self,
@@ -162,8 +145,8 @@ class Confirmer:
         scenarios: Sequence[Scenario],
         seeds: Sequence[int],
         *,
-        explains: bool,
-        jobs: int | None,
+        explains: bool = True,
+        jobs: int | None = None,
     ) -> None:
         self._current_grade = live
         self._graded = scenarios
@@ -184,7 +167,11 @@ class Confirmer:
         ]
 
     def run(self, folder: Path | None) -> Iterator[Confirmed]:
-        """Yield the progress, and then the final grade."""
+        """Yield the progress, and then the final grade. Close the iterator to cancel.
+
+        `folder` is the folder or zip file that the code was read from, or None if unknown. If the
+        machine prevents the build or the runs, the grade is marked as unconfirmed.
+        """
         obstacle = self._evidence.review.main_obstacle
         is_build_ruled_out = obstacle and obstacle.is_proven
         if not self._is_advice_enough():

@@ -42,10 +42,9 @@ from ringscope.grading.submissions.official_runs.memory_advice import (
     MAY_BE_UNRELATED,
     with_memory_error,
 )
-from ringscope.grading.submissions.official_runs.runs import FailedRun, OfficialRuns, has_passed
+from ringscope.grading.submissions.official_runs.runs import OfficialRuns, SeededRun, has_passed
 from ringscope.grading.submissions.programs.crash import CrashReport, FaultyLine, Harm
 from ringscope.grading.submissions.programs.full_network import full_network_cause
-from ringscope.grading.submissions.programs.program import ProgramRun
 from ringscope.grading.submissions.programs.run_grade import ProgramTest
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.peers.cpp import wire
@@ -89,7 +88,7 @@ def explain_official_runs(
 
 def _explain_failure(
     live: Standing,
-    failure: FailedRun,
+    failure: SeededRun,
     scenarios: Mapping[str, Scenario],
     official: OfficialRuns,
     program: SeededProgram,
@@ -123,7 +122,7 @@ def _fail_in_same_scenario(
 def _with_new_cause(
     live: Standing,
     known: Cause | None,
-    failure: FailedRun,
+    failure: SeededRun,
     report: CrashReport | None,
     scenario: Scenario,
 ) -> Standing:
@@ -179,7 +178,7 @@ def point_to_log(live: Standing, official: OfficialRuns, program: SeededProgram)
         yield f"The log of the official run of {name} with seed {seed} is {path}"
 
 
-def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
+def _choose_failure(live: Standing, official: OfficialRuns) -> SeededRun | None:
     """Choose which failed run in `official` to explain, or return None if none failed.
 
     A crash is preferred, and then a run of the scenario that the advice in `live` is about.
@@ -199,7 +198,7 @@ def _with_harmless_crash(
 
     Such a crash costs no points in the first assignment (MP1), but costs all points in the second.
     """
-    crashed = _find_crashed_run(official)
+    crashed = next((seeded for seeded in official if seeded.run.crashed), None)
     if crashed is None:
         return live
     name, seed, run = crashed
@@ -212,15 +211,6 @@ def _with_harmless_crash(
         "points after a crash."
     )
     return replace(live, warnings=(replace(cause, finding=finding), *live.warnings))
-
-
-def _find_crashed_run(official: OfficialRuns) -> tuple[str, int, ProgramRun] | None:
-    """Return the scenario, the seed and the result of the first run that crashed, if any."""
-    for name, by_seed in official.runs.items():
-        for seed, run in by_seed.items():
-            if run.crashed:
-                return name, seed, run
-    return None
 
 
 def _with_crash_report(
@@ -298,7 +288,7 @@ def _crash_cause(report: CrashReport) -> Cause:
     )
 
 
-def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
+def _find_network_cause(failure: SeededRun, scenario: Scenario) -> Cause | None:
     """Return a diagnosis if the run failed because undelivered messages filled the network.
 
     Otherwise the result is None.
@@ -316,7 +306,7 @@ def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
     return counted if is_store and failure.run.last_tick >= counted.tick else None
 
 
-def _find_measured_network_cause(failure: FailedRun) -> Cause | None:
+def _find_measured_network_cause(failure: SeededRun) -> Cause | None:
     for check in failure.run.section.checks:
         if check.passed or not check.explanation:
             continue

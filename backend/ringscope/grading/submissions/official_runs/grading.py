@@ -100,10 +100,10 @@ def confirm_current_grade(
         membership: The name of a built-in membership protocol that replaces the student's, or None.
         folder: The folder or zip file that the code was read from.
     """
-    from ringscope.grading.submissions.official_runs.confirm import confirm
+    from ringscope.grading.submissions.official_runs.confirm import Confirmer
 
     scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
-    for step in confirm(live, scenarios, folder, [live.seed]):
+    for step in Confirmer(live, scenarios, [live.seed]).run(folder):
         yield step.current_grade
 
 

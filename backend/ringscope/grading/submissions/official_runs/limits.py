@@ -20,7 +20,7 @@ from typing import NamedTuple, cast
 from ringscope.checking.result.campaign import find_refusal
 from ringscope.events import NodeFailed, NodePrinted
 from ringscope.grading.submissions.official_runs.result import SandboxLimit
-from ringscope.grading.submissions.official_runs.runs import FailedRun, OfficialRuns, has_passed
+from ringscope.grading.submissions.official_runs.runs import OfficialRuns, SeededRun, has_passed
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.simulation.hosts.cpp_host import CppHost
 from ringscope.simulation.inputs import RunInputs
@@ -85,27 +85,26 @@ def remove_limited_runs(
         if limit == "time" and live.is_quick and not program.has_real_time:
             continue
         for name, failed_seed, _ in failures:
-            official._remove(name, failed_seed)
+            del official.runs[name][failed_seed]
         findings = findings._replace(limited=findings.limited or LimitedRun(scenario.name, limit))
     return findings
 
 
 def _group_by_limit(
     official: OfficialRuns, program: SeededProgram
-) -> list[tuple[SandboxLimit, list[FailedRun]]]:
+) -> list[tuple[SandboxLimit, list[SeededRun]]]:
     """Return the runs that have reached a limit, in groups that have one likely cause."""
-    stopped: dict[tuple[SandboxLimit, str], list[FailedRun]] = defaultdict(list)
+    stopped: dict[tuple[SandboxLimit, str], list[SeededRun]] = defaultdict(list)
     # One crash that loses points is enough for the verdict, so all of them form one group. MP1 can
     # also earn full points despite a crash, and each such scenario needs its own evidence.
-    aborted: dict[str | None, list[FailedRun]] = defaultdict(list)
-    for name, by_seed in official.runs.items():
-        for seed, run in by_seed.items():
-            if run.stopped:
-                limit: SandboxLimit = "output" if run.ended == "stopped: output" else "time"
-                stopped[limit, name].append(FailedRun(name, seed, run))
-            elif not run.ended_well:
-                group = name if has_passed(run.section) else None
-                aborted[group].append(FailedRun(name, seed, run))
+    aborted: dict[str | None, list[SeededRun]] = defaultdict(list)
+    for seeded in official:
+        name, _, run = seeded
+        if run.stopped:
+            limit: SandboxLimit = "output" if run.ended == "stopped: output" else "time"
+            stopped[limit, name].append(seeded)
+        elif not run.ended_well:
+            aborted[name if has_passed(run.section) else None].append(seeded)
     groups = [(limit, runs) for (limit, _), runs in stopped.items()]
     for runs in aborted.values():
         # The run that has ended first has the most to hide.

@@ -38,7 +38,7 @@ from ringscope.grading.advice.crash_notes import HOW_TO_ERASE
 from ringscope.grading.advice.layers import is_about_mp1, is_in_mp1, is_in_store
 from ringscope.grading.advice.summary import in_fixing_order
 from ringscope.grading.submissions.current_grade import Standing
-from ringscope.grading.submissions.official_runs.runs import FailedRun, OfficialRuns, pad_seeds
+from ringscope.grading.submissions.official_runs.runs import OfficialRuns, SeededRun, pad_seeds
 from ringscope.grading.submissions.programs.crash import MAX_ERRORS, FaultyLine, Harm
 from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
@@ -125,7 +125,7 @@ class _Diagnosis(NamedTuple):
 
 def with_memory_error(
     current_grade: Standing,
-    failure: FailedRun,
+    failure: SeededRun,
     scenario: Scenario,
     official: OfficialRuns,
     program: SeededProgram,
@@ -218,7 +218,7 @@ class _Experiments:
     def __init__(
         self,
         current_grade: Standing,
-        failure: FailedRun,
+        failure: SeededRun,
         scenario: Scenario,
         official: OfficialRuns,
         program: SeededProgram,

@@ -1,7 +1,7 @@
 """Collect a solution's runs with the course's own driver, and summarise their results."""
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from ringscope.checking.course.report import Section
@@ -18,8 +18,8 @@ MIN_RUNS_IF_DOUBTED = 24
 THOROUGH_RUNS = 29
 
 
-class FailedRun(NamedTuple):
-    """A run with the course's own driver that lost points."""
+class SeededRun(NamedTuple):
+    """A run with the course's own driver, and the scenario and seed that repeat it."""
 
     scenario: str
     seed: int
@@ -51,19 +51,16 @@ class OfficialRuns:
     def __len__(self) -> int:
         return sum(map(len, self.runs.values()))
 
-    def _remove(self, scenario: str, seed: int) -> None:
-        """Remove a run that has no result."""
-        del self.runs[scenario][seed]
+    def __iter__(self) -> Iterator[SeededRun]:
+        """Iterate over the runs in the order of scenarios and seeds."""
+        for name, by_seed in self.runs.items():
+            for seed, run in by_seed.items():
+                yield SeededRun(name, seed, run)
 
     @property
-    def failures(self) -> list[FailedRun]:
+    def failures(self) -> list[SeededRun]:
         """The runs that have lost points, in the order of scenarios and seeds."""
-        return [
-            FailedRun(name, seed, run)
-            for name, by_seed in self.runs.items()
-            for seed, run in by_seed.items()
-            if not has_passed(run.section)
-        ]
+        return [seeded for seeded in self if not has_passed(seeded.run.section)]
 
     def list_seeds(self) -> list[int]:
         """Return the seeds that any scenario has run with, in ascending order."""
