@@ -84,11 +84,11 @@ def find_other_attempt(
     """Return a replaced attempt with more points, or else a current one with different points."""
     others = []
     for grade in replaced:
-        if grade.sections and _points(grade) > _points(counted):
-            others.append(OtherAttempt(grade.path, _points(grade), is_earlier=True))
+        if grade.sections and grade.points > counted.points:
+            others.append(OtherAttempt(grade.path, grade.points, is_earlier=True))
     for grade in current:
-        if grade.sections and _points(grade) != _points(counted):
-            others.append(OtherAttempt(grade.path, _points(grade), is_earlier=False))
+        if grade.sections and grade.points != counted.points:
+            others.append(OtherAttempt(grade.path, grade.points, is_earlier=False))
     return max(others, key=lambda other: (other.points, other.path), default=None)
 
 
@@ -101,7 +101,3 @@ def with_uncounted_files(counted: GradedLogSet, others: Iterable[GradedLogSet]) 
             reason = f"it is in {other.path}, and another attempt counts"
             files += [FileUse(file.path, is_used=False, reason=reason) for file in other.files]
     return replace(counted, files=tuple(files))
-
-
-def _points(grade: GradedLogSet) -> float:
-    return min(grade.section.total, grade.section.max)

@@ -3,7 +3,6 @@
 import shutil
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from posixpath import basename
 
 from msgspec.structs import replace
 
@@ -15,7 +14,7 @@ from ringscope.grading.submissions.programs.batch import log_path
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.discovery import is_whole_class
 from ringscope.grading.submissions.programs.program_grade import ProgramGrade, Spread
-from ringscope.grading.submissions.programs.submission import MAKEFILES, SOLUTION, Submission
+from ringscope.grading.submissions.programs.submission import Submission
 from ringscope.support.intake.files import UserFile
 from ringscope.support.intake.trees import Student
 
@@ -70,7 +69,7 @@ class _SubmittedLogs:
     def __init__(self, submissions: Sequence[Submission], options: BatchOptions) -> None:
         self.is_class = is_whole_class(submissions)
         self._options = options
-        self._with_program = {work.student for work in submissions if _has_program(work)}
+        self._with_program = {work.student for work in submissions if work.has_program}
         # The files of each attempt, from all of its folders.
         self._files: dict[Student, dict[str, UserFile]] = defaultdict(dict)
         for work in submissions:
@@ -92,11 +91,6 @@ class _SubmittedLogs:
             if log_set.problem != NO_LOGS and not is_other_assignment:
                 sets.append(log_set)
         return sets
-
-
-def _has_program(submission: Submission) -> bool:
-    sources = *MAKEFILES, *SOLUTION.values()
-    return submission.is_node or any(basename(path) in sources for path in submission.files)
 
 
 def _has_unused_sources(grade: ProgramGrade, submission: Submission) -> bool:
@@ -138,7 +132,7 @@ def _grade_by_logs(
     if graded.problem:
         return replace(unbuilt, kind=graded.kind or unbuilt.kind, doubt=graded.problem)
     _save_logs(logs.with_logs(graded.counted), unbuilt.name, options)
-    points = min(graded.section.total, graded.section.max)
+    points = graded.points
     doubt = unbuilt.doubt if _has_unused_sources(unbuilt, submission) else submission.doubt
     return replace(
         unbuilt,

@@ -23,10 +23,10 @@ from ringscope.grading.books.counted_attempt import with_uncounted_files
 from ringscope.grading.books.final_grade import FinalGrade
 from ringscope.grading.books.memory import GradingMemory, name_work
 from ringscope.grading.books.person_mark import PersonMark
-from ringscope.grading.books.shared_logs import find_shared_logs
 from ringscope.grading.books.staff_notes import (
     describe_missed_deadline,
     describe_routine,
+    find_shared_logs,
     list_staff_notes,
 )
 from ringscope.grading.students.roll_call import label_of
@@ -155,21 +155,13 @@ class Decisions(NamedTuple):
         of: The corrections that apply, by person and assignment.
         problems: A message for each correction that could not be applied.
         unclear: The people to whom an ambiguous correction may refer.
-        overridden: For a grade with several corrections, the first one. It does not count.
+        rows: All corrections of each grade, in their order. Only the last one counts.
     """
 
     of: Mapping[Member, Mapping[Assignment, Correction]]
     problems: Sequence[str]
-    unclear: Set[Member] = frozenset()
-    overridden: Mapping[tuple[Member, Assignment], Correction] = {}
-
-
-class _MatchedCorrections(NamedTuple):
-    """Like `Decisions`, but `rows` has all corrections of each grade, in their order."""
-
-    rows: Mapping[tuple[Member, Assignment], Sequence[Correction]]
-    problems: Sequence[str]
     unclear: Set[Member]
+    rows: Mapping[tuple[Member, Assignment], Sequence[Correction]]
 
 
 class MarkSheet(msgspec.Struct, frozen=True, dict=True):
@@ -255,16 +247,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
         If two corrections apply to the same grade, the later one wins.
         """
-        matched = self.matched_corrections
         decided: dict[Member, dict[Assignment, Correction]] = {}
-        for (who, kind), rows in matched.rows.items():
-            decided.setdefault(who, {})[kind] = rows[-1]
-        overridden = {grade: rows[0] for grade, rows in matched.rows.items() if len(rows) > 1}
-        return Decisions(decided, matched.problems, matched.unclear, overridden)
-
-    @cached_property
-    def matched_corrections(self) -> _MatchedCorrections:
-        """The corrections by the person and assignment that they apply to, and any problems."""
         rows: dict[tuple[Member, Assignment], list[Correction]] = {}
         problems = []
         unclear: set[Member] = set()
@@ -289,7 +272,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             else:
                 for mark, kind in product(marks, kinds):
                     rows.setdefault((mark.who, kind), []).append(correction)
-        return _MatchedCorrections(rows, problems, unclear)
+                    decided.setdefault(mark.who, {})[kind] = correction
+        return Decisions(decided, problems, unclear, rows)
 
     def _list_former_owners(self, row: Correction) -> list[PersonMark]:
         """Return the people whom the name in `row` has meant in an earlier grading."""
@@ -339,7 +323,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """The results that each matched correction is for. A group's row has several."""
         marks = {mark.who: mark for mark in self.everybody}
         results: dict[Correction, set[str]] = defaultdict(set)
-        for (who, kind), rows in self.matched_corrections.rows.items():
+        for (who, kind), rows in self.decisions.rows.items():
             for row in rows:
                 if kind in self.maxima:
                     results[row].update(self._list_accepted(row, marks[who], kind))
@@ -584,8 +568,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     def _describe_overridden(self) -> Iterator[str]:
         descriptions = []
-        for (who, kind), first in self.decisions.overridden.items():
-            last = self.decisions.of[who][kind]
+        for (who, kind), rows in self.decisions.rows.items():
+            first = rows[0]
+            last = rows[-1]
             final = self.final_grades.get(who, {}).get(kind)
             if last.points != first.points and not (final and final.doubt):
                 descriptions.append(

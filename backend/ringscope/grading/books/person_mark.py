@@ -10,11 +10,7 @@ from typing import NamedTuple
 import msgspec
 
 from ringscope.checking.course.official import Assignment
-from ringscope.grading.books.counted_attempt import (
-    OtherAttempt,
-    find_other_attempt,
-    split_replaced,
-)
+from ringscope.grading.books.counted_attempt import OtherAttempt, find_other_attempt, split_replaced
 from ringscope.grading.submissions.assignment import CountedAttempt
 from ringscope.grading.submissions.logs.evidence import IDENTICAL_LOGS
 from ringscope.grading.submissions.logs.grade import GradedLogSet
@@ -88,10 +84,14 @@ class PersonMark(msgspec.Struct, frozen=True):
         points: dict[Assignment, int | float] = {}
         counted: dict[str, CountedWork] = {}
         for kind in dict.fromkeys(grade.kind for grade in current):
-            attempts = _Attempts.select(kind, current, replaced)
+            # Replaced work without a kind may have been for any assignment.
+            attempts = _Attempts(
+                [grade for grade in current if grade.kind == kind],
+                [grade for grade in replaced if kind is None or grade.kind in (kind, None)],
+            )
             counted[kind or ""] = attempts.describe_counted(attempt, late_paths)
             if kind and attempts.best.sections:
-                points[kind] = _limit_to_full_marks(attempts.best)
+                points[kind] = attempts.best.points
         return cls(
             name=who.name,
             id=who.id,
@@ -147,19 +147,6 @@ class _Attempts(NamedTuple):
     current: Sequence[GradedLogSet]
     replaced: Sequence[GradedLogSet]
 
-    @classmethod
-    def select(
-        cls,
-        kind: Assignment | None,
-        current: Sequence[GradedLogSet],
-        replaced: Sequence[GradedLogSet],
-    ) -> "_Attempts":
-        """Return the attempts at `kind`. Replaced work without a kind may have been for any."""
-        return cls(
-            [grade for grade in current if grade.kind == kind],
-            [grade for grade in replaced if kind is None or grade.kind in (kind, None)],
-        )
-
     @property
     def best(self) -> GradedLogSet:
         """The attempt that counts."""
@@ -207,11 +194,6 @@ def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:
     """The best attempt is the graded one with the most points. The other items break a tie."""
     is_graded = bool(grade.sections)
     return is_graded, grade.section.total, not grade.problem, not grade.has_failed, grade.path
-
-
-def _limit_to_full_marks(grade: GradedLogSet) -> int | float:
-    """A submission never gets more than full marks, although the oldest scripts can give more."""
-    return min(grade.section.total, grade.section.max)
 
 
 def _has_identical_logs(grade: GradedLogSet) -> bool:

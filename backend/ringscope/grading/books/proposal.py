@@ -8,7 +8,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from posixpath import basename
 from typing import Literal
 
 import msgspec
@@ -24,7 +23,6 @@ from ringscope.grading.submissions.logs.log_sets import NO_LOGS, uploaded_log_cl
 from ringscope.grading.submissions.programs.discovery import class_in
 from ringscope.grading.submissions.programs.submission import (
     MAKEFILES,
-    SOLUTION,
     FoundClass,
     Skeleton,
     Submission,
@@ -76,7 +74,7 @@ def propose_settings(
         key=_count_students_with_program,
         default=FoundClass([]),
     )
-    programs = list(filter(_is_program, found.submissions))
+    programs = [work for work in found.submissions if work.has_program]
     with_program = _kinds_by_student(programs)
     with_logs = _kinds_by_student(logs)
     is_class = len(with_program) > 1 or log_class.inventory is not None
@@ -120,16 +118,11 @@ def _find_classes(tree: FileTree, roster: Roster | None) -> Iterator[FoundClass]
 
 
 def _count_students_with_program(found: FoundClass) -> int:
-    return len({work.student.key for work in found.submissions if _is_program(work)})
+    return len({work.student.key for work in found.submissions if work.has_program})
 
 
 def _lacks_makefile(work: Submission) -> bool:
     return not work.is_node and work.files.keys().isdisjoint(MAKEFILES)
-
-
-def _is_program(work: Submission) -> bool:
-    sources = *MAKEFILES, *SOLUTION.values()
-    return work.is_node or any(basename(path) in sources for path in work.files)
 
 
 def _has_named_log(log_set: LogSet) -> bool:

@@ -21,7 +21,7 @@ def _remember_work(sheet: MarkSheet) -> GradingMemory:
         students = seen.setdefault(work_name, {})
         for mark in sheet.everybody:
             # An overridden row counts again if staff delete the later one, so we record all rows.
-            rows = sheet.matched_corrections.rows.get((mark.who, kind), ())
+            rows = sheet.decisions.rows.get((mark.who, kind), ())
             result = mark.identify_result(kind)
             before = sheet.memory.get_seen(work_name, mark.names)
             # Another section's book may know the work of a student who is only on our roster.

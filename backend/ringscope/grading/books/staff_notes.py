@@ -4,21 +4,23 @@ Staff skip long notes. So there is one line for each kind of note, however many 
 and a note about a grade disappears when staff correct that grade.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.books.final_grade import FinalGrade
 from ringscope.grading.books.person_mark import CountedWork, PersonMark
-from ringscope.grading.books.shared_logs import describe_shared_logs
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.submissions.inventory import Inventory, describe_missing
-from ringscope.support.intake.trees import Member
+from ringscope.grading.submissions.logs.grade import GradedLogSet
+from ringscope.support.intake.trees import Member, Student
 from ringscope.support.phrasing import blank_unprintable, join_words, pluralize, verb
 
 type _FinalGrades = Mapping[Member, Mapping[Assignment | None, FinalGrade]]
 _MAX_FILES_LISTED = 8
+_MAX_NAMES = 10
 
 
 def list_staff_notes(
@@ -32,7 +34,7 @@ def list_staff_notes(
         *_describe_identical_logs(marks),
         *_describe_unused_work(marks, final_grades),
         *_describe_other_attempts(marks, final_grades),
-        *describe_shared_logs(shared_logs),
+        *_describe_shared_logs(shared_logs),
         *_describe_other_assignments(final_grades, assignments),
     ]
 
@@ -136,3 +138,26 @@ def _describe_other_attempts(
             students.append(f"{label}{title}. {work.other.describe(earned)}")
     if students:
         yield f"{' '.join(students)} To count another attempt, enter a correction."
+
+
+def find_shared_logs(graded: Iterable[tuple[Student, GradedLogSet]]) -> list[tuple[str, ...]]:
+    """Return the names in each set of students who have a graded log in common."""
+    owners: dict[str, list[Student]] = defaultdict(list)
+    for student, grade in graded:
+        for digest in grade.digests:
+            owners[digest].append(student)
+    shared = set()
+    for students in owners.values():
+        # It is no copy if one person took part in all of these submissions.
+        in_all = set.intersection(*(set(student.key) for student in students))
+        if not in_all:
+            names = {label_of(who) for student in students for who in student.people}
+            shared.add(tuple(sorted(names)))
+    return sorted(shared)
+
+
+def _describe_shared_logs(shared: Sequence[Sequence[str]]) -> list[str]:
+    """Return a single note on the result of `find_shared_logs`, or none if that is empty."""
+    names = "; ".join(join_words(students, _MAX_NAMES) for students in shared)
+    note = f"These students have submitted an identical log, which may be a copy: {names}."
+    return [note] if shared else []

@@ -85,6 +85,11 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         return self.official or self.strict or Section.of(())
 
     @property
+    def points(self) -> int | float:
+        """The total of `section`, but at most full marks. The oldest scripts can give more."""
+        return min(self.section.total, self.section.max)
+
+    @property
     def sections(self) -> dict[Rubric, Section]:
         """The checks of each rubric that was graded."""
         both: dict[Rubric, Section | None] = {"official": self.official, "strict": self.strict}

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from posixpath import basename
 from typing import NamedTuple
 
 from ringscope.checking.course.official import TESTS, Assignment
@@ -74,6 +75,12 @@ class Submission(NamedTuple):
     doubt: str = ""
     home: StudentFolder = StudentFolder()
     digest: str = ""
+
+    @property
+    def has_program(self) -> bool:
+        """Whether this is a node, or has a Makefile or a solution's file in any folder."""
+        sources = *MAKEFILES, *SOLUTION.values()
+        return self.is_node or any(basename(path) in sources for path in self.files)
 
 
 class FoundClass(NamedTuple):
