@@ -28,7 +28,7 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
         return _erased_in_loop(crash, function)
     in_function = replace(crash, place="", shows_at=crash.place, function=function)
     file = crash.place.rpartition(":")[0]
-    text = live.code.sources.modules.get(file, "") if live.code.sources else ""
+    text = live.modules.get(file, "")
     statements = [statement for body in parse_functions(file, text) for statement in body.walk()]
     if any(line.location == crash.place for line in live.lines_with(r"^\s*\}\s*$")):
         # A destructor crashes here, unless the function has ended without its `return`.

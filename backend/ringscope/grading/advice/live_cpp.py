@@ -112,7 +112,7 @@ class LiveCppRun(LiveRun):
         turns = self.turns[call.peer]
         handled = self._messages.get(call.handled[2]) if call.handled else None
         view = turns[-1].after if turns else UNSEEN
-        turn = Turn(tick, peer, call.transaction, handled, view, view)
+        turn = Turn(tick, peer, handled, view, view)
         turns.append(turn)
         if handled and handled.turn is None:
             handled.turn = turn
@@ -171,8 +171,7 @@ class LiveCppRun(LiveRun):
 
     @cached_property
     def _source_texts(self) -> Mapping[str, str]:
-        assert self.code.sources is not None
-        return {file: without_comments(text) for file, text in self.code.sources.modules.items()}
+        return {file: without_comments(text) for file, text in self.modules.items()}
 
     def function(self, task: Task | str) -> Function:
         """Find the student's C++ function for `task`, such as `recvCallBack` for "receive".

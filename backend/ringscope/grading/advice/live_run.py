@@ -127,7 +127,6 @@ class Turn:
 
     tick: int
     peer: int
-    transaction: int
     handled: Sent | None
     before: View
     after: View
@@ -191,6 +190,7 @@ class LiveRun:
     The constructor runs the scenario to its end, or to the first error.
 
     Attributes:
+        modules: The text of each of the student's files, by its name.
         end: The last tick for which messages and calls are recorded.
         gossip: The messages of the membership layer.
         store_messages: The messages of the store layer. A Python node may use either layer for
@@ -216,6 +216,7 @@ class LiveRun:
         assert scenario.code is not None
         self.inputs = inputs
         self.code = scenario.code
+        self.modules = self.code.sources.modules if self.code.sources else {}
         conditions = RunConditions.of(scenario)
         self.is_plain = not (scenario.timeline or inputs.actions)
         self.is_lossless = self.is_plain and conditions.is_lossless
@@ -324,8 +325,7 @@ class LiveRun:
         has no source location.
         """
         name = self._FUNCTIONS.get(task, (task,))[0]
-        modules = self.code.sources.modules if self.code.sources else {}
-        for file, text in modules.items():
+        for file, text in self.modules.items():
             if found := re.search(rf"(?m)^[ \t]+def {re.escape(name)}\(", text):
                 return Function(name, location_of(file, text, found.start()))
         return Function(name)
@@ -333,7 +333,7 @@ class LiveRun:
     def function_at(self, location: str) -> Function:
         """Return the function that contains `location`, a `file:line`. Its name is "" if none."""
         file, _, line = location.rpartition(":")
-        text = self.code.sources.modules.get(file, "") if self.code.sources else ""
+        text = self.modules.get(file, "")
         for number, code in reversed(list(enumerate(text.split("\n")[: int(line)], 1))):
             if found := re.match(r"\s*def (\w+)", code):
                 return Function(found[1], f"{file}:{number}")
@@ -356,11 +356,10 @@ class LiveRun:
 
         The location is known only if exactly one such call is in the source code.
         """
-        modules = self.code.sources.modules if self.code.sources else {}
         call = rf"""\bsend\(.*["']{re.escape(getattr(message, "kind", ""))}["']"""
         locations = [
             location_of(file, text, found.start())
-            for file, text in modules.items()
+            for file, text in self.modules.items()
             for found in re.finditer(call, text)
         ]
         return locations[0] if len(locations) == 1 else ""
