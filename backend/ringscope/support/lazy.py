@@ -1,11 +1,9 @@
-"""Import modules and compile regular expressions on first use.
+"""Compile regular expressions on first use.
 
-Imports take most of the time of a short command, and each command needs only a few of them.
+Compiling them at import would slow down every command, although each needs only a few of them.
 """
 
 import re
-from collections.abc import Callable, Collection, Sequence
-from importlib import import_module
 from typing import Any, AnyStr, cast
 
 
@@ -27,23 +25,3 @@ def lazy_pattern[AnyStr: (bytes, str)](pattern: AnyStr, flags: int = 0) -> re.Pa
     Call its methods directly. Functions such as `re.sub` do not accept the proxy.
     """
     return cast("re.Pattern[AnyStr]", _LazyPattern(pattern, flags))
-
-
-def lazy_names(
-    package: str, names: Collection[str], modules: Sequence[str]
-) -> Callable[[str], object]:
-    """Return a module `__getattr__` for `package` that imports each of `names` on first use.
-
-    To find a name, it imports the submodules listed in `modules` one by one, until one has the
-    name. So list the submodules that load fastest first.
-    """
-
-    def find(name: str) -> object:
-        if name in names:
-            for module in modules:
-                defined = vars(import_module(f"{package}.{module}"))
-                if name in defined:
-                    return defined[name]
-        raise AttributeError(f"module {package!r} has no attribute {name!r}")
-
-    return find

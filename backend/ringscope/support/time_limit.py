@@ -25,12 +25,9 @@ def until(deadline: float) -> Iterator[None]:
     After the deadline, calls of `check_time` in the block raise `OutOfTimeError`. Entering the
     block also raises this error if the deadline has already passed.
     """
-    token = _DEADLINE.set(deadline if deadline < inf else None)
-    try:
+    with _DEADLINE.set(deadline if deadline < inf else None):
         check_time()
         yield
-    finally:
-        _DEADLINE.reset(token)
 
 
 def check_time() -> None:

@@ -15,11 +15,8 @@ yield_hook: ContextVar[Callable[[], object]] = ContextVar("between_lines", defau
 @contextmanager
 def yielding(yield_now: Callable[[], object]) -> Iterator[None]:
     """Set `yield_hook` to `yield_now` inside the `with` block."""
-    before = yield_hook.set(yield_now)
-    try:
+    with yield_hook.set(yield_now):
         yield
-    finally:
-        yield_hook.reset(before)
 
 
 def in_slices[Item](items: Iterable[Item]) -> Iterable[Item]:

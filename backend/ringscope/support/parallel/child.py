@@ -1,6 +1,6 @@
 """Run a module in a child process, with the package folders of its parent on the import path.
 
-    python -P _child.py FOLDER ... -m MODULE ARGUMENT ...
+    python -P child.py FOLDER ... -m MODULE ARGUMENT ...
 
 This file is run as a script, because Ringscope may only be importable after it has set the path.
 Unlike `PYTHONPATH`, this keeps the standard library first, and other programs do not inherit it.
