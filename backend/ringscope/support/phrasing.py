@@ -111,6 +111,11 @@ def as_sentence(clause: str) -> str:
     return capitalize(clause) + ("" if clause.endswith("?") else ".")
 
 
+def clause_of(sentence: str) -> str:
+    """Return `sentence` with a lower-case first letter, and without its full stop."""
+    return sentence[0].lower() + sentence[1:-1]
+
+
 def peer_list(numbers: Sequence[int], most: int | None = None) -> str:
     """Return `peer 1`, `peers 1 and 2`, or `no peer`.
 
@@ -159,6 +164,11 @@ def pronoun(peers: Sequence[int]) -> str:
 
 
 # --- text that is safe to show --------------------------------------------------------------------
+
+
+def clip(text: str, width: int) -> str:
+    """Cut `text` to `width` characters, ending with an ellipsis if it was longer."""
+    return text if len(text) <= width else text[: width - 1] + "…"
 
 
 def escape_undecoded(text: str) -> str:

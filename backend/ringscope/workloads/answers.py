@@ -4,6 +4,8 @@ import json
 from collections import deque
 from enum import Enum
 
+from ringscope.support.phrasing import clip
+
 #: The maximum number of characters of an answer that a message shows.
 _MAX_SHOWN_CHARS = 60
 
@@ -17,9 +19,7 @@ def answer_text(value: object) -> str:
 
 def shown_answer(text: str) -> str:
     """Format a JSON answer for a message: shorten it if it is long, and show null as "None"."""
-    if text == "null":
-        return "None"
-    return text if len(text) <= _MAX_SHOWN_CHARS else text[: _MAX_SHOWN_CHARS - 1] + "…"
+    return "None" if text == "null" else clip(text, _MAX_SHOWN_CHARS)
 
 
 def element_order(value: object) -> tuple[bool, float, str]:

@@ -24,7 +24,7 @@ from ringscope.peers.python.loading.code import LOADED, NodeCode
 from ringscope.peers.python.loading.folder import NodeFolder
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.peers.python.node import Node
-from ringscope.support.phrasing import seconds_of
+from ringscope.support.phrasing import clause_of, seconds_of
 from ringscope.support.system.files import cache_folders
 from ringscope.support.user_classes import own_members
 from ringscope.workloads.declared import DeclaredWorkload
@@ -308,7 +308,7 @@ class ProgramCode(NodeCode):
                 'key "members" from the method view()'
             )
         if self.why_lists_unchecked:
-            yield f"{name}: {self.why_lists_unchecked[0].lower()}{self.why_lists_unchecked[1:-1]}"
+            yield f"{name}: {clause_of(self.why_lists_unchecked)}"
         elif pace.needs_kill:
             assumed = replace(self.assumptions, power_cuts=False)
             yield (

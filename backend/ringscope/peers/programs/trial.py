@@ -26,6 +26,7 @@ from ringscope.peers.programs.incarnation import (
 from ringscope.peers.programs.machine import Machine
 from ringscope.peers.programs.old_rules import Incarnation9
 from ringscope.peers.programs.packet import kind_of
+from ringscope.support.phrasing import clause_of
 from ringscope.support.time_limit import check_time
 
 #: A stream of client operations, as (name, arguments) pairs.
@@ -425,7 +426,7 @@ class _Trial:
                 self._last_output[peer] = (self._last_output[peer] + text)[-400:]
             case "observed", kind, where, sentence:
                 if kind == LIMIT and not self._limit:
-                    clause = f"{sentence[0].lower()}{sentence[1:-1]}"
+                    clause = clause_of(sentence)
                     self._limit = f"{where}: {clause}" if where else clause
                 if where:
                     self._last_output[peer] += f" ({where}: {sentence})"

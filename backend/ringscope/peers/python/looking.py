@@ -24,7 +24,7 @@ from ringscope.peers.python.node import Node
 from ringscope.peers.python.runner import NodeRunner
 from ringscope.peers.python.timers import Timer
 from ringscope.peers.python.values import as_text, describe_error, short_text
-from ringscope.support.phrasing import blank_unprintable, join_words
+from ringscope.support.phrasing import blank_unprintable, clip, join_words
 
 _MAX_LINES = 3
 _LINE_WIDTH = 24
@@ -234,4 +234,4 @@ def _cell(column: str | int, value: Any) -> CellView:
 
 
 def _clip(text: str, width: int) -> str:
-    return blank_unprintable(text if len(text) <= width else text[: width - 1] + "…")
+    return blank_unprintable(clip(text, width))

@@ -11,6 +11,8 @@ from typing import Any
 
 import cloudpickle
 
+from ringscope.support.phrasing import clip
+
 #: The maximum number of characters that are shown of a value.
 SHOWN_CHARACTERS = 120
 #: How many levels of nested containers are described. This also cuts off cycles.
@@ -98,7 +100,7 @@ def as_text(value: object) -> str:
 
 def shorten(text: str) -> str:
     """Cut `text` to `SHOWN_CHARACTERS` characters, ending with an ellipsis if it was longer."""
-    return text if len(text) <= SHOWN_CHARACTERS else text[: SHOWN_CHARACTERS - 1] + "…"
+    return clip(text, SHOWN_CHARACTERS)
 
 
 def short_text(value: object) -> str:

@@ -10,6 +10,7 @@ import msgspec
 from ringscope.peers.python.branches.probes import Function
 from ringscope.peers.python.branches.recorder import probed_code
 from ringscope.peers.python.loading.code import NodeCode
+from ringscope.support.phrasing import clip
 
 #: Methods that only display a node. The failure search never calls them.
 _DISPLAY_METHODS = "_look_", "__repr__", "__str__", "__format__"
@@ -35,10 +36,7 @@ class Gap(msgspec.Struct, frozen=True):
 
     def __str__(self) -> str:
         lines = f"{self.line}-{self.last_line}" if self.last_line > self.line else self.line
-        if len(self.text) <= _MAX_QUOTED_CHARACTERS:
-            text = self.text
-        else:
-            text = self.text[: _MAX_QUOTED_CHARACTERS - 1] + "…"
+        text = clip(self.text, _MAX_QUOTED_CHARACTERS)
         name = self.function.rpartition(".")[2]
         kind = self.kind.replace("-", " ")
         return f"{self.file}:{lines} in {name}, {kind}: {text}"

@@ -49,6 +49,7 @@ from ringscope.peers.python.loading.sources import NodeSources, may_hide_files
 from ringscope.peers.python.node import Node
 from ringscope.peers.python.values import describe_error, is_plain_container
 from ringscope.peers.ring import OWN_POSITIONS, Positions
+from ringscope.support.phrasing import clause_of
 from ringscope.support.scratch import spare_root
 from ringscope.support.user_classes import is_deferred, never_runs, own_copies, own_members
 from ringscope.workloads.always_true import ClassSource
@@ -196,7 +197,7 @@ class NodeCode:
         self.waiting = workload.waiting
         workload.check_judge(self._source_of(workload.members))
         if workload.judge_fix:
-            notes.append(f"{workload.name}: {_as_clause(workload.judge_fix)}")
+            notes.append(f"{workload.name}: {clause_of(workload.judge_fix)}")
 
     def _notes_on_conditions(self, conditions: NodeConditions) -> Iterator[str]:
         for helper in conditions.helpers:
@@ -211,7 +212,7 @@ class NodeCode:
                 f"it to invariant_{name} or eventually_{name}"
             )
         for advice in conditions.flawed.values():
-            yield f"{self.name}: {_as_clause(advice)}"
+            yield f"{self.name}: {clause_of(advice)}"
 
     def _adopt_layout(self, variables: Mapping[str, Any], notes: list[str]) -> None:
         """Use the node class's `RingLayout`, if it has one, to place peers and keys on the ring.
@@ -409,11 +410,6 @@ class NodeCode:
                     f"{name} has the name of a message handler, but it has no sender parameter; "
                     f"did you mean {name[3:]}?",
                 )
-
-
-def _as_clause(sentence: str) -> str:
-    """Return `sentence` with a lower-case first letter, and without its full stop."""
-    return sentence[0].lower() + sentence[1:-1]
 
 
 def reference_of(name: str, text: str) -> str:
