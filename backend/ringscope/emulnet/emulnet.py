@@ -36,7 +36,7 @@ from ringscope.emulnet.delivery import (
 from ringscope.emulnet.effect import IN_FLIGHT, LOST, Effect
 from ringscope.emulnet.layer_queue import NO_CODES, Delivery, LayerQueue, PeerMask
 from ringscope.emulnet.message import Envelope
-from ringscope.emulnet.traffic import MessageColumns, membership_traffic, store_traffic
+from ringscope.emulnet.traffic import MessageColumns, list_traffic
 
 #: Takes a layer number and the tick. Returns whether an effect applies to a message just sent.
 type MessageTest = Callable[[int, int], bool]
@@ -117,9 +117,8 @@ class EmulNet:
             return
         self.store_sent = posted = self._posted.copy()
         self._posted.clear()
-        ends = [((source - 1) << PEER_BITS) | (target - 1) for source, target, _ in posted]
         hits = self.hits["store"] = self.kind_effects.hits_on(now, posted)
-        self.store.send(now, np.array(ends, np.int64) if ends else NO_CODES, self.rules, hits)
+        self.store.send(now, endpoint_codes(posted), self.rules, hits)
         self.store_in_flight = posted
         if self.store.sent < len(posted):
             arriving = (self.store.outcomes == IN_FLIGHT).tolist()
@@ -236,11 +235,21 @@ class EmulNet:
         copies = queue.copies
         if len(copies):
             codes = np.concatenate((codes, codes[copies]))
-        return membership_traffic(self._kinds, codes, *_columns(queue))
+        kinds, sources, targets = decode(codes)
+        return MessageColumns(
+            [self._kinds[kind] for kind in kinds.tolist()],
+            (sources + 1).tolist(),
+            (targets + 1).tolist(),
+            queue.outcomes.tolist(),
+            queue.arrivals(),
+            [],
+            [],
+            copies.tolist(),
+        )
 
     def store_traffic(self) -> MessageColumns:
         """Return all store messages of the last tick, in sending order."""
-        return store_traffic(self.store_sent, *_columns(self.store))
+        return list_traffic(self.store_sent, self.store)
 
     def sent_by_peer(self, queue: LayerQueue) -> list[int]:
         """Return how many messages each peer sent through `queue` in the last tick.
@@ -254,5 +263,7 @@ class EmulNet:
         return by_peer
 
 
-def _columns(queue: LayerQueue) -> tuple[list[int], list[int], list[int]]:
-    return queue.outcomes.tolist(), queue.arrivals(), queue.copies.tolist()
+def endpoint_codes(envelopes: Sequence[Envelope[Any]]) -> Codes:
+    """Pack the source and the target of each of the `envelopes` into an integer."""
+    ends = [((source - 1) << PEER_BITS) | (target - 1) for source, target, _ in envelopes]
+    return np.array(ends, np.int64) if ends else NO_CODES

@@ -3,9 +3,8 @@
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
-from ringscope.emulnet.codes import Codes, decode
 from ringscope.emulnet.delivery import NUMBER, SENT, Messages
-from ringscope.emulnet.layer_queue import Delivery
+from ringscope.emulnet.layer_queue import Delivery, LayerQueue
 from ringscope.emulnet.message import Envelope
 from ringscope.events import Layer, MessagesHeld, MessagesReleased
 
@@ -29,40 +28,16 @@ class MessageColumns(NamedTuple):
     copies: list[int]
 
 
-def membership_traffic(
-    names: Sequence[str], codes: Codes, outcomes: list[int], arrivals: list[int], copies: list[int]
-) -> MessageColumns:
-    """Unpack the membership messages `codes` (packed as integers) into parallel lists.
-
-    `names` has the name of each kind of message. `codes` must already end with the duplicates that
-    faults made. The other arguments become the result's fields of the same name.
-    """
-    kinds, sources, targets = decode(codes)
-    return MessageColumns(
-        [names[kind] for kind in kinds.tolist()],
-        (sources + 1).tolist(),
-        (targets + 1).tolist(),
-        outcomes,
-        arrivals,
-        [],
-        [],
-        copies,
-    )
-
-
-def store_traffic(
-    sent: Sequence[Envelope[Any]], outcomes: list[int], arrivals: list[int], copies: list[int]
-) -> MessageColumns:
-    """Convert the store messages `sent` into parallel lists, and append their duplicates.
-
-    `copies` has the index in `sent` of each duplicate's original. The delivery `outcomes` and
-    the arrival ticks `arrivals` must already cover the duplicates.
-    """
+def list_traffic(sent: Sequence[Envelope[Any]], queue: LayerQueue) -> MessageColumns:
+    """Convert the messages that `queue` has `sent` last into lists, and append their duplicates."""
     if not sent:
         return MessageColumns([], [], [], [], [], [], [], [])
+    copies = queue.copies.tolist()
     everything = [*sent, *(sent[original] for original in copies)] if copies else sent
     sources, targets, messages = map(list, zip(*everything, strict=True))
     kinds = [message.kind for message in messages]
+    outcomes = queue.outcomes.tolist()
+    arrivals = queue.arrivals()
     keys = [message.keys for message in messages]
     transactions = [message.transaction for message in messages]
     return MessageColumns(kinds, sources, targets, outcomes, arrivals, keys, transactions, copies)
