@@ -130,9 +130,6 @@ class PeerType(ParamType):
     example = "3"
     expected = "a peer"
 
-    def __init__(self, keyword: bool = False) -> None:
-        self.keyword = keyword
-
     def parse(self, line: LineParser) -> int:
         found = line.words[0].text if line.words else ""
         try:
@@ -151,12 +148,14 @@ class PeerType(ParamType):
         return names.get(value, value)
 
 
+class ViaType(PeerType):
+    keyword = True
+
+
 class SenderType(PeerType):
+    keyword = True
     word = "FROM"
     meaning = "The peer that sends the message."
-
-    def __init__(self) -> None:
-        super().__init__(keyword=True)
 
 
 class NewcomerType(ParamType):
@@ -565,11 +564,8 @@ def _renamed(peers: Iterable[int], names: Mapping[int, int]) -> tuple[int, ...]:
     return tuple(sorted(names.get(peer, peer) for peer in peers))
 
 
-def format_ranges(peers: Sequence[int], least: int) -> list[str]:
-    """Return `peers` as strings, with consecutive numbers merged into ranges: `["1-3", "7"]`.
-
-    A range needs at least `least` numbers.
-    """
+def _format_ranges(peers: Sequence[int]) -> list[str]:
+    """Return `peers` as strings, with three or more in a row as a range: `["1-3", "7", "8"]`."""
     found: list[list[int]] = []
     for peer in peers:
         if found and peer == found[-1][-1] + 1:
@@ -578,25 +574,25 @@ def format_ranges(peers: Sequence[int], least: int) -> list[str]:
             found.append([peer])
     words: list[str] = []
     for run in found:
-        words += [f"{run[0]}-{run[-1]}"] if len(run) >= least else map(str, run)
+        words += [f"{run[0]}-{run[-1]}"] if len(run) >= 3 else map(str, run)
     return words
 
 
 def peer_ranges(peers: Sequence[int]) -> str:
     """Format `peers` for a timeline line, as in `1,2,5-8`."""
-    return ",".join(format_ranges(peers, 3))
+    return ",".join(_format_ranges(peers))
 
 
 def describe_peers(peers: Sequence[int]) -> str:
     """Format `peers` for a sentence, as in `peers 1-3, 7 and 9`."""
-    return f"{verb(len(peers), 'peer', 'peers')} {join_words(format_ranges(sorted(peers), 3))}"
+    return f"{verb(len(peers), 'peer', 'peers')} {join_words(_format_ranges(sorted(peers)))}"
 
 
 Peer = Annotated[int, PeerType()]
 Newcomer = Annotated[int, NewcomerType()]
 Sender = Annotated[int, SenderType()]
 Receivers = Annotated[tuple[int, ...], ReceiversType()]
-Via = Annotated[int, PeerType(keyword=True)]
+Via = Annotated[int, ViaType()]
 Probability = Annotated[float, ProbabilityType()]
 Ticks = Annotated[int, TicksType()]
 TicksFromTwo = Annotated[int, TicksType(2)]

@@ -20,7 +20,7 @@ from ringscope.support.user_classes import own_copies, own_members
 from ringscope.workloads.always_true import ClassSource
 from ringscope.workloads.shipped import SUBJECTS, WORKLOADS, Natural, UniqueIds
 from ringscope.workloads.vacuous import can_fail
-from ringscope.workloads.workload import Convergent, RefusedError, Workload
+from ringscope.workloads.workload import Convergent, Workload
 
 #: Integers up to this size are exact in every language that reads JSON.
 _MAX_EXACT_INT = 2**53
@@ -374,17 +374,14 @@ class DeclaredWorkload:
         return model
 
     @contextmanager
-    def running(self, what: str, may_refuse: bool = False) -> Iterator[None]:
+    def running(self, what: str) -> Iterator[None]:
         """Convert an exception in the `with` block to a `WorkloadError` with its source line.
 
-        `what` names the running method in the message. With `may_refuse`, a `RefusedError` is
-        re-raised unchanged.
+        `what` names the running method in the message.
         """
         try:
             yield
         except (Exception, SystemExit) as error:
-            if may_refuse and isinstance(error, RefusedError):
-                raise
             methods = filter(isfunction, self.members.values())
             files = {method.__code__.co_filename for method in methods}
             where = None

@@ -14,11 +14,9 @@ def returns_only(function: Any, constants: Collection[object]) -> bool:
     for instruction in get_instructions(code):
         if instruction.opname == "YIELD_VALUE":
             return False
-        constant = instruction if instruction.opname == "RETURN_CONST" else before
-        if instruction.opname in ("RETURN_CONST", "RETURN_VALUE"):
-            if not (constant and "CONST" in constant.opname and constant.argval in constants):
-                return False
-            if instruction.opname == "RETURN_VALUE" and instruction.is_jump_target:
+        if instruction.opname == "RETURN_VALUE":
+            is_allowed = before and "CONST" in before.opname and before.argval in constants
+            if not is_allowed or instruction.is_jump_target:
                 return False
         before = instruction
     return True
