@@ -20,7 +20,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.cpp import cache
 from ringscope.peers.cpp.compiler import Compiler, find_compiler
 from ringscope.peers.cpp.compiler_errors import Diagnostic, build_error
-from ringscope.peers.cpp.compiler_warnings import likely_typos_in, warnings_in
+from ringscope.peers.cpp.compiler_warnings import find_warnings
 from ringscope.peers.cpp.folder import included
 from ringscope.peers.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.peers.cpp.makefile import COURSE_STANDARD, make_flags
@@ -120,9 +120,7 @@ class _Build:
         if not os.access(program, os.X_OK):
             raise OSError(f"running programs is not allowed in {program.parents[1]}")
         flags, printed = msgspec.json.decode(note)
-        warnings, slips = (
-            find(printed, self._sources.modules) for find in (warnings_in, likely_typos_in)
-        )
+        warnings, slips = find_warnings(printed, self._sources.modules)
         return Built(program, self._compiler.name, flags, warnings, slips)
 
     def _make(self, program: Path, folder: Path) -> str:

@@ -13,9 +13,9 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.build import Built, build
 from ringscope.peers.cpp.compiler_errors import BuildError, refuse
+from ringscope.peers.cpp.compiler_warnings import find_missing_return
 from ringscope.peers.cpp.layouts import Layout, message_layouts
 from ringscope.peers.cpp.lines import CodeLocation, Lines
-from ringscope.peers.cpp.missing_returns import missing_returns
 from ringscope.peers.cpp.process import ask
 from ringscope.peers.cpp.review import Review, compiles_without_prelude, review
 from ringscope.peers.cpp.text import enums, without_comments
@@ -191,7 +191,7 @@ class CppCode(NodeCode):
 
         Returns the end of the method that lacks the `return`, or None if there is no such method.
         """
-        return next(missing_returns(self._sources.modules, self.built().warnings, stack), None)
+        return find_missing_return(self._sources.modules, self.built().warnings, stack)
 
     def describe_build(self) -> str:
         """Return a sentence that names the compiler and the flags taken from the Makefile."""

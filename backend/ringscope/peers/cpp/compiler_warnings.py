@@ -5,8 +5,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from posixpath import basename
 
 from ringscope.peers.cpp.compiler_errors import Diagnostic
-from ringscope.peers.cpp.missing_returns import is_used
-from ringscope.peers.cpp.text import FRAMEWORK
+from ringscope.peers.cpp.lines import CodeLocation
+from ringscope.peers.cpp.text import is_student_file, methods, without_comments
 
 #: Each row has the compiler family ("" for all), the first major version that supports the flags,
 #: and the flags.
@@ -51,24 +51,19 @@ _LIKELY_TYPOS = {
         "lets one `case` continue into the next `case`, because there is no `break`"
     ),
 }
+#: Matches return types that are strings, pointers, references or templates. A missing number causes
+#: no crash, and most solutions have functions that fail to return one.
+_OBJECT = re.compile(r"string|[*&<]")
 
 
-def warnings_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
-    """Return the warnings in compiler output about code that may fail on another machine.
+def find_warnings(printed: str, paths: Iterable[str]) -> tuple[list[Diagnostic], list[Diagnostic]]:
+    """Return the warnings in compiler output as (hazards, likely typing mistakes).
 
-    `paths` lists the solution's files. Duplicates and warnings about the course's framework files
-    are left out.
+    A hazard is code that may fail on another machine. `paths` lists the solution's files.
+    Duplicates and warnings about the course's framework files are left out.
     """
-    return _found(printed, paths, _HAZARDS)
-
-
-def likely_typos_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
-    """Return the warnings in compiler output about likely typing mistakes, such as `=` for `==`.
-
-    `paths` lists the solution's files. Duplicates and warnings about the course's framework files
-    are left out.
-    """
-    return _found(printed, paths, _LIKELY_TYPOS)
+    files = {basename(path): path for path in paths if is_student_file(path)}
+    return _found(printed, files, _HAZARDS), _found(printed, files, _LIKELY_TYPOS)
 
 
 def suspects(warnings: Sequence[Diagnostic], texts: Mapping[str, str]) -> list[Diagnostic]:
@@ -81,24 +76,59 @@ def suspects(warnings: Sequence[Diagnostic], texts: Mapping[str, str]) -> list[D
     for warning in sorted(warnings):
         if warning.kind != "return-type":
             found.append(warning)
-        elif is_used(texts, warning):
+        elif _is_result_used(texts, warning):
             text = "This line ends a function without `return`, but the function's result is used."
             found.append(warning._replace(text=text))
     return found
 
 
-def _found(printed: str, paths: Iterable[str], messages: Mapping[str, str]) -> list[Diagnostic]:
-    student_files = {basename(path): path for path in paths}
-    student_files = {
-        name: path
-        for name, path in student_files.items()
-        if not FRAMEWORK.fullmatch(name.split(".")[0])
-    }
+def _found(printed: str, files: Mapping[str, str], messages: Mapping[str, str]) -> list[Diagnostic]:
     found = {
-        Diagnostic(student_files[basename(file)], int(line), kind, f"This line {messages[kind]}.")
+        Diagnostic(files[basename(file)], int(line), kind, f"This line {messages[kind]}.")
         for file, line, words, kind in _WARNING.findall(printed)
-        if kind in messages and basename(file) in student_files
+        if kind in messages and basename(file) in files
         # This warning also covers `a || b && c`, which is not of interest.
         if kind != "parentheses" or "assignment" in words
     }
     return sorted(found)
+
+
+def find_missing_return(
+    texts: Mapping[str, str], warnings: Sequence[Diagnostic], stack: Sequence[CodeLocation]
+) -> CodeLocation | None:
+    """Return the last line of a method whose missing `return` may have caused a crash, or None.
+
+    For example, `readKey` in the course's template has no `return`. Its caller gets a string that
+    was never constructed, and crashes a few lines later.
+
+    `stack` is the call stack of the crash, and `warnings` come from the compiler. A method
+    qualifies if it is declared to return a string, pointer or similar, and a function in `stack`
+    calls it.
+    """
+    callers = "".join(_method_at(texts.get(frame.file, ""), frame.line)[2] for frame in stack)
+    for warning in warnings:
+        if warning.kind == "return-type":
+            returned, name, _ = _method_at(texts[warning.file], warning.line)
+            is_running = any(frame.function == name for frame in stack)
+            if _OBJECT.search(returned) and f"{name}(" in callers and not is_running:
+                return CodeLocation(warning.file, warning.line, name)
+    return None
+
+
+def _is_result_used(texts: Mapping[str, str], warning: Diagnostic) -> bool:
+    """Return whether any code seems to use the result of a method that lacks a `return`.
+
+    `warning` is the compiler's warning about that method. `texts` has the source files by path.
+    """
+    name = _method_at(texts[warning.file], warning.line)[1]
+    use = re.compile(rf"[=(,!&|?<]\s*(?:\w+\s*(?:->|\.)\s*)?{re.escape(name)}\s*\(")
+    return bool(name) and any(use.search(without_comments(text)) for text in texts.values())
+
+
+def _method_at(text: str, line: int) -> tuple[str, str, str]:
+    """Return `(return type, name, code after the name)` for the method around `line`."""
+    for name, first, code in reversed(list(methods(text))):
+        if first <= line:
+            returned, _, rest = code.partition(name)
+            return returned, name.partition("::")[2], rest
+    return "", "", ""

@@ -10,7 +10,7 @@ from pathlib import Path
 from posixpath import basename
 from typing import NamedTuple
 
-from ringscope.peers.cpp.text import FRAMEWORK, loop_around, without_comments
+from ringscope.peers.cpp.text import is_student_file, loop_around, without_comments
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.phrasing import blank_unprintable
 from ringscope.support.system import TOOLCHAIN
@@ -47,9 +47,7 @@ class Lines:
         self._texts = sources.modules
         self._program = program
         self._student_files = {
-            basename(path): path
-            for path in sources.modules
-            if not FRAMEWORK.fullmatch(basename(path).partition(".")[0])
+            basename(path): path for path in filter(is_student_file, self._texts)
         }
         self._known: dict[int, CodeLocation | None] = {}
         self._advancing: set[int] = set()

@@ -22,7 +22,7 @@ from ringscope.peers.cpp.hand_in import SUBMITTED_FILES, is_framework_file
 from ringscope.peers.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.peers.cpp.makefile import COURSE_STANDARD, forces_headers, make_flags
 from ringscope.peers.cpp.restoring import Edit, Restored, restore_framework
-from ringscope.peers.cpp.text import FRAMEWORK
+from ringscope.peers.cpp.text import is_student_file
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.phrasing import join_words
 from ringscope.support.scratch import ScratchFolder
@@ -210,9 +210,7 @@ def _compile(sources: NodeSources, *, has_stdint: bool = False) -> list[Diagnost
         cache_entry = cache.entry(compiler, arguments, inputs)
         return Job(cache_entry / "checked", [*compiler.command, *arguments])
 
-    student_units = (
-        unit for unit in units_of(sources) if not FRAMEWORK.fullmatch(basename(unit).split(".")[0])
-    )
+    student_units = filter(is_student_file, units_of(sources))
     try:
         with suppress(OSError), ScratchFolder() as folder:
             sources.write(folder)

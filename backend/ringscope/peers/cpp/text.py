@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
+from posixpath import basename
 
 from ringscope.support.lazy import lazy_pattern
 
@@ -25,6 +26,11 @@ _LOOP = lazy_pattern(r"\b(?:(?:for|while)\s*(?=\()|do\b)")
 _BOUNDARY = lazy_pattern(r"[{};]|^[ \t]*#.*", re.MULTILINE)
 _METHOD = lazy_pattern(r"\w+::(?:operator\s*[^\s(]+|~?\w+)(?=\s*\()")
 _TOKEN = lazy_pattern(r"[(){};]")
+
+
+def is_student_file(path: str) -> bool:
+    """Return whether a source file is not named after one of the classes of the framework."""
+    return not FRAMEWORK.fullmatch(basename(path).partition(".")[0])
 
 
 def without_comments(text: str) -> str:

@@ -27,7 +27,7 @@ from ringscope.grading.submissions.programs.sandbox import (
     new_sandbox,
 )
 from ringscope.grading.submissions.programs.workspace import copy_tree, install_scenarios
-from ringscope.peers.cpp.compiler_warnings import likely_typos_in, warnings_in
+from ringscope.peers.cpp.compiler_warnings import find_warnings
 from ringscope.support.phrasing import blank_unprintable
 
 #: The name of the executable that the course's Makefile builds, and its name in the C edition.
@@ -111,10 +111,8 @@ def build(
             (work / _PROGRAM_IN_C).rename(work / PROGRAM)
     result = _build_result(_failure(outcome, work / PROGRAM), printed, time.monotonic() - began)
     output += "\n".join(_lines(printed))
-    return result._replace(
-        warnings=_format_warnings(warnings_in(output, names)),
-        slips=_format_warnings(likely_typos_in(output, names)),
-    )
+    warnings, slips = find_warnings(output, names)
+    return result._replace(warnings=_format_warnings(warnings), slips=_format_warnings(slips))
 
 
 def _discard_earlier_builds(work: Path) -> None:
