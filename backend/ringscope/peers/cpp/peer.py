@@ -234,15 +234,6 @@ class CppPeer(StoreWatcher):
         where = f" sent at {locations[0]}" if locations else ""
         self._emit(NodeSaid(self.now, self._peer, f"The message{where} is lost: it {why}."))
 
-    def _task(self) -> str:
-        """Describe the message or operation that the current call handles, or return "" if none."""
-        if self.handled is not None:
-            sender, _, message = self.handled
-            return f"{message.text()} from peer {sender}"
-        if call := self._clients.recent.get(self.transaction):
-            return f"operation {self.transaction}, a {call.started.kind} of {call.started.key}"
-        return ""
-
     def _on_crashed(self, reason: bytes, stacks: Sequence[bytes]) -> None:
         lines = self._host.code.lines
         locations = lines.of(stacks[-1]) if stacks else []
@@ -263,7 +254,8 @@ class CppPeer(StoreWatcher):
         if reason and (end := self._host.code.missing_return(locations)):
             error += f". The cause may be that {end.function} can end without `return` ({end})"
         where = self.now, self._peer, file, line, function
-        self._host.on_error(NodeFailed(*where, self._task(), error, callers, is_endless=not reason))
+        cause = self._clients.describe_cause(self.handled, self.transaction)
+        self._host.on_error(NodeFailed(*where, cause, error, callers, is_endless=not reason))
 
 
 _HANDLERS: dict[int, Callable[..., None]] = {

@@ -13,6 +13,7 @@ from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.code import UNNAMED, CppCode
 from ringscope.peers.cpp.lines import CodeLocation
 from ringscope.peers.cpp.messages import CppMessage
+from ringscope.peers.cpp.reply import split_reply
 from ringscope.peers.python.runaway import LINE_BYTES, Allowance, ExcessOutput, dominant_stack
 
 _SENDS = (wire.SENT, wire.REFUSED)
@@ -87,24 +88,20 @@ class RunawayWatch:
         """Yield the records whose kind is in `counted`, each with the call that produced it."""
         code = self._code
         locations = cache(lambda stack: _callers(code.lines.of(stack)))
-        peer = 0
-        call_id = (0, 0, 0)
-        handled = ""
-        for record in records:
-            if record[0] == wire.CALL:
-                _, number, index = record
-                function, peer = calls[number][:2]
-                call_id = now, function, index
-                handled = ""
-                if index >= 0:
-                    _, _, message = inboxes[peer][-1 - index]
-                    handled = _named(message) or "messages"
-            elif record[0] in counted:
+        for report in split_reply(records, calls, inboxes, {}):
+            call_id = now, report.step, report.receive_index
+            handled = ""
+            if report.handled:
+                _, _, message = report.handled
+                handled = _named(message) or "messages"
+            for record in report.records:
+                if record[0] not in counted:
+                    continue
                 kind = ""
                 if record[0] == wire.SENT:
                     channel, payload = record[2:4]
                     kind = _named(CppMessage(code, channel, payload, b"", 0))
-                yield ExcessOutput(peer, kind, locations(record[-1]), call_id, handled)
+                yield ExcessOutput(report.peer, kind, locations(record[-1]), call_id, handled)
 
     def _exhausted(
         self, now: int, call: wire.Call, exceeded: int, megabytes: int, stacks: Sequence[bytes]

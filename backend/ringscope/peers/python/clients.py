@@ -5,9 +5,11 @@ Clients are outside the simulated network, so any peer can answer them without d
 
 from collections.abc import Collection
 from contextlib import suppress
+from typing import Any
 
 import msgspec
 
+from ringscope.emulnet.message import Envelope
 from ringscope.events import OperationAnsweredLate, OperationEnded, OperationStarted, Outcome
 from ringscope.peers.store.messages import Version
 from ringscope.peers.store.node import Emit
@@ -103,6 +105,17 @@ class NodeClients:
     def waiting_at(self, peer: int) -> list[int]:
         """Return the transaction numbers of the pending operations that were sent to `peer`."""
         return [number for number, call in self.pending.items() if call.started.coordinator == peer]
+
+    def describe_cause(self, handled: Envelope[Any] | None, transaction: int) -> str:
+        """Describe the message that a call has `handled`, or else its operation, or return ""."""
+        if handled is not None:
+            sender, _, message = handled
+            return f"{message.text()} from peer {sender}"
+        if operation := self.recent.get(transaction):
+            started = operation.started
+            request = started.request or f"a {started.kind} of {started.key}"
+            return f"operation {transaction}, {request}"
+        return ""
 
     def expire(self, now: int) -> None:
         """End the operations that have reached the timeout."""

@@ -142,17 +142,6 @@ class _LatestCall:
         self.first_sent: int | None = None
         self.crashed: CrashedRunner | None = None
 
-    def describe_cause(self, clients: NodeClients) -> str:
-        """Return the message or the client operation that the call handles, or "" if neither."""
-        if self.envelope is not None:
-            sender, _, message = self.envelope
-            return f"{message.text()} from peer {sender}"
-        if operation := clients.recent.get(self.transaction):
-            started = operation.started
-            request = started.request or f"a {started.kind} of {started.key}"
-            return f"operation {self.transaction}, {request}"
-        return ""
-
 
 class _Outbox:
     """The messages that one peer has sent in its current turn, and the two limits on them.
@@ -581,7 +570,7 @@ class NodeRunner:
         """Report an exception as an error of the latest call. The host then crashes the peer."""
         self.is_running = False
         handler = self._latest.handler
-        cause = self._latest.describe_cause(self._host.clients)
+        cause = self._host.clients.describe_cause(self._latest.envelope, self._latest.transaction)
         file, line = self._code.locate(error, handler)
         name = getattr(handler, "__name__", "start")
         failed = NodeFailed(self._now, self._peer, file, line, name, cause, describe_error(error))
