@@ -1,8 +1,9 @@
-"""Determine from the bytecode whether a user's invariant or `judge` function can ever fail."""
+"""Determine from the bytecode whether a user's invariant, `judge` or handler can ever fail."""
 
 from collections.abc import Collection, Sequence
 from dis import get_instructions
-from types import CodeType
+from functools import lru_cache
+from types import CodeType, FunctionType
 from typing import Any
 
 
@@ -48,3 +49,19 @@ def can_fail(function: Any, codes: Sequence[CodeType], passing: Collection[objec
     `codes` are the code objects of the helpers that it may call.
     """
     return not returns_only(function, passing) or may_raise(function, codes)
+
+
+@lru_cache(maxsize=16)  # A search calls this after every batch.
+def can_raise(functions: tuple[FunctionType, ...], helpers: frozenset[str]) -> bool:
+    """Return whether one of a node's `functions` has an `assert` or a `raise`.
+
+    The methods named in `helpers` count only if the code may call them. Functions outside the
+    class always count, because they can be called in too many ways, such as through a table.
+    """
+    codes = [function.__code__ for function in functions]
+    used_names = {name for compiled in codes for name in compiled.co_names}
+    return any(
+        may_raise(function, codes)
+        for function in functions
+        if function.__name__ not in helpers or used_names & {function.__name__, "getattr"}
+    )

@@ -10,7 +10,7 @@ import numpy as np
 
 from ringscope.events import EventuallyChanged, InvariantViolated
 from ringscope.peers.python.conditions import NodeCondition
-from ringscope.peers.python.crash_copy import copy_at_crash
+from ringscope.peers.python.interruption import copy_at_crash
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.peers.python.node import Node
 from ringscope.peers.python.runner import NodeRunner

@@ -54,6 +54,7 @@ from ringscope.support.scratch import spare_root
 from ringscope.support.user_classes import is_deferred, never_runs, own_copies, own_members
 from ringscope.workloads.always_true import ClassSource
 from ringscope.workloads.declared import DeclaredWorkload, declared_workload
+from ringscope.workloads.vacuous import can_raise
 
 #: The number of hexadecimal digits in the digest of a reference.
 DIGEST_DIGITS = 12
@@ -302,14 +303,12 @@ class NodeCode:
 
     def _checks_itself(self) -> bool:
         """Return whether the author relies on exceptions, as from `assert`, to find bugs."""
-        from ringscope.peers.python.inspection.self_checks import can_raise, has_assertion
-
         if self.cls.properties is not None:  # The class says that exceptions are enough.
             return True
         if self.ignored_conditions:  # The author expects more to be checked.
             return False
         if self.language == "program" and self.sources:
-            return has_assertion(self.sources)
+            return self.sources.has_assertion()
         return can_raise(
             tuple(self.functions), frozenset(filterfalse(self.is_handler, self.members))
         )

@@ -10,9 +10,11 @@ from pathlib import Path
 import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.support.lazy import lazy_pattern
 from ringscope.support.testcases import CPP_FILES
 
 _HEADER = "# The files of a node of Ringscope\n"
+_ASSERTION = lazy_pattern(r"(?m)(^|[:;])[ \t]*(assert\b|raise AssertionError)")
 
 
 class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -64,6 +66,12 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
     def mention(self, word: str) -> bool:
         """Return whether the text of any source file contains `word`."""
         return any(word in text for text in self.modules.values())
+
+    def has_assertion(self) -> bool:
+        """Return whether one of the Python files contains an assertion."""
+        others = (data for path, data in self.data.items() if path.endswith(".py"))
+        texts = [*self.modules.values(), *(data.decode(errors="replace") for data in others)]
+        return any(map(_ASSERTION.search, texts))
 
     def write(self, folder: Path) -> None:
         """Write all files into `folder`."""
