@@ -1,5 +1,6 @@
 """Helpers for inspecting the classes that users write: nodes, workloads and measures."""
 
+import ast
 from collections.abc import Hashable, Mapping
 from contextlib import suppress
 from copy import deepcopy
@@ -79,3 +80,14 @@ def closure_values(function: FunctionType) -> list[Any]:
         with suppress(ValueError):
             values.append(cell.cell_contents)
     return values
+
+
+def parse_or_empty(source: str) -> ast.Module:
+    """Return the syntax tree of `source`, or an empty module if it has a syntax error.
+
+    A notebook cell may contain syntax that is not Python, and so may a file that is never imported.
+    """
+    try:
+        return ast.parse(source)
+    except SyntaxError:
+        return ast.Module([], [])

@@ -12,7 +12,7 @@ from typing import Any, Literal, NamedTuple, get_args, get_origin
 
 from ringscope.support.intake.values import folded
 from ringscope.support.lazy import lazy_pattern
-from ringscope.support.user_classes import own_copies
+from ringscope.support.user_classes import own_copies, parse_or_empty
 
 type ConstantValue = bool | int | float | str
 
@@ -105,7 +105,7 @@ class NodeConstants(dict[str, Constant]):
         self = cls()
         self._values = {name: value for name, value in members.items() if _NAME.fullmatch(name)}
         names = [name for name, value in self._values.items() if _is_setting(name, value)]
-        trees = _parse(texts) if names else {}
+        trees = {file: parse_or_empty(text) for file, text in texts.items()} if names else {}
         statements = list(_statements(node, trees, texts))
         definitions = {stmt.target: stmt for stmt in statements}  # The last assignment wins.
         formulas = []
@@ -175,14 +175,6 @@ def _is_setting(name: str, value: object) -> bool:
 
 def _evaluate(formula: ast.expr, values: Mapping[str, Any]) -> Any:
     return eval(compile(ast.Expression(formula), "<constant>", "eval"), {**values, **_ARITHMETIC})
-
-
-def _parse(texts: Mapping[str, str]) -> dict[str, ast.Module]:
-    trees = {}
-    for file, text in texts.items():
-        with suppress(SyntaxError):  # A notebook cell may contain syntax that is not Python.
-            trees[file] = ast.parse(text)
-    return trees
 
 
 def _statements(

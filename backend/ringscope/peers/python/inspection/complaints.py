@@ -8,6 +8,7 @@ from ringscope.peers.python.inspection.containers import Label, MutableObject
 from ringscope.peers.python.inspection.outside import OutsideCall, only_prints
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.support.phrasing import join_words
+from ringscope.support.user_classes import parse_or_empty
 
 
 def outside_complaint(
@@ -86,12 +87,8 @@ def _definition(source: str, label: Label) -> int | None:
 
     Among several, choose the nearest to line `label.near`, or the least indented if that is 0.
     """
-    try:
-        nodes = ast.walk(ast.parse(source))
-    except SyntaxError:
-        return None
     found = []
-    for node in nodes:
+    for node in ast.walk(parse_or_empty(source)):
         match node:
             case (
                 ast.Name(id=word, ctx=ast.Store()) | ast.arg(arg=word) | ast.FunctionDef(name=word)

@@ -7,13 +7,14 @@ import ast
 import re
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import cache
 from inspect import CO_OPTIMIZED
 from types import FrameType, ModuleType
 from typing import Any, NamedTuple
 
 from ringscope.peers.python.inspection.own_code import is_own, library_of
+from ringscope.support.user_classes import parse_or_empty
 
 #: A call from one of these libraries is blamed on the library's caller. Others, such as `logging`,
 #: read the clock for their own purposes.
@@ -120,15 +121,11 @@ def only_prints(
     `other_files` is the text of the node's other files, which may read this file's globals.
     With `trusts_names`, a call such as `self.log(...)` counts as output whatever its code does.
     """
-    try:
-        module = ast.parse(source)
-    except SyntaxError:
-        return False
+    module = parse_or_empty(source)
     user_code: list[ast.AST] = []
     if not trusts_names:
         user_code += ast.walk(module)
-        with suppress(SyntaxError):
-            user_code += ast.walk(ast.parse(other_files))
+        user_code += ast.walk(parse_or_empty(other_files))
     scope = _scope_at(module, line)
     statements = [child for child in ast.walk(scope) if isinstance(child, ast.stmt)]
     outer = set(re.findall(r"\w+", other_files)) if scope is module else set()

@@ -20,6 +20,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.python.loading.outline import Outline
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.peers.python.loading.whole_folder import read_folder
+from ringscope.support.intake.decoding import find_encoding
 
 
 class MoreFiles(BaseException):
@@ -194,7 +195,7 @@ class NodeFolder:
                     f"{path.name}: is opened without an encoding, so this system reads it as "
                     f'{usual}; add encoding="utf-8", or the encoding in which the file was saved'
                 )
-                yield sentence, _is_utf8(content)
+                yield sentence, find_encoding(content) == "utf_8"
 
     def _is_near(self, path: Path) -> bool:
         """Return whether `path` is in or beside the node's folder, and not part of a library."""
@@ -213,14 +214,6 @@ class NodeFolder:
     def _text(self, path: str) -> str:
         self._looked_at.add(Path(path))
         return self._read(self._path if path == self._main else Path(path))
-
-
-def _is_utf8(content: bytes) -> bool:
-    try:
-        content.decode()
-    except UnicodeDecodeError:
-        return False
-    return True
 
 
 def _absolute(entry: object) -> Path:
