@@ -43,7 +43,7 @@ class Spy(NodeRunner):
         def note_line(frame, event, _):
             if event == "line":
                 call.lines.add((frame.f_code, frame.f_lineno))
-            return note_line if frame.f_code.co_filename in self._code._files else None
+            return note_line if frame.f_code.co_filename in self.code._files else None
 
         sys.settrace(note_line)
         try:

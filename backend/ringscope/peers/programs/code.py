@@ -15,7 +15,7 @@ import msgspec
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.request import Request
 from ringscope.peers.programs.incarnation import starts_at
-from ringscope.peers.programs.machine import GUEST, check_system
+from ringscope.peers.programs.machine import GUEST
 from ringscope.peers.programs.settings import MAX_PEERS, settings_of
 from ringscope.peers.programs.trial import SHORT_TICK, Pace, measure
 from ringscope.peers.python.assumptions import Assumptions, choose_crash
@@ -25,6 +25,7 @@ from ringscope.peers.python.loading.folder import NodeFolder
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.peers.python.node import Node
 from ringscope.support.phrasing import clause_of, seconds_of
+from ringscope.support.system import missing_posix
 from ringscope.support.system.files import cache_folders
 from ringscope.support.user_classes import own_members
 from ringscope.workloads.declared import DeclaredWorkload
@@ -73,7 +74,8 @@ class ProgramCode(NodeCode):
                 f"{name}: a Program class must be in its own file; pass that file instead of the "
                 "class"
             )
-        check_system(sources.main)
+        if refusal := missing_posix("a program with sockets"):
+            raise ScenarioError(f"{sources.main}: {refusal}")
         self.files = sources
         self.class_name = cls.__name__
         self.settings = settings = settings_of(sources.main, declared := own_members(cls, Node))

@@ -22,7 +22,6 @@ from ringscope.peers.programs.settings import Settings
 from ringscope.peers.programs.tape import TapeFile
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.parallel.start import package_folders
-from ringscope.support.system import missing_posix
 
 GUEST = Path(__file__).with_name("guest")
 #: The maximum wall-clock time of one turn, in seconds.
@@ -48,15 +47,6 @@ main(*{arguments!r})
 def encode(value: object) -> bytes:
     """Serialise a request for a peer's process."""
     return marshal.dumps(value, FORMAT)  # type: ignore[arg-type]
-
-
-def check_system(file: str) -> None:
-    """Raise `ScenarioError` if this operating system cannot run a `Program`, as on Windows.
-
-    The message starts with `file`.
-    """
-    if refusal := missing_posix("a program with sockets"):
-        raise ScenarioError(f"{file}: {refusal}")
 
 
 def _family(reference: str) -> str:

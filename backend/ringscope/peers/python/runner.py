@@ -71,8 +71,6 @@ from ringscope.workloads.answers import answer_text
 #: The maximum number of messages that one peer may send in one tick. More would soon exhaust
 #: memory.
 MAX_MESSAGES = 50_000
-#: Two values of these types are equal if and only if `describe` gives the same text for them.
-_PLAIN = frozenset({int, str, type(None)})
 #: The attributes that Ringscope gives to each node, and that the node can modify.
 _GIVEN = "disk", "members", "peers", "store"
 
@@ -235,7 +233,7 @@ class NodeRunner:
     def __init__(self, host: NodeEnvironment, peer: int) -> None:
         self._host = host
         self._peer = peer
-        self._code = host.code
+        self.code = host.code
         self._keeps_members = host.features.keeps_members
 
         # These report the node's state.
@@ -283,11 +281,6 @@ class NodeRunner:
         return not self._requests and not self._host.clients.waiting_at(self._peer)
 
     @property
-    def code(self) -> NodeCode:
-        """The user's code that this peer runs."""
-        return self._code
-
-    @property
     def timers(self) -> Iterable[Timer]:
         """The pending timers."""
         return self._timers.pending.values()
@@ -316,8 +309,8 @@ class NodeRunner:
         It is fast to compute, but only comparable within one process.
         """
         node = self.node
-        class_state = [vars(type(node)).get(name) for name in self._code.class_state]
-        given = [getattr(node, name) for name in _GIVEN if name not in self._code.members]
+        class_state = [vars(type(node)).get(name) for name in self.code.class_state]
+        given = [getattr(node, name) for name in _GIVEN if name not in self.code.members]
         random_state = _position_of(node.random) if isinstance(node.random, Random) else ()
         due_ticks = [timer.due for timer in self.timers]
         effects = due_ticks, len(self._outbox.envelopes), len(self._host.clients.pending)
@@ -352,7 +345,7 @@ class NodeRunner:
             now, client, kind, key, shown, self._peer, replicas, quorum, operands
         )
         given = (client, key, *operands)
-        if workload := self._code.workload:
+        if workload := self.code.workload:
             keys = (key,) if workload.has_keys else ()
             reads = workload.operations[kind].reads
             text = request_text(kind, (*keys, *operands))
@@ -443,14 +436,14 @@ class NodeRunner:
         oldest releases get no subclass.
         """
         cls = self._host.node_class
-        state = self._code.class_state
+        state = self.code.class_state
         if state and self._host.features.are_observed:
             cls = type(cls)(cls.__name__, (cls,), deepcopy(state))  # type: ignore[misc]
         return cls
 
     def _handler(self, name: str) -> Any:
         """Return the bound method `name`, or None. An instance attribute cannot shadow it."""
-        member = self._code.members.get(name)
+        member = self.code.members.get(name)
         return member.__get__(self.node) if callable(member) else None
 
     def _request(self, name: str, transaction: int = 0, arguments: tuple[Any, ...] = ()) -> None:
@@ -473,9 +466,9 @@ class NodeRunner:
         self.is_running = True
         node.peers = list(self._host.peers)
         node.random = Random(f"{self._host.seed}/{self._peer}/{self._now}")
-        if self._keeps_members and "members" not in self._code.members:
+        if self._keeps_members and "members" not in self.code.members:
             node.members = {}
-        for name, value in self._code.members.items():
+        for name, value in self.code.members.items():
             if is_plain_container(value) and not (name == "disk" and node.disk):
                 # Without a copy, all peers and all runs would share the container.
                 setattr(node, name, deepcopy(value))
@@ -545,12 +538,12 @@ class NodeRunner:
         function = getattr(handler, "__func__", handler)
         is_whole_call = (
             is_deferred(handler)
-            or self._code.members.get(compiled.co_name) is function  # The handler is decorated.
+            or self.code.members.get(compiled.co_name) is function  # The handler is decorated.
             or getattr(function, "__name__", "") == "<lambda>"
         )
         # Only warn if the handler did run and returned a helper's generator, or if the body is
         # empty, which shows in that it uses no names.
-        report = self._code.blame if is_whole_call and compiled.co_names else self._code._doubt
+        report = self.code.blame if is_whole_call and compiled.co_names else self.code._doubt
         report(compiled, f"{never_runs(compiled.co_name)}; {HOW_TO_WAIT}")
 
     def _report_store(self) -> None:
@@ -571,7 +564,7 @@ class NodeRunner:
         self.is_running = False
         handler = self._latest.handler
         cause = self._host.clients.describe_cause(self._latest.envelope, self._latest.transaction)
-        file, line = self._code.locate(error, handler)
+        file, line = self.code.locate(error, handler)
         name = getattr(handler, "__name__", "start")
         failed = NodeFailed(self._now, self._peer, file, line, name, cause, describe_error(error))
         self._host.on_error(failed, is_from_guard(error))
@@ -628,8 +621,8 @@ class NodeRunner:
             {to for _, to, message in envelopes[first_sent:] if message.kind == kind}
         )
         missed_recipients = [to for to in targets if to not in reached]
-        callers = self._code.callers(sys._getframe())
-        location = f"{callers[0].file}:{callers[0].line}" if callers else self._code.name
+        callers = self.code.callers(sys._getframe())
+        location = f"{callers[0].file}:{callers[0].line}" if callers else self.code.name
         self._report_store()
         self._latest.crashed = CrashedRunner(
             self.node, Cut(location, kind, recipients, missed_recipients)
@@ -670,11 +663,11 @@ class NodeRunner:
     def _check_kind(self, kind: str) -> str:
         """Return the name of a kind of message, or raise `ValueError` if it has no handler."""
         if isinstance(kind, Enum):
-            kind = kind_name(kind, self._code.members)
-        if f"on_{kind}" in self._code.members:
+            kind = kind_name(kind, self.code.members)
+        if f"on_{kind}" in self.code.members:
             self._checked_kinds.add(f"{kind}")
             return kind
-        kinds = [name.removeprefix("on_") for name in self._code.members if name.startswith("on_")]
+        kinds = [name.removeprefix("on_") for name in self.code.members if name.startswith("on_")]
         close = get_close_matches(str(kind), kinds, n=1)
         advice = f"did you mean {close[0]!r}?" if close else f"add on_{kind}(self, sender, ...)"
         raise ValueError(f"there is no handler for the message {kind!r}; {advice}")
@@ -696,7 +689,7 @@ class NodeRunner:
         if self._timers.pending.pop(timer_key(method, arguments), None) is not None:
             return
         function = getattr(method, "__func__", None)
-        report = self._code._doubt
+        report = self.code._doubt
         # For example, `self.cancel(self.pending)` while `pending` is still None.
         if not callable(method):
             advice = "pass the same method as to after(), as in self.cancel(self.retry)"
@@ -705,23 +698,17 @@ class NodeRunner:
                 "give cancel() the same arguments that you gave to after() for the method "
                 f"{function.__name__}"
             )
-        elif self._has_timer_with_changed_arguments(method, arguments):
+        elif self._timers.has_changed_arguments(method, arguments):
             # Only in this case does the intended timer still fire, so it is an error.
             advice = (
                 "an argument has changed since the call to after(); pass a value that cannot "
                 "change, such as a tuple"
             )
-            report = self._code.blame
+            report = self.code.blame
         else:
             return
         caller = sys._getframe(2)  # The caller of `Node.cancel`.
         report(caller.f_code, f"this call does not cancel any timer; {advice}", caller.f_lineno)
-
-    def _has_timer_with_changed_arguments(self, method: Any, arguments: tuple[Any, ...]) -> bool:
-        if _PLAIN.issuperset(map(type, arguments)):
-            return False
-        pending = (timer.arguments for timer in self.timers if timer.handler == method)
-        return describe(arguments) in map(describe, pending)
 
     def answer(self, client: Any, outcome: Outcome, value: Any) -> None:
         """Implement `Node.reply` and `Node.refuse`: end the client's operation with `outcome`."""
@@ -741,7 +728,7 @@ class NodeRunner:
         self._store.report(self._now, client)
         if call and self._host.reports_replies and self._peer != call.started.coordinator:
             self._host.emit(_OperationMessagesSent(self._now, [(client, "", self._peer, 0)]))
-        text = answer_text if self._code.workload else as_text
+        text = answer_text if self.code.workload else as_text
         clients.end(self._now, client, outcome, None if value is None else text(value))
         if call and self._host.crash_points:
             self._crash_if_due("", 0)

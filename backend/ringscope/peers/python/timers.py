@@ -64,6 +64,13 @@ class Timers:
                 del self.pending[timer.key]
                 yield timer
 
+    def has_changed_arguments(self, method: object, arguments: tuple[Any, ...]) -> bool:
+        """Return whether a timer of `method` has changed to these `arguments` since it was set."""
+        if _PLAIN.issuperset(map(type, arguments)):
+            return False
+        pending = (timer.arguments for timer in self.pending.values() if timer.handler == method)
+        return describe(arguments) in map(describe, pending)
+
     def update_earliest(self) -> None:
         """Set `earliest` to the tick of the next timer, or to `NEVER` if there is none."""
         earliest = NEVER

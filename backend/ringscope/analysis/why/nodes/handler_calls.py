@@ -334,7 +334,7 @@ class _WatchedRunner(NodeRunner):
         self._tracker = tracker
         self._events = events
         self._before_crash = tracker.last_states.get(peer, {})
-        self._file_name = cache(self._code.file_name)
+        self._file_name = cache(self.code.file_name)
         self._is_back = peer in tracker.started
         self._current_call: HandlerCall | None = None  # The current call, if it is recorded.
         self._setters: dict[object, HandlerCall] = {}  # by timer
@@ -404,7 +404,7 @@ class _WatchedRunner(NodeRunner):
         return list(dict.fromkeys(names))
 
     def _is_user_code(self, code: CodeType) -> bool:
-        return code.co_filename in self._code._files
+        return code.co_filename in self.code._files
 
     def _on_line(self, frame: FrameType) -> None:
         if self._current_call and len(self._current_call.lines) < _MAX_LINES:
