@@ -70,60 +70,45 @@ def _extra_parameters(function: Callable[..., object]) -> tuple[str, ...]:
     return tuple(name for name in needed if name in ("paused", "crashed"))
 
 
-class NodeConditions(NamedTuple):
-    """The invariants and liveness conditions of a node class.
+class NodeConditions:
+    """The invariants and liveness conditions of a node class, and advice on faulty ones.
+
+    `members` has the attributes and methods of the class. `module_globals` is searched for
+    conditions that were defined outside the class by mistake. A `kind` is "invariant" or
+    "eventually".
 
     Attributes:
-        eventualities: The liveness conditions.
-        flawed: Maps "invariant" or "eventually" to advice on such methods that are written wrongly.
-        forms: The kind of each liveness condition, such as "eventually_always".
+        by_kind: The invariants, and the liveness conditions.
+        flawed: For each kind, advice on such methods that are written wrongly, if there are any.
+        forms: The form of each liveness condition, such as "eventually_always".
         helpers: Functions that are named like conditions, but skipped because the node calls them.
     """
 
-    invariants: list[NodeCondition]
-    eventualities: list[NodeCondition]
-    flawed: dict[str, str]
-    forms: list[LivenessForm]
-    helpers: list[str]
-
-
-def conditions_of(
-    cls: type[Node],
-    members: Mapping[str, Any],
-    mentions: Mentions,
-    module_globals: Mapping[str, Any],
-    source: ClassSource,
-) -> NodeConditions:
-    """Collect the invariants and liveness conditions of a node class, and advice on faulty ones.
-
-    `members` has the attributes and methods of the class. `module_globals` is searched for
-    conditions that were defined outside the class by mistake.
-    """
-    collector = _ConditionCollector(cls, mentions, source)
-    for name, member in members.items():
-        collector.examine_member(name, member)
-    for name, value in module_globals.items():
-        collector.examine_global(name, value)
-    return collector.result()
-
-
-class _ConditionCollector:
-    """Sorts the members of a node class into conditions, faulty conditions and everything else.
-
-    A `kind` is "invariant" or "eventually". A *helper* is a member whose name the node's own code
-    uses, so it may only look like a condition.
-    """
-
-    def __init__(self, cls: type[Node], mentions: Mentions, source: ClassSource) -> None:
+    def __init__(
+        self,
+        cls: type[Node],
+        members: Mapping[str, Any],
+        mentions: Mentions,
+        module_globals: Mapping[str, Any],
+        source: ClassSource,
+    ) -> None:
         self._cls = cls
         self._mentions = mentions
         self._source = source
-        self._conditions: dict[str, list[NodeCondition]] = {"invariant": [], "eventually": []}
         self._advice: dict[str, list[str]] = defaultdict(list)  # By kind.
-        self._forms: list[LivenessForm] = []
-        self._helpers: list[str] = []
+        self.by_kind: dict[str, list[NodeCondition]] = {"invariant": [], "eventually": []}
+        self.forms: list[LivenessForm] = []
+        self.helpers: list[str] = []
+        for name, member in members.items():
+            self._examine_member(name, member)
+        for name, value in module_globals.items():
+            self._examine_global(name, value)
+        self.flawed = {
+            kind: f"The function {'. The function '.join(texts)}."
+            for kind, texts in self._advice.items()
+        }
 
-    def examine_member(self, name: str, member: Any) -> None:
+    def _examine_member(self, name: str, member: Any) -> None:
         value = getattr(self._cls, name, None)
         if isroutine(value) or isinstance(member, property):
             if kind := _guess_kind(name, member):
@@ -133,34 +118,21 @@ class _ConditionCollector:
         if kind and member is not None and not self._mentions.has_name(name):
             self._advice[kind].append(f"{name} is not checked; {_signature_advice(kind)}")
 
-    def examine_global(self, name: str, value: Any) -> None:
+    def _examine_global(self, name: str, value: Any) -> None:
         """Give advice if `value` is a condition outside the class. Call this after the members."""
         kind = _kind_by_prefix(name)
-        if not kind or self._conditions[kind] or self._mentions.has_name(name):
+        if not kind or self.by_kind[kind] or self._mentions.has_name(name):
             return
         if isfunction(value) and value.__module__ == self._cls.__module__:
             fix = f"move it into the class {self._cls.__name__}, and mark it with @staticmethod"
             self._advice[kind].append(f"{name} is not checked; {fix}")
-
-    def result(self) -> NodeConditions:
-        flawed = {
-            kind: f"The function {'. The function '.join(texts)}."
-            for kind, texts in self._advice.items()
-        }
-        return NodeConditions(
-            self._conditions["invariant"],
-            self._conditions["eventually"],
-            flawed,
-            self._forms,
-            self._helpers,
-        )
 
     def _examine_method(self, kind: str, name: str, member: Any, function: Any) -> None:
         is_helper = self._mentions.has_name(name)
         if is_helper and _liveness_form(name) != "eventually":
             # These prefixes had no meaning before release 0.12, so a helper may have one.
             if _is_static(member) and _first_parameter(function) == "nodes":
-                self._helpers.append(name)
+                self.helpers.append(name)
             return
         fix = _suggest_fix(kind, name, member, function)
         can_be_false = can_fail(function, self._mentions.codes, _PASSING_RESULTS)
@@ -171,15 +143,15 @@ class _ConditionCollector:
             self._add_condition(kind, name, function, can_be_false=can_be_false)
 
     def _add_condition(self, kind: str, name: str, function: Any, *, can_be_false: bool) -> None:
-        condition = _condition(self._cls, name)
+        condition = NodeCondition(" ".join((getdoc(function) or name).split()), function)
         flaw = self._source.describe_always_true(function)
         if kind == "eventually" and condition.only_asserts and not can_be_false:
             flaw = flaw or "returns nothing; return whether the condition holds"
             self._advice[kind].append(f"{name} {flaw}")
             return
-        self._conditions[kind].append(condition)
+        self.by_kind[kind].append(condition)
         if kind == "eventually":
-            self._forms.append(_liveness_form(name))
+            self.forms.append(_liveness_form(name))
         passing_results = _PASSING_RESULTS if kind == "invariant" else (True,)
         if flaw:
             self._advice[kind].append(f"{name} {flaw}")
@@ -294,11 +266,6 @@ def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Reco
         ignore("recovers_within", "a whole number of ticks (1 or more)")
         ticks = None
     return Recovery(tolerates, ticks)
-
-
-def _condition(cls: type[Node], name: str) -> NodeCondition:
-    function = getattr(cls, name)
-    return NodeCondition(" ".join((getdoc(function) or name).split()), function)
 
 
 @lru_cache(maxsize=64)  # This is called after every tick.

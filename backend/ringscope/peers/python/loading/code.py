@@ -26,7 +26,6 @@ from ringscope.events import Caller
 from ringscope.peers.python.assumptions import assumptions_of
 from ringscope.peers.python.conditions import (
     NodeConditions,
-    conditions_of,
     find_ignored_conditions,
     recovery_of,
 )
@@ -149,11 +148,11 @@ class NodeCode:
         # In a notebook or a script, a function beside the class may belong to another class.
         module = sys.modules.get(cls.__module__) if sources else None
         module_globals = vars(module) if module else {}
-        conditions = conditions_of(
+        conditions = NodeConditions(
             cls, self.members, self._mentions, module_globals, self._source_of(self.members)
         )
-        self.invariants = conditions.invariants
-        self.eventualities = conditions.eventualities
+        self.invariants = conditions.by_kind["invariant"]
+        self.eventualities = conditions.by_kind["eventually"]
         self.flawed_conditions = conditions.flawed
         self.liveness_forms = conditions.forms
         self.ignored_conditions = find_ignored_conditions(self.members, self._mentions)
