@@ -54,7 +54,7 @@ def subject_of(scenario: "Scenario") -> Subject:
             text += f" with the bug {scenario.store}"
         return Subject("built-in", scenario.store, None, text)
     subject = subject_of_code(code)
-    is_mp1_wanted = scenario.single_failure is not None or code.keeps_members
+    is_mp1_wanted = scenario.single_failure is not None or code.features.keeps_members
     if is_mp1_wanted and scenario.membership != "NODE":
         text = f"{subject.text} with the built-in membership protocol"
         return msgspec.structs.replace(subject, text=text, membership=scenario.membership)

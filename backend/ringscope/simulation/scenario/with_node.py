@@ -84,7 +84,9 @@ def course_scenarios(code: NodeCode) -> list[Scenario]:
     files = shipped()
     tests = [parse_with_node(read_conf(files[name]), name, name, code) for name in COURSE_SCENARIOS]
     is_store = _is_store(code)
-    is_mp1 = code.keeps_members and (tests[0].capabilities.is_graded_as_both or not is_store)
+    is_mp1 = code.features.keeps_members and (
+        tests[0].capabilities.is_graded_as_both or not is_store
+    )
     fitting = []
     for test in tests:
         applies = is_store if test.single_failure is None else is_mp1
@@ -103,7 +105,7 @@ def can_be_graded(scenario: Scenario) -> bool:
     code = scenario.code
     if code is None or not scenario.capabilities.has_course_points:
         return False
-    return code.keeps_members or _is_store(code)
+    return code.features.keeps_members or _is_store(code)
 
 
 def limit_scale(code: NodeCode, scenario: Scenario) -> int:
@@ -181,7 +183,7 @@ def _default_text(code: NodeCode) -> str:
         lines = [f"{action.tick} {action.text}" for action in requests]
     peers = code.assumptions.nearest_size(10)
     if victim := choose_crash(code.assumptions, peers):
-        is_any_replica = code.uses_ring and not code.assumptions.reliable
+        is_any_replica = code.features.uses_ring and not code.assumptions.reliable
         lines.append(f"100 FAIL REPLICAS 1 {key}" if is_any_replica else f"100 FAIL {victim}")
     lines.sort(key=lambda line: int(line.split()[0]))
     return f"MAX_NNB: {peers}\nTICKS: 200\n\n" + "".join(f"AT {line}\n" for line in lines)

@@ -50,7 +50,7 @@ def run_node(node: str, seed: str = "", conf: str = "", demanded: str = "") -> N
     if not conf:
         # A node with its own workload does not count, because it would check its own answers.
         is_store = bool(code.operations) and not code.workload
-        if kinds := "mp1 " * code.keeps_members + "mp2" * is_store:
+        if kinds := "mp1 " * code.features.keeps_members + "mp2" * is_store:
             check_determinism(default_scenario(code))
         written.write_text(kinds)
         return

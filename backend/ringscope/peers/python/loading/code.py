@@ -12,7 +12,6 @@ from functools import cached_property
 from hashlib import sha256
 from inspect import iscoroutinefunction, isfunction, isgeneratorfunction, signature
 from itertools import filterfalse
-from operator import attrgetter
 from pathlib import Path, PurePath
 from traceback import walk_stack, walk_tb
 from types import CodeType, FrameType, ModuleType
@@ -291,9 +290,6 @@ class NodeCode:
         named = FeatureUse.of(uses, are_observed=False)
         may_leave = "members=" in uses and not self._mentions.has_name("suspects")
         return named._replace(leaves_suspicion=may_leave)
-
-    keeps_members = property(attrgetter("features.keeps_members"))
-    uses_ring = property(attrgetter("features.uses_ring"))
 
     @property
     def kinds(self) -> tuple[Sequence[str], Sequence[str]]:
