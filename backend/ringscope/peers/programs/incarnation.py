@@ -1,7 +1,7 @@
 """Control the process in which one peer runs a user's program, from its start to its crash."""
 
 import marshal
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from hashlib import blake2b
 from typing import Any, NamedTuple, Protocol
 
@@ -37,22 +37,18 @@ _STAGGER = 0.2
 
 
 class Version(Protocol):
-    """The parts of `ProgramCode` that `Incarnation` needs."""
+    """The parts of `ProgramCode` that `Incarnation` needs.
+
+    Attributes:
+        files: All files of the program, including the one with the user's class.
+        operations: The kinds of client operation that the program handles.
+    """
 
     reference: str
     settings: Settings
-
-    @property
-    def files(self) -> NodeSources:
-        """All files of the program, including the one with the user's class."""
-
-    @property
-    def class_name(self) -> str:
-        """The name of the user's class."""
-
-    @property
-    def operations(self) -> Sequence[str]:
-        """The kinds of client operation that the program handles."""
+    files: NodeSources
+    class_name: str
+    operations: tuple[str, ...]
 
 
 class StartParameters(NamedTuple):
