@@ -2,6 +2,7 @@
 
 import re
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from tests.simulation.test_changes import load, results
@@ -126,7 +127,8 @@ LIMITS = [("old", "split"), ("old", "all-leaving"), ("failure", "all-leaving")]
 def test_a_documented_limit_example_loses_a_write_and_is_exempt(text, limit):
     (read, exemption), scenario, exempted = limit, parse_scenario(text, "limit"), []
     assert results(scenario)[-1] == read
-    assert first_violation(scenario, scenario.seed, on_exempt=exempted.extend) is None
+    reached = Mock(add_exempt=exempted.extend)
+    assert first_violation(scenario, scenario.seed, reached=reached) is None
     assert {violation.excuse_name for violation in exempted if violation.key} == {exemption}
     assert reference_checker.check_with_invariants(scenario).broken() == set()
 

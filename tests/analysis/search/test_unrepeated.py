@@ -26,9 +26,9 @@ def checked_by(monkeypatch, find_violation):
     """Let `find_violation` decide on each run, by its scenario and whether it is lean."""
     original = attempts.first_violation
 
-    def first_violation(scenario, *arguments, is_lean=False, on_checked=None):
+    def first_violation(scenario, *arguments, is_lean=False, reached=None, on_checked=None):
         original(scenario, *arguments[:3])
-        return find_violation(scenario, is_lean or any(argument is True for argument in arguments))
+        return find_violation(scenario, is_lean)
 
     monkeypatch.setattr(attempts, "first_violation", first_violation)
 

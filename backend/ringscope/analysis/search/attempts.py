@@ -1,13 +1,12 @@
 """Run a single schedule of a search, and check it for violations."""
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection
 from math import inf
-from typing import NamedTuple, cast
+from typing import NamedTuple
 
-from ringscope.actions.action import Action
 from ringscope.analysis.search.checks import RunCheck
 from ringscope.analysis.search.coverage import CoverageWatcher, Reached
-from ringscope.analysis.search.guarantees import first_violation, run_unwatched
+from ringscope.analysis.search.guarantees import first_violation
 from ringscope.analysis.search.node_schedules import SWARM
 from ringscope.analysis.search.schedules import RandomSchedules, Schedule, SchedulePlan
 from ringscope.analysis.search.swarm import Swarm
@@ -41,12 +40,7 @@ class Violated(NamedTuple):
 
 
 def find_violation(
-    scenario: Scenario,
-    seed: int,
-    promise: Collection[str],
-    drive: Callable[[Cluster, EventDispatcher], object] = run_unwatched,
-    reached: Reached | None = None,
-    is_lean: bool = False,
+    scenario: Scenario, seed: int, promise: Collection[str], is_lean: bool = False
 ) -> Violation | None:
     """Run `scenario`, and return the first violation of a guarantee that the peers make, or None.
 
@@ -55,43 +49,13 @@ def find_violation(
 
     Args:
         promise: The names of properties that must hold even under faults that normally exempt them.
-        drive: Advances the cluster to the end of the run.
-        reached: If given, collects statistics on what the run has checked.
         is_lean: Whether to allow a faster simulation of the network. The caller must then confirm
             any violation in a normal run.
     """
-    if reached is None:
-        violation = first_violation(scenario, seed, promise, drive, is_lean=is_lean)
-        if violation and _correct_store_also_fails(scenario, seed, promise):
-            return None
-        return violation
-    checks: list[RunCheck] = []
-    violation = first_violation(
-        scenario, seed, promise, drive, *reached.callbacks, is_lean, checks.extend
-    )
+    violation = first_violation(scenario, seed, promise, is_lean=is_lean)
     if violation and _correct_store_also_fails(scenario, seed, promise):
-        violation = None
-    _count_checks(scenario, checks, violation, reached)
+        return None
     return violation
-
-
-def _count_checks(
-    scenario: Scenario,
-    checks: Sequence[RunCheck],
-    violation: Violation | None,
-    reached: Reached,
-    injected: Sequence[Action] = (),
-) -> None:
-    """Add the property `checks` of one run to the statistics in `reached`.
-
-    If `violation` is None, any violation in `checks` was a false alarm and counts as untested.
-    `injected` has the actions that were added to `scenario` during the run.
-    """
-    checks = [
-        RunCheck(check.name) if check.is_violated and not violation else check for check in checks
-    ]
-    reached.checks.add_run(checks)
-    reached.checks.add_verdict(scenario, checks, Requests.of([*scenario.timeline, *injected]))
 
 
 def _correct_store_also_fails(scenario: Scenario, seed: int, promise: Collection[str]) -> bool:
@@ -117,23 +81,25 @@ def attempt(
     given, it is run in place of the generated scenario.
     """
     drawn = instead or _draw(plan, number)
-    if isinstance(drawn, Schedule):
-        drive = _driver(drawn, number, reached)
-        violation = find_violation(
-            drawn.scenario, drawn.seed, promise, drive, reached, is_lean=True
-        )
-        if not violation:
-            return drawn, None
-        return drawn, Violated(number, drawn.faults, violation, drawn.scenario, drawn.seed)
-    checks: list[RunCheck] = []
-    violation = _run_swarm(drawn, number, promise, reached, checks)
-    if violation:
-        with until(inf):  # Ignore the time limit, so that the violation is not lost.
-            violation = _confirm(plan, drawn, number, promise, violation)
-    _count_checks(drawn.scenario, checks, violation, reached, drawn.actions)
+    violation, checks = _run_watched(drawn, number, promise, reached)
+    actions = list(drawn.scenario.timeline)
+    if isinstance(drawn, Swarm):
+        actions += drawn.actions
+        if violation:
+            with until(inf):  # Ignore the time limit, so that the violation is not lost.
+                violation = _confirm(plan, drawn, number, promise, violation)
+    elif violation and _correct_store_also_fails(drawn.scenario, drawn.seed, promise):
+        violation = None
+    if not violation:
+        # Any violation in `checks` was a false alarm, so its property counts as untested.
+        checks = [RunCheck(check.name) if check.is_violated else check for check in checks]
+    reached.checks.add_run(checks)
+    reached.checks.add_verdict(drawn.scenario, checks, Requests.of(actions))
     if not violation:
         return drawn, None
-    return drawn, Violated(number, SWARM, violation, drawn.as_scenario, seed=number)
+    if isinstance(drawn, Swarm):
+        return drawn, Violated(number, SWARM, violation, drawn.as_scenario, seed=number)
+    return drawn, Violated(number, drawn.faults, violation, drawn.scenario, drawn.seed)
 
 
 def _confirm(
@@ -150,24 +116,22 @@ def _confirm(
     # The exception is a false alarm caused by replayed messages. They postpone the deadline for
     # liveness, but the properties see them only in the rerun.
     if not violation and swarm.replayed and seen.property in _TIMING_DEPENDENT:
-        again = cast(Swarm, _draw(plan, number))
-        if _run_swarm(again, number, promise, Reached(), []) == seen:
+        again, _ = _run_watched(_draw(plan, number), number, promise, Reached())
+        if again == seen:
             return None
     if _correct_store_also_fails(swarm.as_scenario, number, promise):
         return None
     return violation or seen
 
 
-def _run_swarm(
-    swarm: Swarm, number: int, promise: Collection[str], reached: Reached, checks: list[RunCheck]
-) -> Violation | None:
-    arguments = swarm.scenario, number, promise, _driver(swarm, number, reached), *reached.callbacks
-    return first_violation(*arguments, is_lean=True, on_checked=checks.extend)
+def _run_watched(
+    drawn: Schedule | Swarm, number: int, promise: Collection[str], reached: Reached
+) -> tuple[Violation | None, list[RunCheck]]:
+    """Run a schedule on the fast network, and add its coverage to `reached`.
 
+    Returns its first violation, which is not confirmed yet, and a `RunCheck` for each property.
+    """
 
-def _driver(
-    drawn: Schedule | Swarm, number: int, reached: Reached
-) -> Callable[[Cluster, EventDispatcher], None]:
     def drive(cluster: Cluster, observers: EventDispatcher) -> None:
         watcher = CoverageWatcher(cluster, reached)
         if isinstance(drawn, Swarm):
@@ -176,4 +140,15 @@ def _driver(
             run_with_observers(cluster, observers)
         watcher.report(number)
 
-    return drive
+    seed = number if isinstance(drawn, Swarm) else drawn.seed
+    checks: list[RunCheck] = []
+    violation = first_violation(
+        drawn.scenario,
+        seed,
+        promise,
+        drive,
+        is_lean=True,
+        reached=reached,
+        on_checked=checks.extend,
+    )
+    return violation, checks

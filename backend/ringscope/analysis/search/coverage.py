@@ -8,7 +8,7 @@ which roles, and which kinds of messages they send.
 import ast
 import re
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache
 from itertools import chain, compress, starmap
@@ -69,20 +69,6 @@ class Reached:
         self.unchecked = Counter[str]()
         self.exercised: set[int] = set()
         self.checks = CheckCounter()
-
-    @property
-    def callbacks(
-        self,
-    ) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
-        """The callbacks `on_too_hard`, `on_exempt` and `on_unchecked` for `first_violation`.
-
-        They update this object's counters of runs that could not be checked completely.
-        """
-        return self.add_too_hard, self.add_exempt, self.unchecked.update
-
-    def add_too_hard(self) -> None:
-        """Count a run whose history was too complex for the consistency checker."""
-        self.unjudged += 1
 
     def add_exempt(self, violations: Sequence[Violation]) -> None:
         """Count a run in which all `violations` are exempt, so that none breaks a guarantee."""

@@ -1,11 +1,11 @@
 """Run one schedule of a search, and return its first violation of a guarantee."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import closing
-from typing import NamedTuple
 
 from ringscope.analysis.search.arguments import Names, read_names
 from ringscope.analysis.search.checks import NEED_ACTIVITY, TOO_HARD, RunCheck
+from ringscope.analysis.search.coverage import Reached
 from ringscope.analysis.search.profiles import profile_of
 from ringscope.checking.audit.blame import ALWAYS_COUNTED, find_late_lists, sort_violations
 from ringscope.checking.audit.exemptions.evidence import Evidence
@@ -16,7 +16,6 @@ from ringscope.checking.audit.exemptions.table import (
 )
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties import (
-    PropertyChange,
     PropertyMonitor,
     PropertySummary,
     assumptions,
@@ -26,7 +25,6 @@ from ringscope.checking.properties import (
     summarize_properties,
 )
 from ringscope.checking.properties.activity import ActivityWatcher
-from ringscope.checking.properties.property import DueRecord
 from ringscope.events import AnyEvent
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.observed_run import EventDispatcher, deferred_gc, run_with_observers
@@ -72,10 +70,9 @@ def first_violation(
     seed: int,
     chosen: Collection[str] = (),
     drive: Callable[[Cluster, EventDispatcher], object] = run_unwatched,
-    on_too_hard: Callable[[], object] | None = None,
-    on_exempt: Callable[[Sequence[Violation]], object] | None = None,
-    on_unchecked: Callable[[Sequence[str]], object] | None = None,
+    *,
     is_lean: bool = False,
+    reached: Reached | None = None,
     on_checked: Callable[[Iterable[RunCheck]], object] | None = None,
 ) -> Violation | None:
     """Run `scenario` and return the earliest violation that breaks a guarantee, or None.
@@ -87,20 +84,14 @@ def first_violation(
     Args:
         chosen: The properties whose violations count even if they are exempt.
         drive: Advances the cluster to the end of the run.
-        on_too_hard: Called if the history was too complex for the consistency checker.
-        on_exempt: Called with the violations if there are some and all are exempt.
-        on_unchecked: Called with names of properties that are known to have had nothing to check.
         is_lean: Whether to allow a faster network. Confirm any violation in a normal run then.
+        reached: If given, counts the run if it could not be checked completely.
         on_checked: Called with a `RunCheck` for each property.
     """
     with deferred_gc():
         events = _record(Cluster(scenario, seed=seed, trace=False, is_lean=is_lean), drive)
         monitor = monitor_events(scenario, events)
     verdicts = summarize_properties(monitor.changes)
-    if on_too_hard and any(verdict.kind == "too-hard" for verdict in verdicts):
-        on_too_hard()
-    if on_unchecked:
-        on_unchecked(_unchecked_names(scenario, verdicts))
     run = Evidence(scenario, events)
     profile = profile_of(scenario)
     counted, exempt = sort_violations(run, verdicts, profile.exemptions, chosen)
@@ -108,10 +99,15 @@ def first_violation(
         late = find_late_lists(run, monitor.changes, profile.exemptions)
         if late:
             counted.insert(0, late)
-    if on_exempt and exempt and not counted:
-        on_exempt(exempt)
+    if reached:
+        if any(verdict.kind == "too-hard" for verdict in verdicts):
+            reached.unjudged += 1
+        reached.unchecked.update(_unchecked_names(scenario, verdicts))
+        if exempt and not counted:
+            reached.add_exempt(exempt)
     if on_checked:
-        on_checked(_checks_of(run, verdicts, monitor, counted, exempt, chosen))
+        results = _RunResults(run, verdicts, monitor, counted, exempt, chosen)
+        on_checked(results.checks())
     return min(counted, key=lambda violation: violation.tick, default=None)
 
 
@@ -124,79 +120,65 @@ def _unchecked_names(scenario: Scenario, verdicts: Sequence[PropertySummary]) ->
     ]
 
 
-def _checks_of(
-    run: Evidence,
-    verdicts: Sequence[PropertySummary],
-    monitor: PropertyMonitor,
-    violations: Sequence[Violation],
-    exempt: Sequence[Violation],
-    chosen: Collection[str],
-) -> Iterator[RunCheck]:
-    """Yield a `RunCheck` for each property, which says whether the run has really tested it.
+class _RunResults:
+    """Decides for each property whether a finished run has really tested it.
 
-    `chosen` names the properties that must hold even under extreme faults.
-    """
-    scenario = run.scenario
-    lost_at = run.excess_loss if LOST_STATE in profile_of(scenario).exemptions else None
-    results = _RunResults(
-        violated={violation.property for violation in violations},
-        outside=next((verdict for verdict in verdicts if verdict.name == assumptions.NAME), None),
-        exemptions={violation.property: violation.excuse_name for violation in reversed(exempt)},
-        lost_at=lost_at,
-        chosen=chosen,
-        flawed_conditions=scenario.capabilities.flawed_conditions,
-        changes=monitor.changes,
-        due_records=monitor.due_records(),
-        seems_idle=monitor.seems_idle,
-    )
-    for verdict in verdicts:
-        if verdict.name not in (assumptions.NAME, faults.NAME):
-            yield results.check_of(verdict)
-
-
-class _RunResults(NamedTuple):
-    """The facts about a finished run that decide whether it has really tested a property.
-
-    Attributes:
-        violated: The names of the properties with a violation that the peers are to blame for.
-        outside: The verdict that says that the run broke the node's assumptions, or None.
-        exemptions: For each property with an exempt violation, the name of the first exemption.
-        lost_at: The tick at which too many peers had lost their state, or None.
+    Args:
+        violations: The violations that the peers are to blame for.
+        exempt: The other violations.
         chosen: The names of the properties that must hold even under extreme faults.
-        flawed_conditions: The names of the properties that a mistake in the node's code disables.
     """
 
-    violated: Collection[str]
-    outside: PropertySummary | None
-    exemptions: Mapping[str, str]
-    lost_at: int | None
-    chosen: Collection[str]
-    flawed_conditions: Collection[str]
-    changes: Sequence[PropertyChange]
-    due_records: Mapping[str, DueRecord]
-    seems_idle: bool
+    def __init__(
+        self,
+        run: Evidence,
+        verdicts: Sequence[PropertySummary],
+        monitor: PropertyMonitor,
+        violations: Sequence[Violation],
+        exempt: Sequence[Violation],
+        chosen: Collection[str],
+    ) -> None:
+        self._verdicts = verdicts
+        self._monitor = monitor
+        self._chosen = chosen
+        self._violated = {violation.property for violation in violations}
+        self._due_records = monitor.due_records()
+        self._flawed_conditions = run.scenario.capabilities.flawed_conditions
+        # The verdict that says that the run broke the node's assumptions, if it did.
+        self._outside = next((v for v in verdicts if v.name == assumptions.NAME), None)
+        # For each property with an exempt violation, the name of the first exemption.
+        self._exemptions = {v.property: v.excuse_name for v in reversed(exempt)}
+        # The tick at which too many peers had lost their state, if that matters to these peers.
+        is_loss_exempt = LOST_STATE in profile_of(run.scenario).exemptions
+        self._lost_at = run.excess_loss if is_loss_exempt else None
 
-    def check_of(self, verdict: PropertySummary) -> RunCheck:
+    def checks(self) -> Iterator[RunCheck]:
+        """Yield a `RunCheck` for each property."""
+        for verdict in self._verdicts:
+            if verdict.name not in (assumptions.NAME, faults.NAME):
+                yield self._check_of(verdict)
+
+    def _check_of(self, verdict: PropertySummary) -> RunCheck:
         """Return whether the run has tested the property of `verdict`, and with what result."""
         name = verdict.name
-        due = self.due_records.get(name)
+        due = self._due_records.get(name)
         # An unwatched run does not show whether variables change, so its nodes may only seem idle.
-        may_seem_idle = name in NEED_ACTIVITY and name not in self.flawed_conditions
+        may_seem_idle = name in NEED_ACTIVITY and name not in self._flawed_conditions
         had_nothing_to_check = verdict.is_unchecked and not may_seem_idle
         is_open = verdict.standing == "open" and not verdict.is_unchecked
 
         is_checked = False
         skipped_for = lack = ""
-        if name in self.violated:
+        if name in self._violated:
             is_checked = True
-        elif self.outside:
+        elif self._outside:
             skipped_for = OUTSIDE
         elif self._stops_at_lost_state(name):
             is_checked = self._held_before_lost_state(name)
             skipped_for = LOST_STATE
             due = None
-        elif name in self.exemptions:
-            skipped_for = self.exemptions[name]
+        elif name in self._exemptions:
+            skipped_for = self._exemptions[name]
         elif verdict.kind == "too-hard":
             skipped_for = TOO_HARD
         elif had_nothing_to_check:
@@ -207,31 +189,31 @@ class _RunResults(NamedTuple):
             is_checked = verdict.standing == "holds" or may_seem_idle
 
         open_reason = ""
-        if self.outside:
-            open_reason = self.outside.text
+        if self._outside:
+            open_reason = self._outside.text
         elif is_open:
             open_reason = verdict.text
         return RunCheck(
             name,
             is_checked=is_checked,
-            is_violated=name in self.violated,
+            is_violated=name in self._violated,
             skipped_for=skipped_for,
             lack=lack,
             due=due,
             is_decided=not is_open and not had_nothing_to_check,
             open_reason=open_reason,
-            seems_idle=self.seems_idle,
+            seems_idle=self._monitor.seems_idle,
         )
 
     def _stops_at_lost_state(self, name: str) -> bool:
-        return self.lost_at is not None and name in STORE_PROPERTIES and name not in self.chosen
+        return self._lost_at is not None and name in STORE_PROPERTIES and name not in self._chosen
 
     def _held_before_lost_state(self, name: str) -> bool:
         # Answers after the loss prove nothing, because wrong ones would have been exempted.
-        assert self.lost_at is not None
+        assert self._lost_at is not None
         return any(
-            change.name == name and change.tick <= self.lost_at and change.standing == "holds"
-            for change in self.changes
+            change.name == name and change.tick <= self._lost_at and change.standing == "holds"
+            for change in self._monitor.changes
         )
 
 
