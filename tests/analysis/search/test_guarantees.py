@@ -8,6 +8,7 @@ import ringscope as rs
 from models.reference_checker import Operation, ReferenceChecker, is_linearizable, main
 from ringscope.analysis.search import RandomSchedules, hunt, quiet_scenario, search
 from ringscope.analysis.search.aimed import AIMED
+from ringscope.analysis.search.attempts import Violated
 from ringscope.analysis.search.finding import make_finding
 from ringscope.analysis.search.guarantees import first_violation
 from ringscope.simulation.faults.fault import Fault
@@ -60,7 +61,7 @@ def test_wrong_answer_violates_a_guarantee_unless_exempt(lines: str, exemption: 
     assert wrong.excuse.startswith(exemption)
     assert first_violation(scenario, scenario.seed) == (None if exemption else wrong)
     assert ReferenceChecker(scenario).broken() == (set() if exemption else {"consistency"})
-    note = make_finding(scenario, scenario.seed, wrong, 0, "").conf.replace("\n# ", " ")
+    note = make_finding(Violated(0, "", wrong, scenario, scenario.seed)).conf.replace("\n# ", " ")
     assert ("R + W > N and 2 W > N" in note) == ("QUORUM" in lines)
 
 
@@ -124,7 +125,7 @@ def test_finding_explains_the_wrong_answer_and_not_another_answer_of_the_same_ti
     assert broken is not None
     assert (
         "Peer 2 copied 'old' from peer 1"
-        in make_finding(scenario, scenario.seed, broken, 0, "").conf
+        in make_finding(Violated(0, "", broken, scenario, scenario.seed)).conf
     )
 
 

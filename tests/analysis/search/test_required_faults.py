@@ -6,6 +6,7 @@ import pytest
 
 import ringscope as rs
 from ringscope.analysis.search import RandomSchedules, need_trials
+from ringscope.analysis.search.attempts import Violated
 from ringscope.analysis.search.finding import make_finding
 from ringscope.analysis.search.guarantees import first_violation
 
@@ -121,7 +122,7 @@ def test_lost_disk_is_blamed_only_if_the_run_passes_with_the_disk_kept(needs_los
             return all(node.is_right for node in nodes)
 
     scenario = rs.load("MAX_NNB: 1\nTICKS: 20\nAT 5 FAIL 1\nAT 6 RESTART 1", node=Keeper)
-    finding = make_finding(scenario, 1, first_violation(scenario, 1), 0, "")
+    finding = make_finding(Violated(0, "", first_violation(scenario, 1), scenario, 1))
     assert any("without its disk" in line for line in finding.advice) == needs_loss
 
 

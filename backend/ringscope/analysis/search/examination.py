@@ -97,10 +97,10 @@ class Examination:
         if isinstance(error, OutOfTimeError):
             return call(self._executor, self.cut_short)
         if isinstance(error, _NotRepeatedError):
-            return replace(_unexplained(error.run, error.caveat), is_repeatable=False)
+            return replace(make_finding(error.run, caveat=error.caveat), is_repeatable=False)
         # For example, a program behaved differently from its recording.
         shrunk = _shrunk(self._violated, self._smallest)
-        return _unexplained(shrunk, f"{CUT_SHORT} The reason: {error}")
+        return make_finding(shrunk, caveat=f"{CUT_SHORT} The reason: {error}")
 
 
 def _violation_finder_of(job: SearchJob) -> FindViolation:
@@ -109,11 +109,6 @@ def _violation_finder_of(job: SearchJob) -> FindViolation:
 
 def _shrunk(violated: Violated, state: ShrinkState) -> Violated:
     return violated._replace(broken=state.broken, scenario=state.scenario, seed=state.seed)
-
-
-def _unexplained(run: Violated, caveat: str) -> Finding:
-    """Return a quick report on the failing `run`, with the warning `caveat` and no analysis."""
-    return make_finding(run.scenario, run.seed, run.broken, run.number, run.faults, (), caveat)
 
 
 # --- tasks for worker processes -------------------------------------------------------------------
@@ -136,22 +131,21 @@ def _cut_short(job: SearchJob, violated: Violated, state: ShrinkState) -> Findin
     """Stop simplifying the failing run `violated`, and report its smallest form so far."""
     with job.extra_runs(grace=inf), suppress(ScenarioError):
         state = state.cut_short()
-    return _unexplained(_shrunk(violated, state), CUT_SHORT)
+    return make_finding(_shrunk(violated, state), caveat=CUT_SHORT)
 
 
 def _finish(job: SearchJob, violated: Violated, state: ShrinkState) -> Finding:
     """Check that the shrunk run also fails as a saved file, and return the full report on it."""
     shrunk = _shrunk(violated, state)
-    number, faults, broken, scenario, seed = shrunk
-    saved = parse_scenario(_unexplained(shrunk, CUT_SHORT).conf, "finding")
+    saved = parse_scenario(make_finding(shrunk, caveat=CUT_SHORT).conf, "finding")
     _check_repeats(job, shrunk._replace(scenario=saved), "again after shrinking", violated)
     plan = job.plan
     if not isinstance(plan, RandomSchedules):
-        plan = RandomSchedules(getattr(plan, "scenario", scenario))
+        plan = RandomSchedules(getattr(plan, "scenario", shrunk.scenario))
     with job.extra_runs():
-        needs = profile_of(scenario).needs(seed, broken)
+        needs = profile_of(shrunk.scenario).needs(shrunk.seed, shrunk.broken)
         needs = tried_needs(needs, shrunk, plan, job.promise, job.deadline)
-        return make_finding(scenario, seed, broken, number, faults, needs)
+        return make_finding(shrunk, needs)
 
 
 def _check_repeats(

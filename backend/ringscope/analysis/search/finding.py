@@ -7,12 +7,12 @@ from textwrap import wrap
 import msgspec
 
 from ringscope.actions.operations import ClientOperation
+from ringscope.analysis.search.attempts import Violated
 from ringscope.analysis.search.profiles import profile_of
 from ringscope.analysis.search.required_faults import Need, describe_needs
 from ringscope.analysis.why.scenario_comments import ViolationNotes
 from ringscope.checking.audit.blame import ALWAYS_COUNTED
 from ringscope.checking.audit.violation import Violation
-from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.conf_syntax import with_value
 from ringscope.simulation.scenario.run_id import run_id
 from ringscope.support.phrasing import pre_html
@@ -62,24 +62,15 @@ class Finding(msgspec.Struct, frozen=True):
         return pre_html(repr(self))
 
 
-def make_finding(
-    scenario: Scenario,
-    seed: int,
-    broken: Violation,
-    schedule: int,
-    faults: str,
-    needs: Sequence[Need] = (),
-    caveat: str = "",
-) -> Finding:
-    """Build the report of the violation `broken`, which occurs when `scenario` runs with `seed`.
+def make_finding(run: Violated, needs: Sequence[Need] = (), caveat: str = "") -> Finding:
+    """Build the report on the violation in `run`.
 
     Args:
-        schedule: The number of the generated scenario in which the violation first appeared.
-        faults: The kind of faults that this scenario was generated with, such as "crash".
         needs: The kinds of faults that the violation needs, from `tried_needs`.
-        caveat: Why `scenario` is not fully simplified. If given, it replaces the explanation of the
+        caveat: Why the run is not fully simplified. If given, it replaces the explanation of the
             violation, which would take another run to work out.
     """
+    schedule, faults, broken, scenario, seed = run
     profile = profile_of(scenario)
     advice = [caveat] if caveat else list(profile.advise(seed, broken))
     advice += describe_needs(scenario, needs)
