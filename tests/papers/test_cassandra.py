@@ -9,7 +9,8 @@ from math import comb
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, search
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.peers.python.loading.code import from_source
 from ringscope.support.testcases import NODES_DIR
 

@@ -2,7 +2,8 @@
 
 import pytest
 
-from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope import hunt
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.checking.properties import judge_run
 from ringscope.events import OperationEnded, OperationStarted
 from ringscope.simulation.run import run

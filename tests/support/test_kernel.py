@@ -250,7 +250,7 @@ for name in shipped():
             run.why(int(run.operations.transaction.iloc[-1]))
 for membership in ("GOSSIP", "ALL_TO_ALL"):
     rs.run(f"MAX_NNB: 4\\nTICKS: 40\\nMEMBERSHIP: {membership}\\nAT 9 DROP 0.1")
-from ringscope.analysis.search import hunt
+from ringscope import hunt
 [*hunt(None, schedules=32, findings=0)]
 """
 

@@ -4,7 +4,8 @@ import sys
 from functools import partial
 from pathlib import Path
 
-from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope import hunt
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.simulation.scenario import parse_scenario
 from zoo.bugs import BUGS
 from zoo.planting import planted

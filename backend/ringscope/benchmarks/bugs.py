@@ -12,8 +12,9 @@ from itertools import islice
 from random import Random
 from typing import NamedTuple
 
-from ringscope.analysis.search import RandomSchedules, search
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.analysis.search.survey import survey
 from ringscope.benchmarks.measure import Bench
 from ringscope.benchmarks.planted import BUGS, SOUND, planted_scenario, planted_source

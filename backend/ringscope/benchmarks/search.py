@@ -10,7 +10,8 @@ from collections.abc import Callable
 from concurrent.futures import Executor
 from functools import partial
 
-from ringscope.analysis.search import RandomSchedules, hunt, quiet_scenario
+from ringscope.analysis.search.schedules import RandomSchedules, quiet_scenario
+from ringscope.analysis.search.search import search
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.peers.python.loading.files import find_node
@@ -56,7 +57,8 @@ def nodes(bench: Bench) -> None:
 
 
 def _run_search(count: int, executor: Executor | None, plan: RandomSchedules | None = None) -> None:
-    for _ in hunt(plan, schedules=count, findings=0, executor=executor):
+    plan = plan or RandomSchedules(quiet_scenario())
+    for _ in search(plan, schedules=count, findings=0, executor=executor):
         pass
 
 

@@ -19,7 +19,7 @@ from typing import Any
 import click
 from flask import Flask
 
-from ringscope.analysis.search import RandomSchedules
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.benchmarks.browser import browsing
 from ringscope.server.static_site.prepared import empty_server
 from ringscope.simulation.scenario import parse_scenario

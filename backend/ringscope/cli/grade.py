@@ -5,7 +5,8 @@ __lazy_modules__ = [
     "ringscope.analysis.lessons.lesson_file",
     "ringscope.analysis.lessons.old_rules",
     "ringscope.analysis.lessons.resolve",
-    "ringscope.analysis.search",
+    "ringscope.analysis.search.schedules",
+    "ringscope.analysis.search.search",
     "ringscope.checking.audit.report",
     "ringscope.checking.result.campaign",
     "ringscope.cli.advice",
@@ -36,7 +37,8 @@ from ringscope.analysis.lessons.conditions import LessonError
 from ringscope.analysis.lessons.lesson_file import read_lesson
 from ringscope.analysis.lessons.old_rules import NOTE_PREFIX
 from ringscope.analysis.lessons.resolve import resolve_lesson
-from ringscope.analysis.search import RandomSchedules, search
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, Section
 from ringscope.checking.result.campaign import grade_seed, list_runs_to_grade, needs_confirmation

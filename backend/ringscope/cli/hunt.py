@@ -1,8 +1,8 @@
 """`ringscope hunt`: search for runs that violate a guarantee, and save them as scenarios."""
 
 __lazy_modules__ = [
-    "ringscope.analysis.search",
     "ringscope.analysis.search.coverage",
+    "ringscope.analysis.search.finding",
     "ringscope.analysis.search.schedules",
     "ringscope.analysis.search.search",
     "ringscope.checking.course.subject",
@@ -23,17 +23,15 @@ import msgspec
 from rich.markup import escape
 from rich.table import Table
 
-from ringscope.analysis.search import (
-    ExhaustiveSchedules,
-    Finding,
-    RandomSchedules,
-    SearchProgress,
-    quiet_scenario,
-    search,
-)
 from ringscope.analysis.search.coverage import SHORT_REPORT_GAPS
-from ringscope.analysis.search.schedules import allowing
-from ringscope.analysis.search.search import preparing
+from ringscope.analysis.search.finding import Finding
+from ringscope.analysis.search.schedules import (
+    ExhaustiveSchedules,
+    RandomSchedules,
+    allowing,
+    quiet_scenario,
+)
+from ringscope.analysis.search.search import SearchProgress, preparing, search
 from ringscope.checking.course.subject import describe_subjects, subject_of
 from ringscope.cli.grade import number_range
 from ringscope.cli.group import (

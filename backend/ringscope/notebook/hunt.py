@@ -6,10 +6,15 @@ from concurrent.futures import Executor
 from contextlib import closing, nullcontext
 from typing import Any, cast
 
-from ringscope.analysis.search import Findings, RandomSchedules, SchedulePlan, quiet_scenario
 from ringscope.analysis.search.arguments import Names
-from ringscope.analysis.search.schedules import DEFAULT_CLASSES, allowing
-from ringscope.analysis.search.search import SearchProgress, preparing, search
+from ringscope.analysis.search.schedules import (
+    DEFAULT_CLASSES,
+    RandomSchedules,
+    SchedulePlan,
+    allowing,
+    quiet_scenario,
+)
+from ringscope.analysis.search.search import Findings, SearchProgress, preparing, search
 from ringscope.analysis.search.search_job import RunContext
 from ringscope.notebook.errors import briefly, check_executor
 from ringscope.notebook.progress import ProgressLine
@@ -45,9 +50,9 @@ def hunt(
 
     Args:
         plan: The scenario to start from, in any form that `load` accepts. None means a scenario
-            without any actions. You can also pass a plan from `ringscope.analysis.search`, such as
-            `ExhaustiveSchedules`. A plan defines its own schedules, so leave out `node`, `faults`,
-            `operations`, `seed`, `rules` and `allow` with it.
+            without any actions. You can also pass a plan, such as `ExhaustiveSchedules` from
+            `ringscope.analysis.search.schedules`. A plan defines its own schedules, so leave out
+            `node`, `faults`, `operations`, `seed`, `rules` and `allow` with it.
         node: The node that all peers run, as a subclass of `Node` or the path of a `.py` file. None
             keeps the scenario's peers.
         faults: The classes of faults to inject, such as `["loss", "crash"]`.

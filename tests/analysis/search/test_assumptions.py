@@ -7,8 +7,9 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, search
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.checking.history.breaches import BreachTracker
 from ringscope.cli import main
 from ringscope.simulation.inputs import RunInputs

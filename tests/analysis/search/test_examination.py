@@ -7,12 +7,13 @@ from contextlib import nullcontext
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, Violation
 from ringscope.analysis.search import examination as _examination
 from ringscope.analysis.search.attempts import Violated
 from ringscope.analysis.search.examination import EXAMINATION_ERRORS, Examination
 from ringscope.analysis.search.finding import CUT_SHORT
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.analysis.search.search_job import SearchJob
+from ringscope.checking.audit.violation import Violation
 from ringscope.support.time_limit import OutOfTimeError
 
 SEEN = Violation("consistency", 30, "A stub reports this.")

@@ -7,8 +7,9 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import ExhaustiveSchedules, RandomSchedules, search
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.analysis.search.survey import survey
 from ringscope.checking.audit.lost_state import max_lost_peers
 from ringscope.cli import main

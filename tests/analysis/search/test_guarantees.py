@@ -6,11 +6,13 @@ import pytest
 
 import ringscope as rs
 from models.reference_checker import Operation, ReferenceChecker, is_linearizable, main
-from ringscope.analysis.search import RandomSchedules, hunt, quiet_scenario, search
+from ringscope import hunt
 from ringscope.analysis.search.aimed import AIMED
 from ringscope.analysis.search.attempts import Violated
 from ringscope.analysis.search.finding import make_finding
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules, quiet_scenario
+from ringscope.analysis.search.search import search
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.scenario import Scenario, parse_scenario
 

@@ -8,18 +8,14 @@ from contextlib import contextmanager
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import (
-    ExhaustiveSchedules,
-    Finding,
-    RandomSchedules,
-    Violation,
-    hunt,
-    quiet_scenario,
-    search,
-)
+from ringscope import hunt
+from ringscope.analysis.search.finding import Finding
 from ringscope.analysis.search.guarantees import first_violation
 from ringscope.analysis.search.profiles.store import StoreProfile
+from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules, quiet_scenario
+from ringscope.analysis.search.search import search
 from ringscope.analysis.search.shrink import ShrinkState, _drop_bystanders
+from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties import judge_run
 from ringscope.simulation.scenario import ScenarioError, parse_scenario
 from ringscope.simulation.scenario.run_id import run_id

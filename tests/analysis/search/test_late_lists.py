@@ -3,8 +3,9 @@
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import ExhaustiveSchedules, RandomSchedules, hunt
+from ringscope import hunt
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules
 from ringscope.simulation.scenario import parse_scenario
 
 LONE_PAIR = "".join(f"AT 40 FAIL {peer}\n" for peer in range(3, 11))

@@ -6,8 +6,9 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope import hunt
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.analysis.search.swarm import Swarm
 from ringscope.analysis.why.violation import WhyProperty
 from ringscope.cli import main

@@ -7,8 +7,9 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, Schedule, hunt
+from ringscope import hunt
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules, Schedule
 from ringscope.cli import main
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.simulation.scenario.recorded import load_run

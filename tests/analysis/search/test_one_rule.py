@@ -4,8 +4,8 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import ExhaustiveSchedules, RandomSchedules
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules
 from ringscope.checking.course.official import EMPTY
 from ringscope.checking.history.node_errors import NodeErrors
 from ringscope.checking.result.run_verdict import RunChecker, RunVerdict

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from ringscope.analysis.search import RandomSchedules, search
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.benchmarks.measure import QUICK
 from ringscope.benchmarks.planted import BUGS, SOUND, planted_scenario
 from ringscope.simulation.scenario.with_node import parse_with_node

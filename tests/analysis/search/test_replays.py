@@ -3,8 +3,8 @@
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules
 from ringscope.analysis.search.parts import End, Phase, Start, Tactic, Target, Weather
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.observed_run import EventDispatcher, run_with_observers
 from ringscope.simulation.scenario import parse_scenario

@@ -5,10 +5,11 @@ from dataclasses import replace
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, need_trials
+from ringscope.analysis.search import need_trials
 from ringscope.analysis.search.attempts import Violated
 from ringscope.analysis.search.finding import make_finding
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules
 
 RELIABLE = rs.Assumptions(loss=False, duplication=False, reordering=False, crashes=0)
 pytestmark = pytest.mark.slow

@@ -4,9 +4,16 @@ import pytest
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.actions.param_types import Until
-from ringscope.analysis.search import ExhaustiveSchedules, RandomSchedules, quiet_scenario
 from ringscope.analysis.search.aimed import AIMED
-from ringscope.analysis.search.schedules import CLASSES, DEFAULT_CLASSES, MIXED, examples
+from ringscope.analysis.search.schedules import (
+    CLASSES,
+    DEFAULT_CLASSES,
+    MIXED,
+    ExhaustiveSchedules,
+    RandomSchedules,
+    examples,
+    quiet_scenario,
+)
 from ringscope.simulation.faults.fault import SpeedFault
 from ringscope.simulation.faults.registry import VERBS, register
 from ringscope.simulation.scenario import ScenarioError, load_scenario, parse_scenario, shipped

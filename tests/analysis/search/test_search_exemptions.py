@@ -7,10 +7,12 @@ import pytest
 from tests.checking.history.verdicts import Chatty
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, Violation, quiet_scenario, search
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules, quiet_scenario
+from ringscope.analysis.search.search import search
 from ringscope.checking.audit.exemptions.evidence import Evidence
 from ringscope.checking.audit.exemptions.table import EXEMPTIONS, with_exemption
+from ringscope.checking.audit.violation import Violation
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import parse_scenario
 

@@ -7,9 +7,10 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, quiet_scenario, search
 from ringscope.analysis.search.examination import Examination
 from ringscope.analysis.search.guarantees import first_violation
+from ringscope.analysis.search.schedules import RandomSchedules, quiet_scenario
+from ringscope.analysis.search.search import search
 from ringscope.analysis.search.search_job import GRACE_SECONDS
 from ringscope.cli import main
 from ringscope.support import time_limit

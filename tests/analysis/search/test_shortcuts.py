@@ -8,8 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, quiet_scenario
-from ringscope.analysis.search.schedules import CLASSES
+from ringscope.analysis.search.schedules import CLASSES, RandomSchedules, quiet_scenario
 from ringscope.benchmarks.planted import BUGS, planted_scenario
 from ringscope.checking.properties import check_events, new_monitor, summarize_properties
 from ringscope.checking.properties.nodes import Code

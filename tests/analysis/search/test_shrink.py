@@ -5,9 +5,9 @@ import pickle
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import Violation
 from ringscope.analysis.search.examination import _NotRepeatedError
 from ringscope.analysis.search.shrink import ENOUGH_RUNS, MOST_RUNS, ShrinkState, _cut_links
+from ringscope.checking.audit.violation import Violation
 from shortcuts import shrink
 
 SEEN = Violation("consistency", 30, "A stub reports this.")

@@ -6,9 +6,11 @@ from concurrent.futures import Executor, Future
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, hunt, search
+from ringscope import hunt
 from ringscope.analysis.search.guarantees import first_violation, run_unwatched
 from ringscope.analysis.search.parts import End, Phase, Start, Tactic, Target, Trigger, Weather
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.analysis.search.survey import survey
 from ringscope.benchmarks.planted import planted_scenario
 from ringscope.events import ActionApplied, FaultBegan, FaultEnded, FaultStruck, RunStarted

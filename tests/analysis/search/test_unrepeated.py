@@ -8,9 +8,12 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, Violation, attempts, search
+from ringscope.analysis.search import attempts
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.analysis.search.shrink import ShrinkState
 from ringscope.analysis.search.swarm import Swarm
+from ringscope.checking.audit.violation import Violation
 from ringscope.cli import main
 
 SEEN = Violation("invariant", 7, "It is false.")

@@ -8,7 +8,8 @@ from tests.analysis.why.observed import SimulatedRun
 from tests.analysis.why.random_questions import false_facts
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope import hunt
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.analysis.why.facts.code import HandlerRan, PeerWaits, Sending, StateChange, Trigger
 from ringscope.analysis.why.facts.messages import MessagesMissed
 from ringscope.analysis.why.nodes.state import differences

@@ -8,7 +8,7 @@ from tests.checking.audit.conftest import COURSE
 
 import ringscope as rs
 from ringscope.analysis.runs.engine import RunEngine
-from ringscope.analysis.search import RandomSchedules, quiet_scenario
+from ringscope.analysis.search.schedules import RandomSchedules, quiet_scenario
 from ringscope.simulation.faults.palette import palette
 from ringscope.simulation.inputs import RunInputs
 from shortcuts import fill_form

@@ -3,11 +3,12 @@
 import pytest
 from tests.peers.cpp.conftest import SOLUTION, edited, events_of, scenario_of
 
+from ringscope import hunt
 from ringscope.actions.operations import ClientOperation, Create
-from ringscope.analysis.search import RandomSchedules, hunt
 from ringscope.analysis.search.assignment import is_contended
 from ringscope.analysis.search.guarantees import first_violation
 from ringscope.analysis.search.profiles.cpp import assess_finding
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.events import OperationStarted
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.scenario.recorded import load_run

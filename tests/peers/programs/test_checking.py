@@ -8,7 +8,8 @@ from tests.analysis.why.fact_checks import check
 from tests.analysis.why.observed import SimulatedRun
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope import hunt
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.cli import main
 from ringscope.peers.programs.guess import guess_class
 from ringscope.simulation.inputs import RunInputs

@@ -4,7 +4,8 @@ import pytest
 from click.testing import CliRunner
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope import hunt
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.cli import main
 
 #: Peer 1 drops a peer after the first number of silent seconds, and the others after the second.

@@ -5,7 +5,8 @@ from click.testing import CliRunner
 from tests.checking.history.verdicts import Chatty, chatty
 
 import ringscope as rs
-from ringscope.analysis.search import RandomSchedules, hunt
+from ringscope import hunt
+from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.cli import main
 from ringscope.peers.python.loading.code import from_source
 from ringscope.peers.python.loading.files import find_node

@@ -3,7 +3,7 @@
 import pytest
 
 import ringscope as rs
-from ringscope.analysis.search import hunt
+from ringscope import hunt
 from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules
 from ringscope.analysis.search.swarm import Swarm
 from ringscope.analysis.why.action_phrases import deed_of

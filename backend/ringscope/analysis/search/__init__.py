@@ -2,27 +2,10 @@
 
 1. A `SchedulePlan`, such as `RandomSchedules`, generates *schedules*: scenarios with faults and
    client operations. Each schedule uses one *fault class*, such as "loss" or "crash".
-2. `hunt` runs the schedules and checks their properties. A `Violation` counts unless it has an
+2. `search` runs the schedules and checks their properties. A `Violation` counts unless it has an
    *exemption* (see `checking.audit`), which means that the peers do not promise to avoid it.
 3. The violating run is shrunk, and reported as a `Finding`. `Coverage` shows what was tested.
 
 Start with `search`. Then read `parts`, which explains the *swarm*: the schedules that choose their
 faults while the run is in progress. `profiles` has everything that depends on the kind of peer.
 """
-
-from ringscope.analysis.search.coverage import Coverage
-from ringscope.analysis.search.finding import Finding
-from ringscope.analysis.search.schedules import (
-    ExhaustiveSchedules,
-    RandomSchedules,
-    Schedule,
-    SchedulePlan,
-    quiet_scenario,
-)
-from ringscope.analysis.search.search import Findings, SearchProgress, hunt, search
-from ringscope.checking.audit.violation import Violation
-
-__all__ = [
-    "Coverage", "ExhaustiveSchedules", "Finding", "Findings", "RandomSchedules", "Schedule",
-    "SchedulePlan", "SearchProgress", "Violation", "hunt", "quiet_scenario", "search",
-]  # fmt: skip

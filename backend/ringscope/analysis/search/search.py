@@ -1,8 +1,8 @@
 """The main loop of the failure search: run many schedules, and shrink those with a violation.
 
-`hunt` yields the findings, and `search` yields progress reports. Both use `_Search`, which runs the
-schedules in batches, optionally in worker processes. It hands each violating run to `examination`,
-which turns the run into a finding.
+`search` yields progress reports, and `Findings` turns these into the iterator of `rs.hunt`.
+`_Search` runs the schedules in batches, optionally in worker processes. It hands each violating run
+to `examination`, which turns the run into a finding.
 """
 
 import logging
@@ -40,7 +40,6 @@ from ringscope.analysis.search.schedules import (
     Schedule,
     SchedulePlan,
     check_assumptions,
-    quiet_scenario,
 )
 from ringscope.analysis.search.search_job import RunContext, SearchJob, call
 from ringscope.analysis.search.survey import (
@@ -97,17 +96,13 @@ class SearchProgress(msgspec.Struct):
 class Findings(Generator[Finding]):
     """An iterator over the bugs that a search finds. Iterating over it drives the search."""
 
-    def __init__(
-        self, searching: Generator[SearchProgress], plan: SchedulePlan | None = None
-    ) -> None:
+    def __init__(self, searching: Generator[SearchProgress], plan: SchedulePlan) -> None:
         self._searching = searching
         self._progress = SearchProgress()
         self._yielded = 0
-        self._tested = ""
-        if plan is not None:
-            scenario = getattr(plan, "scenario", None) or plan.schedule(0).scenario
-            self._tested = describe_subjects([subject_of(scenario)])
-            self._progress.coverage = initial_coverage(scenario)
+        scenario = getattr(plan, "scenario", None) or plan.schedule(0).scenario
+        self._tested = describe_subjects([subject_of(scenario)])
+        self._progress.coverage = initial_coverage(scenario)
         self._has_warned = False
 
     def __repr__(self) -> str:
@@ -157,57 +152,6 @@ class Findings(Generator[Finding]):
         return next(self)
 
 
-def hunt(
-    plan: SchedulePlan | None = None,
-    *,
-    findings: int = 1,
-    schedules: int | None = 2000,
-    seconds: float | None = None,
-    first: int = 0,
-    promise: Names = (),
-    executor: Executor | None = None,
-    within: RunContext = nullcontext,
-) -> Findings:
-    r"""Search for runs that violate a guarantee, and yield each one after shrinking it.
-
-    The search ends at the first limit that it reaches: `findings`, `schedules` or `seconds`. A
-    finding is skipped if an earlier one has the same kinds of violation and actions. If time runs
-    out during shrinking, the smallest run so far is yielded. The same happens on Ctrl-C, before
-    `KeyboardInterrupt` is raised.
-
-    Args:
-        plan: The schedules to run, usually `RandomSchedules` or `ExhaustiveSchedules`. The default
-            is random schedules for the built-in store.
-        findings: The number of findings after which to stop.
-        schedules: The maximum number of schedules, or None for no limit.
-        seconds: The time limit, or None. The first schedule is always finished.
-        first: The number of the first schedule.
-        promise: The names of properties that must hold even under extreme faults, beyond the
-            guarantees in `ringscope.analysis.search.guarantees`.
-        executor: Any `concurrent.futures` executor, or None to work in this process. Without a time
-            limit, the findings are the same either way.
-        within: Returns a context manager in which runs are executed, for example to plant a bug.
-            Worker processes must be able to import it.
-
-    Returns:
-        An iterator over the findings. Its `coverage` shows what the search has reached and checked.
-        If `coverage.lacking` names a property, the search has not passed, and a warning is logged.
-
-    Raises:
-        ScenarioError: If a name is unknown, a number is invalid, or a user's node is not
-            deterministic.
-
-    Examples:
-        >>> from ringscope.analysis.search import RandomSchedules, hunt, quiet_scenario
-        >>> plan = RandomSchedules(quiet_scenario(), faults=["loss", "crash"])
-        >>> for finding in hunt(plan, findings=3, seconds=60):
-        ...     print(finding.broken.text, finding.conf, sep="\n")
-    """
-    plan = RandomSchedules(quiet_scenario()) if plan is None else plan
-    searching = search(plan, findings, schedules, seconds, first, promise, executor, within)
-    return Findings(searching, plan)
-
-
 def search(
     plan: SchedulePlan,
     findings: int = 1,
@@ -220,7 +164,9 @@ def search(
 ) -> Generator[SearchProgress]:
     """Run a failure search, and yield its progress after each batch and each shrinking step.
 
-    The arguments are those of `hunt`. With `findings=0`, violations are counted but not shrunk.
+    The arguments are those of `rs.hunt`. With `findings=0`, violations are counted but not shrunk.
+    If time runs out during shrinking, the smallest run so far becomes the finding. The same happens
+    on Ctrl-C, before `KeyboardInterrupt` is raised.
     """
     max_findings = as_whole(inf if findings is None else findings)
     check_whole("findings", max_findings, 0)

@@ -14,7 +14,7 @@ from ringscope.support.parallel.map import same_release
 from ringscope.support.system.signals import result_of
 from ringscope.support.time_limit import until
 
-#: Returns a context manager in which runs are executed; see `within` in `hunt`.
+#: Returns a context manager in which runs are executed; see `within` in `rs.hunt`.
 type RunContext = Callable[[], AbstractContextManager[Any]]
 
 #: How long a search may exceed its time limit in order to shrink a violation.

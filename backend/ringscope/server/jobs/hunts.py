@@ -4,10 +4,10 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from ringscope.analysis.search import RandomSchedules, search
 from ringscope.analysis.search.coverage import initial_coverage
 from ringscope.analysis.search.guarantees import read_promise
-from ringscope.analysis.search.schedules import allowing, check_assumptions
+from ringscope.analysis.search.schedules import RandomSchedules, allowing, check_assumptions
+from ringscope.analysis.search.search import search
 from ringscope.checking.course.subject import subject_of
 from ringscope.server.ids import new_id
 from ringscope.server.jobs.job import Jobs

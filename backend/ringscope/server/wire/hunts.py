@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from ringscope.analysis.search import Finding
+from ringscope.analysis.search.finding import Finding
 from ringscope.checking.course.subject import Subject
 from ringscope.peers.python.branches.gaps import CodeCoverage
 from ringscope.server.wire.common import GradingState
