@@ -1,7 +1,6 @@
 """Generate values for fault parameters: random ones for tests, milder ones to simplify a test."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import singledispatch
 from typing import Any, NamedTuple
 
 from ringscope.actions.param_types import (
@@ -97,152 +96,94 @@ class GenerationContext(NamedTuple):
     messages: Sequence[str] = ()
 
 
-@singledispatch
 def random_value(param: ParamType, randbelow: RandBelow, at: GenerationContext) -> Any:
     """Return a random value for a parameter of type `param`, suitable for the context `at`."""
+    match param:
+        case PeerType():
+            return 1 + randbelow(at.peers)
+        case NewcomerType():
+            return at.peers + 1
+        case ProbabilityType():
+            return (1 + randbelow(10)) / 20
+        case TicksType():
+            return param.least + randbelow(25)
+        case OffsetType():
+            return (1 + randbelow(50)) * (2 * randbelow(2) - 1)
+        case UntilType():
+            return at.tick + 1 + randbelow(max(1, min(60, at.ticks - at.tick - 1)))
+        case SpanType():
+            least = randbelow(6)
+            return least, least + 1 + randbelow(6)
+        case CountType():
+            return 1 + randbelow(min(2, at.peers))
+        case MessageKindType():  # This must come before its base class, `TextType`.
+            return at.messages[randbelow(len(at.messages))] if at.messages else param.example
+        case TextType():
+            return at.keys[randbelow(len(at.keys))]
+        case OrdinalType():
+            return 1 + randbelow(3)
+        case FlagType():
+            return True
+        case LinksType():
+            return _random_links(randbelow, at.peers)
+        case GroupsType():
+            group = tuple(peer for peer in range(1, at.peers + 1) if randbelow(2))
+            return (group or (1,),)
+        case ReceiversType():
+            return (1 + randbelow(at.peers),)
     raise NotImplementedError
 
 
-@random_value.register
-def _(param: PeerType, randbelow: RandBelow, at: GenerationContext) -> int:
-    return 1 + randbelow(at.peers)
-
-
-@random_value.register
-def _(param: NewcomerType, randbelow: RandBelow, at: GenerationContext) -> int:
-    return at.peers + 1
-
-
-@random_value.register
-def _(param: ProbabilityType, randbelow: RandBelow, at: GenerationContext) -> float:
-    return (1 + randbelow(10)) / 20
-
-
-@random_value.register
-def _(param: TicksType, randbelow: RandBelow, at: GenerationContext) -> int:
-    return param.least + randbelow(25)
-
-
-@random_value.register
-def _(param: OffsetType, randbelow: RandBelow, at: GenerationContext) -> int:
-    return (1 + randbelow(50)) * (2 * randbelow(2) - 1)
-
-
-@random_value.register
-def _(param: UntilType, randbelow: RandBelow, at: GenerationContext) -> int:
-    return at.tick + 1 + randbelow(max(1, min(60, at.ticks - at.tick - 1)))
-
-
-@random_value.register
-def _(param: SpanType, randbelow: RandBelow, at: GenerationContext) -> tuple[int, int]:
-    least = randbelow(6)
-    return least, least + 1 + randbelow(6)
-
-
-@random_value.register
-def _(param: CountType, randbelow: RandBelow, at: GenerationContext) -> int:
-    return 1 + randbelow(min(2, at.peers))
-
-
-@random_value.register
-def _(param: TextType, randbelow: RandBelow, at: GenerationContext) -> str:
-    return at.keys[randbelow(len(at.keys))]
-
-
-@random_value.register
-def _(param: MessageKindType, randbelow: RandBelow, at: GenerationContext) -> str:
-    return at.messages[randbelow(len(at.messages))] if at.messages else param.example
-
-
-@random_value.register
-def _(param: OrdinalType, randbelow: RandBelow, at: GenerationContext) -> int:
-    return 1 + randbelow(3)
-
-
-@random_value.register
-def _(param: FlagType, randbelow: RandBelow, at: GenerationContext) -> bool:
-    return True
-
-
-@random_value.register
-def _(param: LinksType, randbelow: RandBelow, at: GenerationContext) -> LinkSet:
-    if at.peers == 1:
+def _random_links(randbelow: RandBelow, peers: int) -> LinkSet:
+    if peers == 1:
         return LinkSet(None, None)
-    source = 1 + randbelow(at.peers)
-    target = 1 + randbelow(at.peers)
+    source = 1 + randbelow(peers)
+    target = 1 + randbelow(peers)
     both = randbelow(2) == 1
     if source == target:
         return LinkSet((source,), None, both, "targets")
     return LinkSet((source,), (target,), both)
 
 
-@random_value.register
-def _(
-    param: GroupsType, randbelow: RandBelow, at: GenerationContext
-) -> tuple[tuple[int, ...], ...]:
-    group = tuple(peer for peer in range(1, at.peers + 1) if randbelow(2))
-    return (group or (1,),)
-
-
-@random_value.register
-def _(param: ReceiversType, randbelow: RandBelow, at: GenerationContext) -> tuple[int, ...]:
-    return (1 + randbelow(at.peers),)
-
-
 # --- less effect ----------------------------------------------------------------------------------
 
 
-@singledispatch
-def smaller_values(param: ParamType, value: Any, at: GenerationContext) -> Iterable[Any]:
-    """Return values to try in place of `value` when shrinking, which make an action weaker.
+def smaller_values(param: ParamType, value: Any, at: GenerationContext) -> Iterator[Any]:
+    """Yield values to try in place of `value` when shrinking, which make an action weaker.
 
     For example, the values for a probability are lower probabilities, starting with the lowest.
     """
-    return ()
+    match param:
+        case ProbabilityType():
+            yield from (less for less in (0.01, 0.05, 0.1, 0.2, 0.3, 0.5) if less < value)
+        case TicksType():
+            yield from _between(param.least, value)
+        case OffsetType():
+            yield from (less if value > 0 else -less for less in _between(1, abs(value)))
+        case UntilType():
+            yield from _between(at.tick + 1, at.ticks if value is None else value)
+        case SpanType():
+            least, most = value
+            yield from ((ticks, ticks) for ticks in _between(1, most))
+            if least < most:
+                yield most, most
+        case OrdinalType() if value > 1:
+            yield 1
+        case CountType():
+            yield from range(1, value)
+        case LinksType():
+            yield from _fewer_links(value, at.peers)
+        case GroupsType():
+            yield from _smaller_partitions(value)
+        case ReceiversType() if value:
+            yield None  # The simplest last send of a crashing peer reaches all its receivers.
+            if len(value) > 1:
+                yield from _subsets(value)
 
 
-@smaller_values.register
-def _(param: ProbabilityType, value: float, at: GenerationContext) -> Iterable[float]:
-    return (less for less in (0.01, 0.05, 0.1, 0.2, 0.3, 0.5) if less < value)
-
-
-@smaller_values.register
-def _(param: TicksType, value: int, at: GenerationContext) -> Iterable[int]:
-    return _between(param.least, value)
-
-
-@smaller_values.register
-def _(param: OffsetType, value: int, at: GenerationContext) -> Iterable[int]:
-    return (less if value > 0 else -less for less in _between(1, abs(value)))
-
-
-@smaller_values.register
-def _(param: UntilType, value: int | None, at: GenerationContext) -> Iterable[int]:
-    return _between(at.tick + 1, at.ticks if value is None else value)
-
-
-@smaller_values.register
-def _(param: SpanType, value: tuple[int, int], at: GenerationContext) -> Iterable[tuple[int, int]]:
-    least, most = value
-    yield from ((ticks, ticks) for ticks in _between(1, most))
-    if least < most:
-        yield most, most
-
-
-@smaller_values.register
-def _(param: OrdinalType, value: int, at: GenerationContext) -> Iterable[int]:
-    return (1,) if value > 1 else ()
-
-
-@smaller_values.register
-def _(param: CountType, value: int, at: GenerationContext) -> Iterable[int]:
-    return range(1, value)
-
-
-@smaller_values.register
-def _(param: LinksType, value: LinkSet | None, at: GenerationContext) -> Iterable[LinkSet]:
+def _fewer_links(value: LinkSet | None, peers: int) -> Iterator[LinkSet]:
     """Yield subsets of the links: those of one peer, one direction, or fewer peers on a side."""
-    all_peers = range(1, at.peers + 1)
+    all_peers = range(1, peers + 1)
     if value is None:
         yield from (LinkSet((peer,), None, both=True, others="targets") for peer in all_peers)
         return
@@ -257,10 +198,7 @@ def _(param: LinksType, value: LinkSet | None, at: GenerationContext) -> Iterabl
         yield from (LinkSet(part, tuple(there), value.both) for part in _subsets(here))
 
 
-@smaller_values.register
-def _(
-    param: GroupsType, value: Any, at: GenerationContext
-) -> Iterable[tuple[tuple[int, ...], ...]]:
+def _smaller_partitions(value: Sequence[Sequence[int]]) -> Iterator[tuple[Sequence[int], ...]]:
     """Yield variants of a partition with fewer groups, or with fewer peers in one group."""
     if len(value) > 1:
         yield from _subsets(value)
@@ -268,16 +206,6 @@ def _(
         if len(group) > 1:
             for fewer in _subsets(group):
                 yield (*value[:index], fewer, *value[index + 1 :])
-
-
-@smaller_values.register
-def _(param: ReceiversType, value: Any, at: GenerationContext) -> Iterable[tuple[int, ...] | None]:
-    """Return simpler receivers for a crashing peer's last send: all (None), then subsets."""
-    if not value:
-        return ()
-    if len(value) == 1:
-        return (None,)
-    return (None, *_subsets(value))
 
 
 def _between(least: int, value: int) -> Iterator[int]:
