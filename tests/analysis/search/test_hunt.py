@@ -11,7 +11,7 @@ import ringscope as rs
 from ringscope import hunt
 from ringscope.analysis.search.finding import Finding
 from ringscope.analysis.search.guarantees import first_violation
-from ringscope.analysis.search.profiles.store import StoreProfile
+from ringscope.analysis.search.profiles.profile import StoreProfile
 from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules, quiet_scenario
 from ringscope.analysis.search.search import search
 from ringscope.analysis.search.shrink import ShrinkState, _drop_bystanders

@@ -37,7 +37,7 @@ def finish(state):
 @pytest.mark.parametrize(("runs", "fanout"), [(0, 3), (ENOUGH_RUNS, 5)])
 def test_no_round_of_shrinking_starts_after_enough_runs(runs, fanout):
     state = ShrinkState(load("FANOUT: 5"), 1, SEEN, always_fails)
-    state.runs = runs
+    state._runner.runs = runs
     finish(state)
     assert state.scenario.fanout == fanout
 
@@ -52,7 +52,7 @@ def test_second_round_removes_a_line_that_the_first_round_has_made_unnecessary()
 def test_only_the_merging_of_faults_runs_after_the_budget_is_spent():
     clogs = "AT 5 CLOG FROM 1 TO 2 UNTIL 15", "AT 15 CLOG FROM 1 TO 2 UNTIL 25"
     state = ShrinkState(load(*clogs), 1, SEEN, always_fails)
-    state.runs = MOST_RUNS
+    state._runner.runs = MOST_RUNS
     finish(state)
     assert [(clog.tick, clog.until) for clog in state.actions] == [(5, 25)]
     assert state.runs == MOST_RUNS + 1

@@ -5,7 +5,6 @@ course's tests, clients wait for the group to form, create each key once, and ne
 concurrently. Other faults are tried only if the user asks for them.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from itertools import pairwise
@@ -22,32 +21,11 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario
 from ringscope.support.randomness import RandomStream
 
-#: The fault classes that are used in rotation, for a key-value store and for a failure detector.
-STORE_ROTATION = ("none", "crash", "crash", "loss")
-DETECTOR_ROTATION = ("crash", "loss")
 #: The minimum number of ticks between two operations on a key. An operation takes two ticks.
 MIN_GAP_TICKS = 4
 #: The probability of message loss in the course's tests.
 _LOSS = 0.1
 _KEYS = [f"k{number}" for number in range(200)]
-
-
-def course_classes(scenario: Scenario) -> Sequence[str]:
-    """Return the fault classes, such as "crash" and "loss", that the course's assignment covers.
-
-    The search uses them in turn, so a class that is listed twice is used twice as often.
-    """
-    return STORE_ROTATION if scenario.capabilities.has_clients else DETECTOR_ROTATION
-
-
-def without_example(scenario: Scenario) -> Scenario:
-    """Return `scenario` without its actions, if they are just the example that comes with the code.
-
-    Otherwise return `scenario` unchanged.
-    """
-    assert scenario.code is not None
-    lines = re.findall(r"^AT .*", scenario.code.scenario or "", re.MULTILINE)
-    return scenario.with_(timeline=[]) if lines == list(map(str, scenario.timeline)) else scenario
 
 
 def course_schedule(
@@ -59,7 +37,7 @@ def course_schedule(
     peers have time to recover.
 
     Args:
-        faults: One of the names that `course_classes` returns, such as "crash".
+        faults: A fault class of the assignment: "none", "crash" or "loss".
         operations: The maximum number of client operations to add.
     """
     start = settle_tick(scenario)

@@ -128,7 +128,7 @@ class Nemesis:
             self._winners = sorted(set(watch.triggered_peers(_WINS, 0, unreachable)))
         for peer in self._winners:
             self._clients.probe_early(peer)
-        for peer in watch.new_leaders():
+        for peer in watch.new_leaders:
             if peer not in earlier_winners:
                 self._clients.probe_early(peer)
         if self._follows_steps:

@@ -64,9 +64,7 @@ def fit_faults(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action
             yield action
 
 
-def fit_operations(
-    actions: Iterable[Action], scenario: Scenario, seed: int = 1
-) -> Iterator[Action]:
+def fit_operations(actions: Iterable[Action], scenario: Scenario, seed: int) -> Iterator[Action]:
     """Yield `actions`, adapting or dropping the client operations that the peers cannot handle.
 
     For peers that need numbers as values, "v7" becomes "7". If the node has a workload, the store's

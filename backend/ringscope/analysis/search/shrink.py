@@ -145,10 +145,6 @@ class ShrinkState:
         """The number of variants that have been run."""
         return self._runner.runs
 
-    @runs.setter
-    def runs(self, runs: int) -> None:
-        self._runner.runs = runs
-
     @property
     def spent(self) -> int:
         """The work done so far: the number of runs, weighted by how slow the peers are to run."""

@@ -53,7 +53,7 @@ class Swarm:
     Args:
         operations: The maximum number of client operations.
         number: The index of this run in the search, which influences its faults and how it ends.
-        step_draws: The random source for crashes in the middle of a handler. None disables them.
+        step_draws: The random source for crashes in the middle of a handler.
         limits_lost_state: Whether to crash only a few different peers, so that some data survives.
 
     Attributes:
@@ -67,9 +67,9 @@ class Swarm:
         operations: int,
         randbelow: RandBelow,
         number: int,
-        step_draws: RandBelow | None = None,
+        step_draws: RandBelow,
         *,
-        limits_lost_state: bool = False,
+        limits_lost_state: bool,
     ) -> None:
         # The order of the random draws must not change, or a seed would give another schedule.
         profile = profile_of(scenario)
@@ -78,7 +78,8 @@ class Swarm:
         self._limits_lost_state = limits_lost_state
         self._checks_liveness = number % profile.liveness_interval() == 0
         self._dice = Dice(randbelow, profile.stretches())
-        self._crash_dice = _draw_crash_dice(scenario, step_draws)
+        crash_dice = Dice(step_draws, profile.stretches())
+        self._crash_dice = crash_dice if draws_step_crashes(scenario, crash_dice) else None
         sizes, self._triggers = survey(scenario)
         self._tactic = self._draw_tactic(number)
 
@@ -341,14 +342,6 @@ class Swarm:
         return dice.choose(
             (LinkSet(peer, None, others="targets"), LinkSet(None, peer, others="sources"))
         )
-
-
-def _draw_crash_dice(scenario: Scenario, step_draws: RandBelow | None) -> Dice | None:
-    """Return the dice for crashes in the middle of a handler, or None if the run gets none."""
-    if step_draws is None:
-        return None
-    dice = Dice(step_draws, profile_of(scenario).stretches())
-    return dice if draws_step_crashes(scenario, dice) else None
 
 
 def _probe(

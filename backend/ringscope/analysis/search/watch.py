@@ -139,6 +139,7 @@ class Watch:
         traffic: The messages sent in each tick so far.
         expecting: The peers that are probably waiting for replies. They have just started, received
             an operation, taken a role, or sent a message after a silence.
+        new_leaders: The peers that took a leader-like role in the last tick.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, dice: Dice, triggers: Triggers) -> None:
@@ -158,7 +159,7 @@ class Watch:
         signs = triggers.prominent
         self._leader_roles = {sign.name for sign in signs if sign.sort == "role"}
         self._leader_message_kinds = {sign.name for sign in signs if sign.sort == "sends"}
-        self._new_leaders: Sequence[int] = ()
+        self.new_leaders: Sequence[int] = ()
         # A stable group sends no rare messages. One that a new leader receives is probably a vote.
         self._rare_message_kinds = set(triggers.rare)
         self._vote_message_kinds: set[str] = set()
@@ -176,7 +177,7 @@ class Watch:
         self._roles.update(roles)
         self._update_expecting()
 
-        self._new_leaders = ()
+        self.new_leaders = ()
         if self._leader_roles and self._roles.may_have_changed:
             self._update_leaders_from_roles()
         # This comes last, so the messages decide if both roles and messages point to leaders.
@@ -203,8 +204,8 @@ class Watch:
     def _update_leaders_from_roles(self) -> None:
         """Take the peers with a leader's role as leaders, and note which messages elected them."""
         self._clients.leaders = self._roles.list_holders(self._leader_roles)
-        self._new_leaders = self._roles.list_new_holders(self._leader_roles)
-        for leader in self._new_leaders:
+        self.new_leaders = self._roles.list_new_holders(self._leader_roles)
+        for leader in self.new_leaders:
             received_kinds = {message.kind for _, target, message in self.heard if target == leader}
             self._vote_message_kinds |= received_kinds & self._rare_message_kinds
 
@@ -296,10 +297,6 @@ class Watch:
             if previous_tick is None or now - previous_tick >= silence:
                 yield peer
             self._last_match_tick[trigger, peer] = now
-
-    def new_leaders(self) -> Sequence[int]:
-        """Return the peers that took a leader-like role in the last tick."""
-        return self._new_leaders
 
     def leaders(self, peers: Sequence[int]) -> list[int]:
         """Return the leaders among `peers`. If there is none, return the recently busiest peer."""

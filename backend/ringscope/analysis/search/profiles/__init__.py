@@ -7,10 +7,9 @@ returns the profile for a scenario. To support a new kind of peer, add a subclas
 from collections.abc import Mapping
 
 from ringscope.analysis.search.profiles.cpp import CppProfile
-from ringscope.analysis.search.profiles.profile import SearchProfile
+from ringscope.analysis.search.profiles.profile import SearchProfile, StoreProfile
 from ringscope.analysis.search.profiles.program import ProgramProfile
 from ringscope.analysis.search.profiles.python import PythonProfile
-from ringscope.analysis.search.profiles.store import StoreProfile
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.capabilities import PeerKind
 

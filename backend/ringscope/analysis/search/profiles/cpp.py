@@ -1,5 +1,6 @@
 """Adapt the failure search to a student's C++ solution."""
 
+import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from ringscope.actions.action import Action
@@ -62,11 +63,18 @@ class CppProfile(SearchProfile):
 
     def starting_point(self) -> Scenario:
         """Return the scenario to add faults to. A default example timeline is removed from it."""
-        return assignment.without_example(self.scenario)
+        scenario = self.scenario
+        assert scenario.code is not None
+        lines = re.findall(r"^AT .*", scenario.code.scenario or "", re.MULTILINE)
+        is_example = lines == list(map(str, scenario.timeline))
+        return scenario.with_(timeline=[]) if is_example else scenario
 
     def own_classes(self) -> Sequence[str]:
         """Return the fault classes that the course's assignment covers."""
-        return assignment.course_classes(self.scenario)
+        # The search uses them in turn, so a class that is listed twice is used twice as often.
+        if self.offered.has_clients:
+            return "none", "crash", "crash", "loss"
+        return "crash", "loss"
 
     def own_schedule(self, faults: str, operations: int, randbelow: RandBelow) -> Scenario:
         """Return a random scenario like the course's tests, with the kind of faults `faults`."""
@@ -112,7 +120,7 @@ class CppProfile(SearchProfile):
 
 
 def assess_finding(
-    scenario: Scenario, seed: int, name: str, tick: int, exemption: str = ""
+    scenario: Scenario, seed: int, name: str, tick: int, exemption: str
 ) -> Iterator[str]:
     """Yield sentences that say whether a violation breaks a requirement of the assignment.
 

@@ -1,4 +1,4 @@
-"""The base class for everything that the failure search does differently for each kind of peer."""
+"""The base class of the search profiles, and the profile of the built-in store."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
@@ -8,6 +8,7 @@ from ringscope.actions.action import Action
 from ringscope.analysis.search.required_faults import Need
 from ringscope.analysis.search.values import RandBelow
 from ringscope.analysis.why.scenario_comments import ViolationNotes, explain_violation
+from ringscope.checking.audit.exemptions.table import STORE_EXEMPTIONS
 from ringscope.checking.audit.violation import Violation
 from ringscope.peers.python.branches.gaps import CodeCoverage
 from ringscope.simulation.faults.peers import Fail
@@ -190,3 +191,17 @@ class SearchProfile:
     def repeat_advice(self) -> str:
         """Return advice on how to make the user's code deterministic, or "" for built-in peers."""
         return ""
+
+
+class StoreProfile(SearchProfile):
+    """The failure search's settings for the built-in store.
+
+    The generic fault generator ("swarm") is off by default, because the generators that were
+    written for this store test it better.
+    """
+
+    unfit_classes = ("swarm",)
+    exemptions = STORE_EXEMPTIONS
+    reports_late_lists = True
+    is_unknown_code = False
+    runs_in_any_group = True
