@@ -5,6 +5,9 @@ For example, `FAIL RANDOM` becomes `FAIL 3`, and random loss becomes the loss of
 Each function here runs the scenario once.
 """
 
+from collections.abc import Iterator
+from contextlib import closing
+
 from ringscope.actions.action import Action
 from ringscope.actions.operations import OPERATIONS
 from ringscope.actions.param_types import LinkSet
@@ -31,46 +34,39 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario
 
 
+def _events_of(scenario: Scenario, seed: int, trace: bool = False) -> Iterator[AnyEvent]:
+    with closing(RunInputs.of(scenario, seed).cluster(trace)) as cluster:
+        while cluster.tick < cluster.ticks:
+            yield from cluster.advance(cluster.ticks)
+
+
 def as_it_happened(scenario: Scenario, seed: int) -> list[Action]:
     """Return a timeline in which randomly chosen peers are named explicitly.
 
     The timeline also contains the actions of the course's built-in tests.
     """
-    recorder = _ActionRecorder(scenario)
-    RunInputs.of(scenario, seed).run([recorder])
-    return recorder.actions
-
-
-class _ActionRecorder:
-    """Collects, for each event of a run that an action can cause, the action that repeats it."""
-
-    def __init__(self, scenario: Scenario) -> None:
-        self.actions: list[Action] = []
-        self._scenario = scenario
-        self._crashed: set[int] = set()
-        # The (tick, peer) of each exception in a node. The resulting crash needs no action.
-        self._raised: set[tuple[int, int]] = set()
-
-    def on_event(self, event: AnyEvent) -> None:
-        scenario = self._scenario
-        actions = self.actions
+    actions: list[Action] = []
+    crashed: set[int] = set()
+    # The (tick, peer) of each exception in a node. The resulting crash needs no action.
+    raised: set[tuple[int, int]] = set()
+    for event in _events_of(scenario, seed):
         tick = event.tick
         match event:
             case OperationStarted():
-                actions.append(self._operation_of(event))
+                actions.append(_operation_of(event, scenario))
             case NodeFailed(peer=peer):
-                self._raised.add((tick, peer))
-            case PeerFailed(peer=peer) if (tick, peer) not in self._raised:
+                raised.add((tick, peer))
+            case PeerFailed(peer=peer) if (tick, peer) not in raised:
                 if not event.within:  # Otherwise a `StepCrash` fault has caused the crash.
                     actions.append(Fail(tick, peer))
-                self._crashed.add(peer)
+                crashed.add(peer)
             case ActionApplied(action=Kill() as kill) if actions[-1:] == [Fail(tick, kill.peer)]:
                 actions[-1] = kill  # The crash that we have just recorded was really a `KILL`.
             case PeerLeaving(peer=peer):
                 actions.append(Leave(tick, peer))
-            case PeerStarted(peer=peer) if peer in self._crashed:
+            case PeerStarted(peer=peer) if peer in crashed:
                 actions.append(Restart(tick, peer, event.keeps_store))
-                self._crashed.remove(peer)
+                crashed.remove(peer)
             case PeerStarted(peer=peer):
                 is_initial_start = peer <= scenario.peers and tick == scenario.start_tick(peer)
                 if not is_initial_start:
@@ -83,14 +79,16 @@ class _ActionRecorder:
                 actions.append(action)
             case _:
                 pass
+    return actions
 
-    def _operation_of(self, event: OperationStarted) -> Action:
-        via = event.coordinator
-        if workload := self._scenario.workload:
-            return workload.request(event.tick, event.kind, event.key, event.operands, via)
-        kind = OPERATIONS[event.kind]
-        value = event.value if kind.stores else None
-        return kind.of(event.tick, event.key, event.operands, value, via)
+
+def _operation_of(event: OperationStarted, scenario: Scenario) -> Action:
+    via = event.coordinator
+    if workload := scenario.workload:
+        return workload.request(event.tick, event.kind, event.key, event.operands, via)
+    kind = OPERATIONS[event.kind]
+    value = event.value if kind.stores else None
+    return kind.of(event.tick, event.key, event.operands, value, via)
 
 
 def as_single_messages(fault: MessageFault, scenario: Scenario, seed: int) -> list[Action]:
@@ -127,29 +125,18 @@ def _faults_for_hits(event: MessagesSent, cluster: Cluster, fault: MessageFault)
 
 def as_cuts(fault: NetworkFault, scenario: Scenario, seed: int) -> list[Action]:
     """Return a `CUT` fault for each tick and sender that lost store messages during `fault`."""
-    recorder = _LossRecorder()
-    RunInputs.of(scenario, seed).run([recorder], trace=True)
+    lost_to: dict[tuple[int, int], set[int]] = {}  # By (tick, source).
+    for event in _events_of(scenario, seed, trace=True):
+        if isinstance(event, MessagesSent) and event.layer == "store":
+            for source, target, fate in zip(event.sources, event.targets, event.fates, strict=True):
+                if fate in (LOST, CUT):
+                    lost_to.setdefault((event.tick, source), set()).add(target)
     end = scenario.ticks if fault.end_tick is None else fault.end_tick
     return [
         Cut(tick, LinkSet((source,), tuple(sorted(targets))), tick + 1)
-        for (tick, source), targets in recorder.targets.items()
+        for (tick, source), targets in lost_to.items()
         if fault.tick <= tick < end
     ]
-
-
-class _LossRecorder:
-    """Collects the `targets` of the store messages that were lost, by (tick, source)."""
-
-    def __init__(self) -> None:
-        self.targets: dict[tuple[int, int], set[int]] = {}
-
-    def on_event(self, event: AnyEvent) -> None:
-        if isinstance(event, MessagesSent) and event.layer == "store":
-            for source, target, outcome in zip(
-                event.sources, event.targets, event.fates, strict=True
-            ):
-                if outcome in (LOST, CUT):
-                    self.targets.setdefault((event.tick, source), set()).add(target)
 
 
 def list_crash_ticks(fault: StepCrash, scenario: Scenario, seed: int) -> list[int]:
