@@ -19,8 +19,8 @@ def new_call(tick, name, **fields):
 
 def selection_of(*calls):
     flow = DataFlow(calls)
-    ranking = Ranking(calls, symptoms=[], written=(), is_stuck=False, aside=(), flow=flow)
-    return Selection(calls, flow, ranking)
+    ranking = Ranking(flow, symptoms=[], written=(), is_stuck=False, aside=())
+    return Selection(flow, ranking)
 
 
 def test_restart_without_effect_is_essential_only_in_a_stuck_run():

@@ -52,7 +52,7 @@ def condition_steps(
     writes = _latest_writes(flow, found)
     symptoms = list(dict.fromkeys(write.call for write in writes))
     written = {change.new for call in symptoms for change in call.changes if "'" in change.new}
-    story = Story(rerun.cache.operations, flow.calls, symptoms, written, is_stuck, flow=flow)
+    story = Story(rerun.cache.operations, flow, symptoms, written, is_stuck)
     story.keep_writes(writes)
     story.keep(islice(skipped_writes(flow, writes, found.peers[:_FOLLOWED_PEERS]), 1))
     stuck = list(found.values)[:_STUCK] if is_stuck else ()
@@ -205,11 +205,7 @@ def _deciding_writes(history: list[Write], histories: list[list[Write]]) -> Iter
 
 
 def error_steps(
-    rerun: Rerun,
-    peer: int,
-    tick: int,
-    roots: Collection[Incident] = (),
-    incidents: CauseTracker | None = None,
+    rerun: Rerun, peer: int, tick: int, roots: Collection[Incident], incidents: CauseTracker
 ) -> list[ExplanationStep]:
     """Explain an exception of `peer` in `tick`: show the failed handler call and earlier calls.
 
@@ -227,12 +223,12 @@ def error_steps(
         steps = call_steps([failed[0], *calls_leading_to(failed[0], _BEFORE)][::-1])
         return [*steps[:-2], *as_essential(steps[-2:])]
     flow = DataFlow(calls[: calls.index(failed[0]) + 1])
-    story = Story(rerun.cache.operations, flow.calls, failed, flow=flow)
+    story = Story(rerun.cache.operations, flow, failed)
     story.keep([failed[0], flow.find_trigger(failed[0])])
     writes = _writes_behind_error(flow, failed[0])
     story.keep_writes(writes)
     _keep_origins(story, flow, writes)
-    story.show_causes(roots, incidents or CauseTracker(), tick)
+    story.show_causes(roots, incidents, tick)
     story.show(calls_leading_to(failed[0], _BEFORE))
     return story.steps()
 

@@ -238,12 +238,11 @@ class NodeOutcome(ExplainedOutcome):
         flow = DataFlow(calls)
         story = Story(
             run.operations,
-            calls,
+            flow,
             symptoms=[*end, *confirmed],
             written={text for call in storing for text in _gained(call)},
             is_stuck=not self.wrong,
             aside=self._unrelated(calls),
-            flow=flow,
         )
         if answer:
             trail = answer_trail(flow, started, answer)

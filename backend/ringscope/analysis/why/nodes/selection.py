@@ -5,7 +5,7 @@ The rules in `story` and `story_rules` add calls to a `Selection`, and never rem
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -29,9 +29,6 @@ class Selection:
     A call that is *kept* is essential. A call that is only *added* is a detail, which a short
     explanation may leave out.
 
-    Args:
-        calls: All candidate calls, in order.
-
     Attributes:
         steps: For each step, the call that was selected, and the calls that the step describes.
             These are that call and the calls of other peers that did the same in the same tick.
@@ -39,13 +36,13 @@ class Selection:
             violation is about, if any.
     """
 
-    def __init__(self, calls: Sequence[HandlerCall], flow: DataFlow, ranking: Ranking) -> None:
+    def __init__(self, flow: DataFlow, ranking: Ranking) -> None:
         self.flow = flow
         self.ranking = ranking
         self.steps: dict[HandlerCall, list[HandlerCall]] = {}
         self.essential: dict[HandlerCall, list[Write]] = {}
         self._by_tick: dict[int, list[HandlerCall]] = defaultdict(list)
-        for call in calls:
+        for call in flow.calls:
             self._by_tick[call.tick].append(call)
 
     # --- what has been selected -------------------------------------------------------------------

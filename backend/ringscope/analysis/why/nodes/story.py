@@ -86,27 +86,23 @@ class Story:
     calls as details, up to a total of `STEPS`.
 
     Args:
-        calls: All candidate calls, in order.
+        flow: The data flow of all candidate calls.
         symptoms: The calls in which the violation becomes visible, the most important first.
         written: Values that should have been kept, as text. A call that removes one is suspicious.
         is_stuck: Whether something failed to happen. Then calls that sent nothing rank higher.
         aside: Calls that are unrelated to the violation, and so are not ranked.
-        flow: The data flow of `calls`, if it is already computed.
     """
 
     def __init__(
         self,
         operations: Mapping[int, OperationStarted],
-        calls: Sequence[HandlerCall],
+        flow: DataFlow,
         symptoms: Sequence[HandlerCall],
         written: Collection[str] = (),
         is_stuck: bool = False,
         aside: Container[HandlerCall] = (),
-        flow: DataFlow | None = None,
     ) -> None:
-        flow = flow or DataFlow(calls)
-        ranking = Ranking(calls, symptoms, written, is_stuck, aside, flow)
-        self._selection = Selection(calls, flow, ranking)
+        self._selection = Selection(flow, Ranking(flow, symptoms, written, is_stuck, aside))
         self._operations = operations
         self._symptoms = symptoms
         self._is_stuck = is_stuck
@@ -225,6 +221,6 @@ class Story:
         self.show(call for call in ranking.not_yet_shown() if call.is_handler or call.changes)
 
 
-def calls_leading_to(call: HandlerCall | None, most: int) -> Iterator[HandlerCall]:
+def calls_leading_to(call: HandlerCall, most: int) -> Iterator[HandlerCall]:
     """Yield up to `most` calls of the message chain that led to `call`, the nearest first."""
-    return islice(call.chain(0), 1, most + 1) if call else iter(())
+    return islice(call.chain(0), 1, most + 1)

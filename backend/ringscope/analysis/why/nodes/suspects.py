@@ -153,28 +153,27 @@ class Ranking:
     """Scores handler calls by how likely they are to explain a violation.
 
     Args:
-        calls: All candidate calls, in order.
+        flow: The data flow of all candidate calls.
         symptoms: The calls in which the violation becomes visible.
         written: Values that should have been kept, as text. A call that removes one scores higher.
         is_stuck: Whether something failed to happen. Then calls that sent nothing score higher.
         aside: Calls that are unrelated to the violation, and get no score.
-        flow: The data flow of `calls`, if it is already computed.
     """
 
     def __init__(
         self,
-        calls: Sequence[HandlerCall],
+        flow: DataFlow,
         symptoms: Sequence[HandlerCall],
         written: Collection[str],
         is_stuck: bool,
         aside: Container[HandlerCall],
-        flow: DataFlow | None = None,
     ) -> None:
+        calls = flow.calls
         self._written = written
         self._is_stuck = is_stuck
         self._paths = {call: (call.name, frozenset(call.lines)) for call in calls}
         self._counts = Counter(self._paths.values())
-        self._flow = flow or DataFlow(calls)
+        self._flow = flow
         self._distances = self._flow.distances(symptoms)
         self._end = calls[-1].tick if calls else 0
         self._scores = {
