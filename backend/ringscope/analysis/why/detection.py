@@ -25,9 +25,10 @@ from ringscope.analysis.why.facts.membership import (
 )
 from ringscope.analysis.why.found_detection import DetectionParts, FoundDetection
 from ringscope.analysis.why.minimal_causes import Causes, minimal_causes
+from ringscope.analysis.why.missing_messages import trace_messages
 from ringscope.analysis.why.nodes.node_detection import NodeDetection
 from ringscope.checking.history.incidents import Incident
-from ringscope.checking.history.message_tracker import MessageTracker, TracedMessage, on_layer
+from ringscope.checking.history.message_tracker import TracedMessage, on_layer
 from ringscope.peers.membership.lists import UNLISTED, MembershipProtocol, Row
 from ringscope.peers.membership.registry import PROTOCOLS
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
@@ -97,7 +98,8 @@ class _HeartbeatDetection(FoundDetection):
         self._last_heartbeat_tick = self._heartbeats.known_since(self._observer, self._tick - 1)
         self._newest = self._heartbeats.known(self._observer, self._tick - 1)
         self._reached = self._heartbeats.reached(self._newest)
-        self._messages = self._messages_since(self._reached)
+        ticks = range(self._reached, self._tick + 1)
+        self._messages, _ = trace_messages(rerun, ticks, on_layer("membership"))
         self._late = [
             message
             for message in self._messages
@@ -119,12 +121,6 @@ class _HeartbeatDetection(FoundDetection):
             self._suspicions.append(tick.number)
         self._heartbeats.on_tick(tick)
         self._observers_heartbeats.on_tick(tick)
-
-    def _messages_since(self, first: int) -> list[TracedMessage]:
-        tracker = MessageTracker(on_layer("membership"))
-        end = self._tick + 1
-        ticks = self._rerun.ticks(end, traced=range(first, end), since=first)
-        return [message for tick in ticks for message in tracker.on_tick(tick).sent]
 
     # --- the member left -------------------------------------------------------------------------
 

@@ -14,15 +14,15 @@ from ringscope.analysis.why.explanation import (
     new_step,
 )
 from ringscope.analysis.why.facts.clients import CopiesChanged, CopiesNow, NoCopySent
-from ringscope.analysis.why.missing_messages import MissingMessages
+from ringscope.analysis.why.missing_messages import MissingMessages, naming_key, trace_messages
 from ringscope.analysis.why.nodes import has_handlers
 from ringscope.analysis.why.nodes.handler_calls import HandlerTracker
 from ringscope.analysis.why.nodes.handler_steps import call_steps
 from ringscope.checking.history.copies import CopyTracker
 from ringscope.checking.history.incidents import ABSENCES, Incident
 from ringscope.checking.history.membership_matrix import MembershipMatrix
-from ringscope.checking.history.message_tracker import MessageTracker, TracedMessage
-from ringscope.events import CopyDropped, CopyStored, MembersRemoved, MessagesSent
+from ringscope.checking.history.message_tracker import TracedMessage
+from ringscope.events import CopyDropped, CopyStored, MembersRemoved
 from ringscope.peers.store.messages import TRANSACTION, Version
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
@@ -146,7 +146,8 @@ class KeyCopies:
             return
         yield from self._removal_steps()
         first = max(story_ticks(self._rerun, self._last).start, self._write_start_tick)
-        named, received = self._messages(range(first, self._last + 1))
+        ticks = range(first, self._last + 1)
+        named, received = trace_messages(self._rerun, ticks, naming_key(self._key))
         since = max(self._stops[-1].began, first) if self._stops else first
         sent = [
             message
@@ -186,21 +187,6 @@ class KeyCopies:
     def _write_start_tick(self) -> int:
         writer = self._rerun.cache.operations.get(self._newest.version[TRANSACTION])
         return min(writer.tick, self._newest.tick) if writer else self._newest.tick
-
-    def _messages(self, ticks: range) -> tuple[list[TracedMessage], set[str]]:
-        """Return the messages sent in `ticks` that name the key, and the ids of those received."""
-
-        def select(event: MessagesSent) -> list[int]:
-            return [number for number, keys in enumerate(event.keys) if self._key in keys]
-
-        tracker = MessageTracker(select)
-        sent = []
-        received = set()
-        for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
-            messages = tracker.on_tick(tick)
-            sent += messages.sent
-            received |= {message.id for message in messages.received}
-        return sent, received
 
 
 def _change_fact(event: CopyStored | CopyDropped) -> CopiesChanged:

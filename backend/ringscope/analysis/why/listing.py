@@ -1,6 +1,7 @@
 """Explain why one peer has another in its member list, or why it does not."""
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
@@ -20,12 +21,11 @@ from ringscope.analysis.why.facts.code import TrailEnded
 from ringscope.analysis.why.facts.counterfactuals import ListOtherwise
 from ringscope.analysis.why.facts.membership import ListChanged, ListSeen, ListState
 from ringscope.analysis.why.minimal_causes import Actions, minimal_causes
-from ringscope.analysis.why.missing_messages import MissingMessages
+from ringscope.analysis.why.missing_messages import MissingMessages, trace_messages
 from ringscope.analysis.why.nodes.handler_calls import HandlerCall, HandlerTracker, changed_members
 from ringscope.analysis.why.nodes.handler_steps import call_steps, trigger_of, unhandled
 from ringscope.analysis.why.nodes.node_detection import last_update_step
 from ringscope.checking.history.incidents import ABSENCES, STARTS, Incident
-from ringscope.checking.history.message_tracker import MessageTracker, TracedMessage
 from ringscope.events import MembersJoined, MembersRemoved, MessagesSent
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
 
@@ -234,14 +234,15 @@ class Listing:
     @cached_property
     def _join_attempt(self) -> "_JoinAttempt":
         _, newcomer = max((start.began, start.peer or 0) for start in self._last_starts())
+        ticks = self._joining_ticks
         return _JoinAttempt(
             rerun=self._rerun,
             incidents=self._incidents,
             handlers=self._handlers,
             peers=(self._observer, self._member),
             newcomer=newcomer,
-            ticks=self._joining_ticks,
-            last_tick=self._last,
+            ticks=ticks,
+            last_tick=ticks[-1] if ticks else self._last,
         )
 
     @property
@@ -294,42 +295,33 @@ class Listing:
         return None
 
 
+@dataclass
 class _JoinAttempt:
     """The handler calls and the messages with which a peer tried in vain to join the group.
 
-    Args:
+    Attributes:
         handlers: The recorded handler calls, or None if a built-in protocol keeps the member lists.
         peers: The observer and the member.
         newcomer: The one of the two `peers` that started later.
         ticks: The ticks of the attempt. If no attempt has failed, it is empty, as are all results.
-        last_tick: The last tick that the explanation covers.
+        last_tick: The tick by which the messages of the attempt should have arrived.
     """
 
-    def __init__(
-        self,
-        rerun: Rerun,
-        incidents: CauseTracker,
-        handlers: HandlerTracker | None,
-        peers: tuple[int, int],
-        newcomer: int,
-        ticks: range,
-        last_tick: int,
-    ) -> None:
-        self._rerun = rerun
-        self._incidents = incidents
-        self._handlers = handlers
-        self._peers = peers
-        self._newcomer = newcomer
-        self._ticks = ticks
-        self._last_tick = ticks[-1] if ticks else last_tick
+    rerun: Rerun
+    incidents: CauseTracker
+    handlers: HandlerTracker | None
+    peers: tuple[int, int]
+    newcomer: int
+    ticks: range
+    last_tick: int
 
     @cached_property
     def trail(self) -> list[HandlerCall]:
         """The newcomer's first call that sends a message, and the chain of calls that it causes."""
-        if not self._handlers:
+        if not self.handlers:
             return []
-        calls = self._handlers.calls(self._ticks.start, self._ticks.stop - 1)
-        sending_calls = [call for call in calls if call.peer == self._newcomer and call.sent]
+        calls = self.handlers.calls(self.ticks.start, self.ticks.stop - 1)
+        sending_calls = [call for call in calls if call.peer == self.newcomer and call.sent]
         if not sending_calls:
             return []
         trail = [sending_calls[0]]
@@ -338,45 +330,26 @@ class _JoinAttempt:
             if not next_calls:
                 break
             # Where the chain branches, we prefer the two peers that the question is about.
-            preferred = [call for call in next_calls if call.peer in self._peers]
+            preferred = [call for call in next_calls if call.peer in self.peers]
             trail.append(preferred[0] if preferred else next_calls[0])
         return trail
 
     @cached_property
     def missing_messages(self) -> MissingMessages:
         """The messages of the attempt that did not arrive."""
-        if not self._ticks:
+        if not self.ticks:
             messages = []
-        elif self._handlers:
-            messages = self._list_unhandled_on_trail()
+        elif self.handlers:
+            on_trail = [message for call in self.trail for message in call.sent]
+            messages = unhandled(on_trail, self.last_tick)
         else:
-            messages = self._list_unreceived_of_built_in_protocol()
-        return MissingMessages(messages, self._incidents, self._last_tick)
+            sent, received = trace_messages(self.rerun, self.ticks, self._select_messages)
+            messages = [message for message in sent if message.id not in received]
+        return MissingMessages(messages, self.incidents, self.last_tick)
 
-    def _list_unhandled_on_trail(self) -> list[TracedMessage]:
-        # A message from the last tick has had no time to arrive.
-        sent = [
-            message
-            for call in self.trail
-            for message in call.sent
-            if message.traced.tick < self._last_tick
-        ]
-        return unhandled(sent, self._last_tick)
-
-    def _list_unreceived_of_built_in_protocol(self) -> list[TracedMessage]:
-        tracker = MessageTracker(self._select_messages_of_newcomer)
-        ticks = self._ticks
-        sent = []
-        received_ids = set()
-        for tick in self._rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
-            messages = tracker.on_tick(tick)
-            sent += messages.sent
-            received_ids |= {message.id for message in messages.received}
-        return [message for message in sent if message.id not in received_ids]
-
-    def _select_messages_of_newcomer(self, event: MessagesSent) -> list[int]:
+    def _select_messages(self, event: MessagesSent) -> list[int]:
         """Return the indexes of the membership messages from or to the newcomer."""
         if event.layer != "membership":
             return []
         links = zip(event.sources, event.targets, strict=True)
-        return [index for index, link in enumerate(links) if self._newcomer in link]
+        return [index for index, link in enumerate(links) if self.newcomer in link]

@@ -1,7 +1,7 @@
 """Explain messages that did not reach their receivers in time, grouped by delivery outcome."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -9,7 +9,28 @@ from ringscope.analysis.why.causes import CauseTracker, lines_of
 from ringscope.analysis.why.explanation import ExplanationStep, new_step
 from ringscope.analysis.why.facts.messages import MessagesMissed
 from ringscope.checking.history.incidents import ABSENCES, STARTS, Incident
-from ringscope.checking.history.message_tracker import TracedMessage
+from ringscope.checking.history.message_tracker import MessageTracker, TracedMessage
+from ringscope.events import MessagesSent
+from ringscope.simulation.rerun import Rerun
+
+
+def trace_messages(
+    rerun: Rerun, ticks: range, select: Callable[[MessagesSent], Iterable[int]]
+) -> tuple[list[TracedMessage], set[str]]:
+    """Return the messages sent in `ticks` that `select` chooses, and the ids of those received."""
+    tracker = MessageTracker(select)
+    sent = []
+    received = set()
+    for tick in rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
+        messages = tracker.on_tick(tick)
+        sent += messages.sent
+        received |= {message.id for message in messages.received}
+    return sent, received
+
+
+def naming_key(key: str) -> Callable[[MessagesSent], Iterable[int]]:
+    """Return a `select` function for `MessageTracker` that selects the messages about `key`."""
+    return lambda event: [number for number, keys in enumerate(event.keys) if key in keys]
 
 
 class MissingMessages:

@@ -22,13 +22,14 @@ from ringscope.analysis.why.facts.store import (
     WriteMissed,
     WriteStored,
 )
+from ringscope.analysis.why.missing_messages import naming_key
 from ringscope.analysis.why.store.repairs import find_repair
 from ringscope.analysis.why.traced_operation import TracedOperation
 from ringscope.checking.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.checking.history.message_tracker import MessageTracker, TracedMessage
 from ringscope.checking.properties.single_copy import Call
 from ringscope.checking.properties.wrong_answers import WrongAnswer
-from ringscope.events import CopyStored, MessagesSent
+from ringscope.events import CopyStored
 from ringscope.peers.store.messages import (
     TRANSACTION,
     Copy,
@@ -147,12 +148,7 @@ class MissedWrite:
     def _messages_about_key(self) -> Iterator[tuple[TracedMessage, StoreMessage]]:
         """Rerun from the write's start, and yield each message about the key with its content."""
         run = self._traced.run
-        key = self._writer.key
-
-        def select(event: MessagesSent) -> list[int]:
-            return [number for number, keys in enumerate(event.keys) if key in keys]
-
-        tracker = MessageTracker(select)
+        tracker = MessageTracker(naming_key(self._writer.key))
         ticks = range(self._writer.tick, self._traced.last_tick)
         run.alternatives.require_work_left()
         for tick in run.rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
