@@ -60,8 +60,8 @@ class CallTracker:
         ids: The `RequestId` of each transaction number.
     """
 
-    def __init__(self, scenario: Scenario | None = None) -> None:
-        self._answer_tracker = AnswerTracker(scenario) if scenario and scenario.workload else None
+    def __init__(self, scenario: Scenario) -> None:
+        self._answer_tracker = AnswerTracker(scenario) if scenario.workload else None
         self.calls: dict[str, dict[int, Call]] = defaultdict(dict)
         self.ids: dict[int, RequestId] = {}
         self._transactions: dict[RequestId, int] = {}
@@ -172,7 +172,7 @@ class Alternatives:
     ) -> None:
         self._rerun = rerun
         self._original_calls = calls
-        self._wanted = sorted(wanted, key=_tick)
+        self._wanted = sorted(wanted, key=lambda request_id: request_id.request.tick)
         self._work_left = self._work_for_timeouts = max_work
         self.is_limited = max_work < inf
         shared = rerun.cache.alternatives
@@ -249,7 +249,3 @@ class Alternatives:
         """Charge the work budget for one computed tick and the operations that started in it."""
         operations = sum(type(event) is OperationStarted for event in tick.events)
         self._work_left -= 1 + OPERATION_TICKS * operations
-
-
-def _tick(wanted: RequestId) -> int:
-    return wanted.request.tick

@@ -18,10 +18,10 @@ from ringscope.analysis.why.action_phrases import deed_of
 from ringscope.analysis.why.causes import incident_steps, merge_facts
 from ringscope.analysis.why.check_subjects import (
     Pair,
-    PairTracker,
     has_to_fail_by_crashes,
     needs_success,
     operation_behind,
+    pair_behind,
 )
 from ringscope.analysis.why.detection import WhyDetection
 from ringscope.analysis.why.explanation import (
@@ -87,8 +87,7 @@ class _GradedRun:
         self.events = [event for span in rerun.spans() for event in span.events]
         self.incidents = IncidentTracker()
         self.operations = OperationTracker()
-        self.pairs = PairTracker(self.incidents)
-        EventDispatcher([self.incidents, self.operations, self.pairs]).dispatch(self.events)
+        EventDispatcher([self.incidents, self.operations]).dispatch(self.events)
         self.checks = self._graded(self.events)
 
     def events_without(self, actions: Actions) -> list[AnyEvent]:
@@ -219,7 +218,7 @@ class _FailedCheck:
         faults = [action for action in injected if not isinstance(action, ClientOperation)]
         for suspects in (faults, injected, written + injected):
             if len(suspects) <= _MAX_ACTIONS:
-                causes = minimal_actions(self._fails_without, suspects)
+                causes = minimal_actions(self._fails_without, suspects, suspects)
                 if causes:
                     return causes
         return frozenset()
@@ -336,7 +335,7 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
         holding = {verdict.name for verdict in summaries if verdict.standing == "holds"}
         if holding.issuperset(_LIST_PROPERTIES):
             return _Chain(right=_LIST_PROPERTIES)
-    pair = run.pairs.pair_behind(check, rerun.until - 1)
+    pair = pair_behind(check, run.events, run.incidents, rerun.until - 1)
     if pair:
         with suppress(QueryError):  # One peer stopped before the other started.
             return _pair_chain(rerun, pair)

@@ -66,67 +66,61 @@ class Pair(NamedTuple):
     tick: int
 
 
-class PairTracker:
-    """Records changes of member lists, to find the mistake that made a grading check fail."""
+def pair_behind(
+    check: Check, events: Iterable[AnyEvent], incidents: IncidentTracker, last: int
+) -> Pair | None:
+    """Return the mistake in a member list that best explains why `check` failed.
 
-    def __init__(self, incidents: IncidentTracker) -> None:
-        self.handlers = dict.fromkeys((MembersJoined, MembersRemoved), self.on_event)
-        self._incidents = incidents
-        self._events: list[MembersJoined | MembersRemoved] = []
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Record the event if it adds members to a list or removes them."""
-        if isinstance(event, MembersJoined | MembersRemoved):
-            self._events.append(event)
-
-    def pair_behind(self, check: Check, last: int) -> Pair | None:
-        """Return the mistake in a member list that best explains why `check` failed.
-
-        `last` must be the last tick recorded. An accuracy check, for example, prefers the first
-        removal of a live peer. Returns None if no mistake fits, or for other kinds of checks.
-        """
-        order = {
-            "join": ("unlisted",),
-            "completeness": ("listed", "unlisted", "removed-alive"),
-            "accuracy": ("removed-alive", "listed", "unlisted"),
-        }.get(check.id.partition(".")[2], ())
-        if not order:
-            return None
-        mistakes = list(self._mistakes(last))
-        for how in order:
-            for mistake in mistakes:
-                if mistake.how == how:
-                    return mistake
+    `last` must be the last tick of `events`. An accuracy check, for example, prefers the first
+    removal of a live peer. Returns None if no mistake fits, or for other kinds of checks.
+    """
+    order = {
+        "join": ("unlisted",),
+        "completeness": ("listed", "unlisted", "removed-alive"),
+        "accuracy": ("removed-alive", "listed", "unlisted"),
+    }.get(check.id.partition(".")[2], ())
+    if not order:
         return None
+    mistakes = list(_mistakes(events, incidents, last))
+    for how in order:
+        for mistake in mistakes:
+            if mistake.how == how:
+                return mistake
+    return None
 
-    def _mistakes(self, last: int) -> Iterator[Pair]:
-        """Yield the wrong changes of the lists in order, and then the entries that stayed wrong."""
-        # Whether the last change of the entry (observer, member) added the member.
-        listed: dict[tuple[int, int], bool] = {}
-        for event in self._events:
-            is_added = isinstance(event, MembersJoined)
-            for observer, member in zip(
-                map(int, event.observers), map(int, event.members), strict=True
-            ):
-                is_down = self._incidents.absence(member, event.tick) is not None
-                was_removed = listed.get((observer, member)) is False
-                if observer != member and not is_added and not is_down:
-                    yield Pair("removed-alive", observer, member, event.tick)
-                elif is_added and is_down and was_removed:
-                    yield Pair("listed", observer, member, event.tick)
-                listed[observer, member] = is_added
-        yield from self._final_mistakes(listed, last)
 
-    def _final_mistakes(self, listed: Mapping[tuple[int, int], bool], last: int) -> Iterator[Pair]:
-        """Yield the members that were never listed, and those still listed while they are down."""
-        incidents = self._incidents
-        starts = [incident for incident in incidents.all if incident.kind in STARTS]
-        peers = sorted({start.peer for start in starts if start.peer})
-        stops = {peer: incidents.last(peer, last, *ABSENCES) for peer in peers}
-        for observer, member in permutations(peers, 2):
-            if (observer, member) not in listed:
-                ends = [stop.began - 1 for stop in (stops[observer], stops[member]) if stop]
-                yield Pair("unlisted", observer, member, min([last, *ends]))
-            elif listed[observer, member] and incidents.absence(member, last):
-                if not stops[observer]:
-                    yield Pair("listed", observer, member, last)
+def _mistakes(events: Iterable[AnyEvent], incidents: IncidentTracker, last: int) -> Iterator[Pair]:
+    """Yield the wrong changes of the lists in order, and then the entries that stayed wrong."""
+    # Whether the last change of the entry (observer, member) added the member.
+    listed: dict[tuple[int, int], bool] = {}
+    for event in events:
+        if not isinstance(event, MembersJoined | MembersRemoved):
+            continue
+        is_added = isinstance(event, MembersJoined)
+        for observer, member in zip(
+            map(int, event.observers), map(int, event.members), strict=True
+        ):
+            is_down = incidents.absence(member, event.tick) is not None
+            was_removed = listed.get((observer, member)) is False
+            if observer != member and not is_added and not is_down:
+                yield Pair("removed-alive", observer, member, event.tick)
+            elif is_added and is_down and was_removed:
+                yield Pair("listed", observer, member, event.tick)
+            listed[observer, member] = is_added
+    yield from _final_mistakes(listed, incidents, last)
+
+
+def _final_mistakes(
+    listed: Mapping[tuple[int, int], bool], incidents: IncidentTracker, last: int
+) -> Iterator[Pair]:
+    """Yield the members that were never listed, and those still listed while they are down."""
+    starts = [incident for incident in incidents.all if incident.kind in STARTS]
+    peers = sorted({start.peer for start in starts if start.peer})
+    stops = {peer: incidents.last(peer, last, *ABSENCES) for peer in peers}
+    for observer, member in permutations(peers, 2):
+        if (observer, member) not in listed:
+            ends = [stop.began - 1 for stop in (stops[observer], stops[member]) if stop]
+            yield Pair("unlisted", observer, member, min([last, *ends]))
+        elif listed[observer, member] and incidents.absence(member, last):
+            if not stops[observer]:
+                yield Pair("listed", observer, member, last)

@@ -32,7 +32,6 @@ from ringscope.checking.history.message_tracker import TracedMessage, on_layer
 from ringscope.peers.membership.lists import UNLISTED, MembershipProtocol, Row
 from ringscope.peers.membership.registry import PROTOCOLS
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.simulation.scenario import Scenario
 
 _NO_PEERS: Row = np.empty(0, np.int64)
 
@@ -56,10 +55,9 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
         """
         if self.observer == self.member:
             raise QueryError(f"a peer never {self.verb}s itself; choose two different peers")
-        scenario = rerun.scenario
-        kind = NodeDetection if scenario.membership == "NODE" else _HeartbeatDetection
+        kind = NodeDetection if rerun.scenario.membership == "NODE" else _HeartbeatDetection
         answer, steps, found = kind(
-            rerun, scenario, self.verb, self.observer, self.member, self.before, causes
+            rerun, self.verb, self.observer, self.member, self.before, causes
         ).explain()
         question = f"Why did peer {self.observer} {self.verb} peer {self.member}?"
         doubts = doubt_facts(found, steps[-1].tick, pair=(self.observer, self.member))
@@ -83,18 +81,17 @@ class _HeartbeatDetection(FoundDetection):
     def __init__(
         self,
         rerun: Rerun,
-        scenario: Scenario,
         verb: DetectionVerb,
         observer: int,
         member: int,
         before: int | None,
         causes: Sequence[Incident] = (),
     ) -> None:
-        self._protocol = PROTOCOLS[scenario.membership]
+        self._protocol = PROTOCOLS[rerun.scenario.membership]
         self._suspicions: list[int] = []
         self._heartbeats = HeartbeatHistory(member, self._protocol)
         self._observers_heartbeats = HeartbeatHistory(observer, self._protocol)
-        super().__init__(rerun, scenario, verb, observer, member, before, causes)
+        super().__init__(rerun, verb, observer, member, before, causes)
         self._last_heartbeat_tick = self._heartbeats.known_since(self._observer, self._tick - 1)
         self._newest = self._heartbeats.known(self._observer, self._tick - 1)
         self._reached = self._heartbeats.reached(self._newest)

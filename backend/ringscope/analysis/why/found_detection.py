@@ -18,7 +18,6 @@ from ringscope.analysis.why.minimal_causes import (
 from ringscope.checking.history.incidents import STARTS, Incident
 from ringscope.events import MembersRemoved, MembersSuspected
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.simulation.scenario import Scenario
 
 
 class DetectionParts(NamedTuple):
@@ -42,7 +41,6 @@ class FoundDetection:
     def __init__(
         self,
         rerun: Rerun,
-        scenario: Scenario,
         verb: DetectionVerb,
         observer: int,
         member: int,
@@ -51,12 +49,12 @@ class FoundDetection:
     ) -> None:
         self._given = {cause.action for cause in causes}
         self._rerun = rerun
-        self._scenario = scenario
+        self._scenario = rerun.scenario
         self._verb = verb
         self._observer = observer
         self._member = member
         self._incidents = CauseTracker()
-        self._tick = self._find(before, scenario.peers)
+        self._tick = self._find(before, rerun.scenario.peers)
 
     def _on_tick(self, tick: ComputedTick) -> None:
         self._incidents.on_tick(tick)

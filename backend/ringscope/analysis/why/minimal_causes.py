@@ -114,17 +114,10 @@ def minimal_causes(
         near: The likely causes, which visibly contributed to the effect. They are tried first.
         others: Further incidents, which are tried if leaving out `near` is not enough.
     """
-
-    @cache
-    def happens(missing: Actions) -> bool:
-        return not missing or happens_without(missing)
-
     near = [cause for cause in near if cause.action is not None]
     actions = actions_of(near)
     everything = list(dict.fromkeys([*others, *near]))
-    found = _fewest(happens, actions) or _fewest(happens, actions_of(everything))
-    if found and len(actions) <= _FEW:
-        found = _with_substitutes(happens, found, actions, actions_of(everything))
+    found = minimal_actions(happens_without, actions, actions_of(everything))
     return [
         cause
         for cause in everything
@@ -132,15 +125,18 @@ def minimal_causes(
     ]
 
 
-def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Action]) -> Actions:
-    """Return a small subset of `actions` whose removal prevents a problem, or an empty set.
+def minimal_actions(
+    happens_without: Callable[[Actions], bool], near: list[Action], every: list[Action]
+) -> Actions:
+    """Return a small set of actions whose removal prevents a problem, or an empty set.
 
     `happens_without` reruns without some actions, and returns whether the problem still happens.
+    The likely causes, `near`, are tried first. `every` has all candidates, including these.
     """
     happens = cache(lambda missing: not missing or happens_without(missing))
-    found = _fewest(happens, actions)
-    if found and len(actions) <= _FEW:
-        return _with_substitutes(happens, found, actions, actions)
+    found = _fewest(happens, near) or _fewest(happens, every)
+    if found and len(near) <= _FEW:
+        return _with_substitutes(happens, found, near, every)
     return found
 
 

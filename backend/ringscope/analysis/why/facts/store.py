@@ -155,7 +155,7 @@ class NoReplyReason(msgspec.Struct, frozen=True):
     asked: tuple[int, ...] = ()
 
 
-def describe_no_replies(reasons: Sequence[NoReplyReason], was: str = "it was") -> str:
+def describe_no_replies(reasons: Sequence[NoReplyReason], was: str) -> str:
     """Combine the reasons why replicas did not reply into one clause, without duplicates."""
     every = [_no_reply_clause(reason, was) for reason in reasons]
     clauses = [clause for clause in dict.fromkeys(every) if clause]
