@@ -459,5 +459,5 @@ def _first_copy_steps(
     """Show when each of `peers` first stored the key, if that was before the operation."""
     stored = [e for e in events if isinstance(e, CopyStored) and e.key == operation.key]
     first = {e.peer: e for e in reversed(stored) if e.peer in peers and e.tick < operation.started}
-    facts = [CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values()]
+    facts = [CopiesChanged.of(e) for e in first.values()]
     return [new_step(fact) for fact in merge_facts(facts)]

@@ -119,7 +119,9 @@ class KeyCopies:
 
     def between(self) -> list[ExplanationStep]:
         """Return explanation steps on how peers stored, lost and repaired the newest copy."""
-        facts = [_change_fact(event) for event in self._events if event.tick >= self._newest.tick]
+        facts = [
+            CopiesChanged.of(event) for event in self._events if event.tick >= self._newest.tick
+        ]
         first, *later = merge_facts(facts)
         changes = map(new_step, [first, *later[1 - _CHANGES :]])
         return in_order(changes, incident_steps(self._stops, "cause"), self.repair_steps())
@@ -187,9 +189,3 @@ class KeyCopies:
     def _write_start_tick(self) -> int:
         writer = self._rerun.cache.operations.get(self._newest.version[TRANSACTION])
         return min(writer.tick, self._newest.tick) if writer else self._newest.tick
-
-
-def _change_fact(event: CopyStored | CopyDropped) -> CopiesChanged:
-    if isinstance(event, CopyStored):
-        return CopiesChanged(event.tick, (event.peer,), event.key, event.value)
-    return CopiesChanged(event.tick, (event.peer,), event.key, None, is_dropped=True)

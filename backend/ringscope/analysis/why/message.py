@@ -371,9 +371,9 @@ class _Delivery:
             match event:
                 case CopyStored(peer=message.target, key=key, value=value):
                     if (key, Copy(event.version, value)) in carried:
-                        yield CopiesChanged(event.tick, (target,), key, value)
+                        yield CopiesChanged.of(event)
                 case CopyDropped(peer=message.target, key=key) if key in message.keys:
-                    yield CopiesChanged(event.tick, (target,), key, None, is_dropped=True)
+                    yield CopiesChanged.of(event)
                 case OperationEnded(transaction=message.transaction, outcome=outcome):
                     if message.kind == "reply" and event.coordinator == target:
                         yield ReplyDecided(event.tick, (target,), message.transaction, outcome)

@@ -22,7 +22,12 @@ from ringscope.analysis.why.causes import (
 )
 from ringscope.analysis.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.analysis.why.facts import AnyFact
-from ringscope.analysis.why.facts.clients import ClientGot, CoordinatorLost, WrongResult
+from ringscope.analysis.why.facts.clients import (
+    ClientGot,
+    CoordinatorLost,
+    WrongResult,
+    shown_result,
+)
 from ringscope.analysis.why.facts.counterfactuals import (
     LongOver,
     OperationOtherwise,
@@ -41,7 +46,6 @@ from ringscope.analysis.why.minimal_causes import (
     minimal_causes,
     takes_all,
 )
-from ringscope.analysis.why.results import shown_result
 from ringscope.analysis.why.traced_operation import TracedOperation
 from ringscope.checking.history.incidents import ABSENCES, Incident
 from ringscope.checking.properties.fault_free import recovery_ticks

@@ -367,9 +367,7 @@ def lost_write_steps(
     lost = find_lost_write(rerun.scenario, events, key)
     number = lost.write.transaction
     started = next(e for e in events if isinstance(e, OperationStarted) and e.transaction == number)
-    asked = ClientAsked(
-        started.tick, (started.coordinator,), number, started.kind, key, started.request
-    )
+    asked = ClientAsked.of(started)
     changes = [e for e in events if isinstance(e, CopyStored | CopyDropped) and e.key == key]
     history = _WriteHistory(started, changes, lost.gone or last, incidents)
     facts = sorted(merge_facts(history.facts), key=lambda fact: fact.tick)
@@ -438,7 +436,7 @@ class _WriteHistory:
 
     def _follow(self, copy: CopyStored) -> None:
         """Record that a peer stored `copy`, and how the peer lost it."""
-        self.facts.append(CopiesChanged(copy.tick, (copy.peer,), copy.key, copy.value))
+        self.facts.append(CopiesChanged.of(copy))
         change = self._find_next_change(copy)
         held_until = change.tick if change else self._until
         absence = list(_absence(copy, held_until, self._incidents))

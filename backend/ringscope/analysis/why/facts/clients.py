@@ -5,7 +5,7 @@ from typing import Literal
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.analysis.why.facts.fact import NAMED, Fact, name_copy
-from ringscope.events import LoggedEnd, Outcome
+from ringscope.events import CopyDropped, CopyStored, LoggedEnd, OperationStarted, Outcome
 from ringscope.support.phrasing import (
     OUTCOME_WORDS,
     capitalize,
@@ -14,6 +14,7 @@ from ringscope.support.phrasing import (
     peer_set,
     verb,
 )
+from ringscope.workloads.answers import shown_answer
 
 type KeyState = Literal["absent", "exists", "differs"]
 
@@ -34,6 +35,12 @@ class ClientAsked(Fact, frozen=True):
     round: Literal["", "query", "write"] = ""
     replicas: Sequence[int] = ()
     quorum: int = 0
+
+    @classmethod
+    def of(cls, started: OperationStarted) -> "ClientAsked":
+        """Describe the request of an operation, without the rounds of the built-in store."""
+        about = started.transaction, started.kind, started.key, started.request
+        return cls(started.tick, (started.coordinator,), *about)
 
     @property
     def text(self) -> str:
@@ -206,6 +213,13 @@ class CopiesChanged(Fact, frozen=True):
     value: str | None
     is_dropped: bool = False
 
+    @classmethod
+    def of(cls, event: CopyStored | CopyDropped) -> "CopiesChanged":
+        """Describe the change that `event` made to one peer's copy."""
+        if isinstance(event, CopyStored):
+            return cls(event.tick, (event.peer,), event.key, event.value)
+        return cls(event.tick, (event.peer,), event.key, None, is_dropped=True)
+
     @property
     def text(self) -> str:
         if self.is_dropped:
@@ -261,3 +275,12 @@ class CopiesRestored(Fact, frozen=True):
     def text(self) -> str:
         copies = f"{self.count} {verb(self.count, 'copy', 'copies')}"
         return f"Up to tick {self.until}, stabilisation gave {copies} to {peer_set(self.peers)}."
+
+
+def shown_result(started: OperationStarted, outcome: Outcome | None, value: str | None) -> str:
+    """Return the value that a client received, formatted for display. Empty if there is none."""
+    if outcome != "success" or value is None:
+        return ""
+    if started.request:
+        return shown_answer(value)
+    return "" if started.writes else f"'{value}'"

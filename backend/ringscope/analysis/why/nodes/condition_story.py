@@ -11,11 +11,10 @@ from ringscope.analysis.why.missing_messages import MissingMessages
 from ringscope.analysis.why.nodes.counterexample import Counterexample, ValueChange
 from ringscope.analysis.why.nodes.data_flow import DataFlow, find_sender, is_first_start
 from ringscope.analysis.why.nodes.handler_calls import HandlerCall
-from ringscope.analysis.why.nodes.handler_steps import call_steps
+from ringscope.analysis.why.nodes.handler_steps import call_steps, waiting_step
 from ringscope.analysis.why.nodes.omissions import dropped_input, skipped_writes, stalled_request
 from ringscope.analysis.why.nodes.state import show, stem
 from ringscope.analysis.why.nodes.story import Story, calls_leading_to, record_story, story_ticks
-from ringscope.analysis.why.nodes.waiting import waiting_step
 from ringscope.analysis.why.nodes.writes import ABSENT, Write
 from ringscope.checking.history.incidents import Incident
 from ringscope.events import NodeFailed

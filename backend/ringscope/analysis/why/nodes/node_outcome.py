@@ -32,9 +32,9 @@ from ringscope.analysis.why.nodes.handler_steps import (
     store_changes,
     trigger_of,
     unhandled,
+    waiting_step,
 )
 from ringscope.analysis.why.nodes.story import Story, story_ticks
-from ringscope.analysis.why.nodes.waiting import waiting_step
 from ringscope.analysis.why.outcome import ExplainedOutcome
 from ringscope.analysis.why.traced_operation import TracedOperation
 from ringscope.checking.history.incidents import ABSENCES, Incident
@@ -63,15 +63,7 @@ def _lineage_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]
 
     `part` labels the request in the timeline, for example as the root cause ("root").
     """
-    started = traced.started
-    asked = ClientAsked(
-        started.tick,
-        (started.coordinator,),
-        started.transaction,
-        started.kind,
-        started.key,
-        started.request,
-    )
+    asked = ClientAsked.of(traced.started)
     calls = call_steps(traced.lineage.calls)
     return in_order([new_step(asked, part)], calls, _missing(traced).steps())
 
@@ -382,10 +374,10 @@ class NodeOutcome(ExplainedOutcome):
         stored = [
             event for event in traced.stored if event.tick >= since and event not in in_lineage
         ]
-        facts = [CopiesChanged(event.tick, (event.peer,), key, event.value) for event in stored]
+        facts = [CopiesChanged.of(event) for event in stored]
         for event in self._run.dropped[key]:
             if since <= event.tick <= traced.last_tick and event not in in_lineage:
-                facts.append(CopiesChanged(event.tick, (event.peer,), key, None, is_dropped=True))
+                facts.append(CopiesChanged.of(event))
         yield from map(new_step, merge_facts(facts)[-_MAX_COPIES:])
         yield from incident_steps(self._stops_with(stored), "cause")
 
