@@ -146,7 +146,8 @@ class ConditionState:
 
 
 type ConditionTest = Callable[[ConditionState], bool]
-type TestFactory = Callable[..., ConditionTest]
+#: Tests one kind of fact. It takes the state, and then the groups of the fact's pattern.
+type FactTest = Callable[..., bool]
 _NEGATIONS = r"(?i)^(?:not\s+)+"
 _NUMBER = r"(?>\d++(?:[,._'’]\d++)*)"
 
@@ -173,17 +174,14 @@ def missing_subjects(condition: Condition, state: ConditionState, peers: int) ->
     `state` is the state at the end of the run, and `peers` is the run's highest peer number.
     """
     for fact in _split_facts(condition.text):
-        try:
-            build, arguments = _match_fact(re.sub(_NEGATIONS, "", fact))
-        except LessonError:  # A program may build a `Condition` with any text.
-            continue
-        if build in (_peer_state_test, _observers_test):
+        fact_test, arguments = _match_fact(re.sub(_NEGATIONS, "", fact))
+        if fact_test in (_peer_state_test, _observers_test):
             numbers = arguments[0], *re.findall(r"peer (\d+)", arguments[-1])
             yield from (f"peer {number}" for number in numbers if not 1 <= int(number) <= peers)
-        elif build in (_operation_test, _returned_value_test):
+        elif fact_test in (_operation_test, _returned_value_test):
             if int(arguments[0]) not in state.started:
                 yield f"operation {arguments[0]}"
-        elif build is _copy_count_test:
+        elif fact_test is _copy_count_test:
             key = arguments[0]
             if state.keys.isdisjoint((key, read_word(key))):
                 yield f"key {key}"
@@ -198,17 +196,19 @@ def _parse_fact(text: str) -> ConditionTest:
         test = _parse_fact(text[negations.end() :])
         is_negated = len(negations[0].split()) % 2 == 1  # "not not" cancels out.
         return lambda state: test(state) != is_negated
-    build, arguments = _match_fact(text)
-    return build(*arguments)
+    fact_test, arguments = _match_fact(text)
+    return lambda state: fact_test(state, *arguments)
 
 
-def _match_fact(text: str) -> tuple[TestFactory, list[str]]:
-    for _, pattern, build in _FACTS:
+def _match_fact(text: str) -> tuple[FactTest, list[str]]:
+    for _, pattern, fact_test in _FACTS:
         lenient = pattern.replace(" ", r"\s++").replace(r"(\d+)", f"({_NUMBER})")
         lenient = lenient.replace("peer", "(?:peer|node)")
         if found := re.fullmatch(f"{lenient}[.,;]?", text, re.IGNORECASE):
             group_patterns = re.findall(r"\((?!\?)(.*?)\)", pattern)
-            return build, list(map(_normalize_group, found.groups(), group_patterns, strict=False))
+            return fact_test, list(
+                map(_normalize_group, found.groups(), group_patterns, strict=False)
+            )
     similar_forms = [form for form in FORMS if form.split()[0] == text.lower().partition(" ")[0]]
     raise LessonError(
         f"{text!r} is not a condition; use a form such as {' or '.join(similar_forms or FORMS)}"
@@ -230,131 +230,103 @@ def _normalize_group(text: str, pattern: str) -> str:
     return " ".join(words.upper().lower().replace("node", "peer").split())
 
 
-def _tick_test(number: str) -> ConditionTest:
-    return lambda state: state.tick >= int(number)
+def _tick_test(state: ConditionState, number: str) -> bool:
+    return state.tick >= int(number)
 
 
-def _member_count_test(count: str) -> ConditionTest:
-    return lambda state: len(state.members()) == int(count)
+def _member_count_test(state: ConditionState, count: str) -> bool:
+    return len(state.members()) == int(count)
 
 
-def _all_listed_test() -> ConditionTest:
-    def test(state: ConditionState) -> bool:
-        members = state.members()
-        all_listed = len(members) > 1 and all(
-            len(state.observers(peer, suspecting=False)) == len(members) - 1 for peer in members
-        )
-        return all_listed and state.status("completeness") == "holds"
-
-    return test
+def _all_listed_test(state: ConditionState) -> bool:
+    members = state.members()
+    all_listed = len(members) > 1 and all(
+        len(state.observers(peer, suspecting=False)) == len(members) - 1 for peer in members
+    )
+    return all_listed and state.status("completeness") == "holds"
 
 
-def _peer_state_test(peer: str, wanted: str) -> ConditionTest:
+def _peer_state_test(state: ConditionState, peer: str, wanted: str) -> bool:
     index = int(peer) - 1
-
-    def test(state: ConditionState) -> bool:
-        matrix = state.membership
-        up = 0 <= index < len(matrix.up) and bool(matrix.up[index])
-        if wanted == "down":  # A peer that has not started yet does not count as down.
-            return not up and int(peer) in state.ever_started
-        if wanted == "up":
-            return up
-        if wanted == "member":
-            return up and bool(matrix.live_members()[index])
-        return up and bool(matrix.leaving[index])
-
-    return test
+    matrix = state.membership
+    up = 0 <= index < len(matrix.up) and bool(matrix.up[index])
+    if wanted == "down":  # A peer that has not started yet does not count as down.
+        return not up and int(peer) in state.ever_started
+    if wanted == "up":
+        return up
+    if wanted == "member":
+        return up and bool(matrix.live_members()[index])
+    return up and bool(matrix.leaving[index])
 
 
-def _observers_test(peer: str, verb: str, by: str) -> ConditionTest:
-    def test(state: ConditionState) -> bool:
-        observers = state.observers(int(peer), suspecting=verb == "suspected")
-        others = [member for member in state.members() if member != int(peer)]
-        if verb == "removed":
-            observers = [other for other in others if other not in observers]
-        if by.startswith("peer "):
-            return int(by.removeprefix("peer ")) in observers
-        if by == "all":
-            return bool(others) and len(observers) == len(others)
-        if by == "any":
-            return bool(observers)
-        if by == "nobody":
-            return not observers
-        return len(observers) >= int(by.split(" ")[0])
-
-    return test
+def _observers_test(state: ConditionState, peer: str, verb: str, by: str) -> bool:
+    observers = state.observers(int(peer), suspecting=verb == "suspected")
+    others = [member for member in state.members() if member != int(peer)]
+    if verb == "removed":
+        observers = [other for other in others if other not in observers]
+    if by.startswith("peer "):
+        return int(by.removeprefix("peer ")) in observers
+    if by == "all":
+        return bool(others) and len(observers) == len(others)
+    if by == "any":
+        return bool(observers)
+    if by == "nobody":
+        return not observers
+    return len(observers) >= int(by.split(" ")[0])
 
 
 _OUTCOMES = {"succeeds": "success", "fails": "failure", "times out": "timeout", "is lost": "lost"}
 
 
-def _operation_test(number: str, verb: str) -> ConditionTest:
-    def test(state: ConditionState) -> bool:
-        if verb == "starts":
-            return int(number) in state.started
-        ended = state.ended.get(int(number))
-        return ended is not None and (verb == "ends" or ended.outcome == _OUTCOMES[verb])
-
-    return test
+def _operation_test(state: ConditionState, number: str, verb: str) -> bool:
+    if verb == "starts":
+        return int(number) in state.started
+    ended = state.ended.get(int(number))
+    return ended is not None and (verb == "ends" or ended.outcome == _OUTCOMES[verb])
 
 
-def _returned_value_test(number: str, value: str) -> ConditionTest:
+def _returned_value_test(state: ConditionState, number: str, value: str) -> bool:
+    ended = state.ended.get(int(number))
+    if ended is None or ended.outcome != "success":
+        return False
     word = read_word(value)
-    spellings = (value, word, answer_text(word))  # A workload's answers are JSON.
-
-    def test(state: ConditionState) -> bool:
-        ended = state.ended.get(int(number))
-        return ended is not None and ended.outcome == "success" and ended.value in spellings
-
-    return test
+    return ended.value in (value, word, answer_text(word))  # A workload's answers are JSON.
 
 
-def _copy_count_test(key_text: str, count: str) -> ConditionTest:
-    def test(state: ConditionState) -> bool:
-        key = key_text if key_text in state.keys else read_word(key_text)
-        newest = state.copies.newest(key)
-        copies = state.copies.held.get(key, {}).values()
-        holders = 0
-        if newest:
-            _, has_value = newest
-            if has_value:
-                holders = sum(copy == newest for copy in copies)
-        return holders == int(count)
-
-    return test
+def _copy_count_test(state: ConditionState, key_text: str, count: str) -> bool:
+    key = key_text if key_text in state.keys else read_word(key_text)
+    newest = state.copies.newest(key)
+    copies = state.copies.held.get(key, {}).values()
+    holders = 0
+    if newest:
+        _, has_value = newest
+        if has_value:
+            holders = sum(copy == newest for copy in copies)
+    return holders == int(count)
 
 
-def _property_test(name: str, status: str) -> ConditionTest:
-    wanted = {"holds": "holds", "is open": "open", "is violated": "violated"}[status]
-    return lambda state: state.status(name) == wanted
+def _property_test(state: ConditionState, name: str, status: str) -> bool:
+    return state.status(name) == status.removeprefix("is ")
 
 
-def _attribute_test(count: str, name: str, value: str) -> ConditionTest:
-    def test(state: ConditionState) -> bool:
-        running = (
-            attributes
-            for peer, attributes in state.attributes.items()
-            if state.membership.up[peer - 1]
-        )
-        matches = sum(
-            str(attributes.get(name)) in (value, read_word(value)) for attributes in running
-        )
-        return matches == int(count)
-
-    return test
+def _attribute_test(state: ConditionState, count: str, name: str, value: str) -> bool:
+    running = (
+        attributes for peer, attributes in state.attributes.items() if state.membership.up[peer - 1]
+    )
+    matches = sum(str(attributes.get(name)) in (value, read_word(value)) for attributes in running)
+    return matches == int(count)
 
 
-def _message_lost_test() -> ConditionTest:
-    return lambda state: state.lost > 0
+def _message_lost_test(state: ConditionState) -> bool:
+    return state.lost > 0
 
 
 #: The properties that a lesson can wait for and highlight.
 PROPERTY_NAMES = list(
     dict.fromkeys(kind.name for kind in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS)
 )
-#: For each kind of fact: an example for error messages, its pattern, and a function that builds the
-#: test from the pattern's groups.
-_FACTS: Sequence[tuple[str, str, TestFactory]] = (
+#: For each kind of fact: an example for error messages, its pattern, and its test.
+_FACTS: Sequence[tuple[str, str, FactTest]] = (
     ("tick 120", r"tick (\d+)", _tick_test),
     ("members 10", r"members (\d+)", _member_count_test),
     ("all list each other", r"all list each other", _all_listed_test),
