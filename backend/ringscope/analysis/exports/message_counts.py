@@ -4,7 +4,7 @@ Each peer has a block of lines with ten `(sent, received)` pairs each, followed 
 peer 67, the course's program prints one tick per line instead, and graders may expect that.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import cache
 from itertools import count
 
@@ -34,29 +34,18 @@ class MessageCounts:
         self._ticks = 0
         self._sent: dict[int, Sequence[int]] = {}
         self._received: dict[int, Sequence[int]] = {}
-        self.handlers: dict[type, Callable[..., None]] = {
-            RunStarted: self._run_started,
-            MessagesCounted: self._counted,
-            TickEnded: self._tick_ended,
-        }
+        self.handlers = dict.fromkeys((RunStarted, MessagesCounted, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
         """Record the message counts, the number of peers or the end of a tick from `event`."""
-        handler = self.handlers.get(type(event))
-        if handler is not None:
-            handler(event)
-
-    def _run_started(self, event: RunStarted) -> None:
-        self._peers = event.peers
-
-    def _counted(self, event: MessagesCounted) -> None:
-        if event.layer == self.layer:
+        if type(event) is TickEnded:
+            self._ticks = event.tick + 1
+        elif type(event) is MessagesCounted and event.layer == self.layer:
             self._sent[event.tick] = event.sent
             self._received[event.tick] = event.received
             self._peers = max(self._peers, len(event.sent))
-
-    def _tick_ended(self, event: TickEnded) -> None:
-        self._ticks = event.tick + 1
+        elif type(event) is RunStarted:
+            self._peers = event.peers
 
     def text(self) -> str:
         """Return the content of msgcount.log for the ticks so far."""

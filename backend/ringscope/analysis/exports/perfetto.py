@@ -92,16 +92,12 @@ def _json(event: TraceEvent) -> str:
 def _names(size: int, first: int = 1) -> Iterator[TraceEvent]:
     """Yield the metadata events that name the processes and threads of peers `first` to `size`."""
     for peer in range(first, size + 1):
-        names = (("process_name", 0, f"peer {peer}"), *_threads())
+        names = [("process_name", 0, f"peer {peer}")]
+        names += [("thread_name", thread, layer) for layer, thread in THREADS.items()]
         for kind, thread, name in names:
             yield _event("M", kind, 0, peer, thread) | {"args": {"name": name}}
         order = {"sort_index": peer}
         yield _event("M", "process_sort_index", 0, peer, 0) | {"args": order}
-
-
-def _threads() -> Iterator[tuple[str, int, str]]:
-    for layer, thread in THREADS.items():
-        yield "thread_name", thread, layer
 
 
 class _Trace:

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from ringscope.analysis.exports.traces import ExportTooLargeError
 from ringscope.analysis.lessons.forms import Lesson
@@ -27,7 +27,7 @@ from ringscope.analysis.runs.info import RunInfo, run_info
 from ringscope.analysis.stories.build import build_story
 from ringscope.analysis.why.explanation import Explanation
 from ringscope.analysis.why.operation import explain
-from ringscope.analysis.why.other_run import with_other_run
+from ringscope.analysis.why.other_run import conf_without
 from ringscope.analysis.why.programs import with_output
 from ringscope.checking.course.official import GRADED_PEERS
 from ringscope.checking.history.message_tracker import MessageQuery, MessageSelection, MessageWindow
@@ -153,7 +153,7 @@ def _with_other_runs(
     for query, answer in sorted(why.items(), key=lambda item: item[0].startswith("operation=")):
         causes = tuple(answer.without)
         if causes and causes not in confs and len(ticks) < MAX_OTHER_RUNS:
-            confs[causes] = with_other_run(answer, inputs).other_run
+            confs[causes] = conf_without(inputs, causes)
         if conf := confs.get(causes):
             shown = answer.tick, ends.get(answer.transaction), *(step.tick for step in answer.steps)
             ticks.setdefault(conf, set()).update(tick for tick in shown if tick is not None)
@@ -171,7 +171,7 @@ def _other_run(
     engine = RunEngine(inputs, "")
     with closing(engine.cluster) as cluster:
         before = cluster.snapshot()
-        pictures = [_fields(before)]
+        pictures = [asdict(before)]
         end = min(max(ticks) + 1, inputs.ticks)
         while cluster.tick < end:
             # Ticks without a picture are computed in batches, which is faster.
@@ -200,7 +200,7 @@ class _Recorder:
         self.engine.report_prints()
         self._snapshot = self.engine.cluster.snapshot()
         self._key_views = KeyViewCache()
-        self.pictures = [_fields(self._snapshot)]
+        self.pictures = [asdict(self._snapshot)]
         self.grades = [self.engine.grade(0, self._injected)]
         self.messages: MessageWindow | None = None
 
@@ -277,10 +277,6 @@ def _elements(old: Sequence[Any] | None, new: Sequence[Any] | None) -> dict[str,
         return {"all": new}
     at = [i for i in range(len(new)) if old[i] != new[i]]
     return {"at": at, "to": [new[i] for i in at]}
-
-
-def _fields(snapshot: Snapshot) -> dict[str, Any]:
-    return {field: getattr(snapshot, field) for field in Snapshot.__struct_fields__}
 
 
 # --- the file -------------------------------------------------------------------------------------
