@@ -11,7 +11,7 @@ from concurrent.futures import Executor
 from functools import partial
 
 from ringscope.analysis.search.schedules import RandomSchedules, quiet_scenario
-from ringscope.analysis.search.search import search
+from ringscope.analysis.search.search import search as search_failures
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.peers.python.loading.files import find_node
@@ -58,7 +58,7 @@ def nodes(bench: Bench) -> None:
 
 def _run_search(count: int, executor: Executor | None, plan: RandomSchedules | None = None) -> None:
     plan = plan or RandomSchedules(quiet_scenario())
-    for _ in search(plan, schedules=count, findings=0, executor=executor):
+    for _ in search_failures(plan, schedules=count, findings=0, executor=executor):
         pass
 
 

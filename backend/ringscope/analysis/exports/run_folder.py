@@ -22,6 +22,7 @@ def write_run(
     folder: Path,
     observers: Iterable[EventObserver] = (),
     recorded: bool = True,
+    until: int | None = None,
 ) -> None:
     """Run `scenario` and write dbg.log, stats.log, msgcount.log and events.jsonl to `folder`.
 
@@ -29,6 +30,7 @@ def write_run(
 
     Args:
         recorded: Whether to write events.jsonl. If false, an old events.jsonl is deleted.
+        until: The tick before which the run stops, or None to run to the end.
 
     Raises:
         OSError: If a file cannot be written, or if it exists and Ringscope did not write it.
@@ -48,7 +50,7 @@ def write_run(
             all_observers.append(
                 EventRecorder(files.enter_context(open(folder / "events.jsonl", "wb")))
             )
-        RunInputs.of(scenario, seed).run(all_observers, trace=recorded, counted=counts.layer)
+        RunInputs.of(scenario, seed).run(all_observers, until, trace=recorded, counted=counts.layer)
     (folder / "stats.log").write_bytes(b"")
     with writing_log(folder / "msgcount.log"):
         (folder / "msgcount.log").write_text(counts.text(), encoding="utf-8", newline="\n")
