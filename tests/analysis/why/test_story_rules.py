@@ -6,7 +6,6 @@ from ringscope.analysis.why.nodes.data_flow import DataFlow
 from ringscope.analysis.why.nodes.handler_calls import HandlerCall
 from ringscope.analysis.why.nodes.selection import Selection
 from ringscope.analysis.why.nodes.story_rules import (
-    FaultEffects,
     keep_causes_of_stuck_run,
     keep_causes_of_wrong_value,
 )
@@ -25,11 +24,10 @@ def selection_of(*calls):
 
 def test_restart_without_effect_is_essential_only_in_a_stuck_run():
     restart = new_call(1, "start", is_restart=True)
-    effects = FaultEffects(affected=[restart], blocked=[])
     wrong = selection_of(restart)
-    keep_causes_of_wrong_value(wrong, effects)
+    keep_causes_of_wrong_value(wrong, affected=[restart], blocked=[])
     stuck = selection_of(restart)
-    keep_causes_of_stuck_run(stuck, effects, symptoms=[])
+    keep_causes_of_stuck_run(stuck, affected=[restart], blocked=[], symptoms=[])
     assert list(wrong.essential) == []
     assert list(stuck.essential) == [restart]
 
@@ -41,7 +39,7 @@ def test_stuck_run_keeps_the_last_cancellation_of_a_timer_that_a_kept_call_set()
     unrelated = new_call(4, "on_ping", cancelled=["suspect"])
     selection = selection_of(setter, earlier, last, unrelated)
     selection.keep(setter)
-    keep_causes_of_stuck_run(selection, FaultEffects([], []), symptoms=[])
+    keep_causes_of_stuck_run(selection, affected=[], blocked=[], symptoms=[])
     assert list(selection.essential) == [setter, last]
 
 
@@ -51,5 +49,5 @@ def test_writer_of_a_read_value_may_take_one_step_beyond_a_short_story(steps, ke
     readers = [new_call(2 + number, "tick") for number in range(steps)]
     selection = selection_of(writer, *readers)
     selection.keep(*readers)
-    keep_causes_of_wrong_value(selection, FaultEffects([], []))
+    keep_causes_of_wrong_value(selection, affected=[], blocked=[])
     assert (writer in selection.essential) == keeps_writer

@@ -37,7 +37,6 @@ from ringscope.analysis.why.nodes.data_flow import DataFlow, find_sender, is_fir
 from ringscope.analysis.why.nodes.handler_calls import HandlerCall, HandlerTracker, SentMessage
 from ringscope.analysis.why.nodes.selection import SUSPECTS, Selection
 from ringscope.analysis.why.nodes.story_rules import (
-    FaultEffects,
     calls_affected_by,
     keep_causes_of_stuck_run,
     keep_causes_of_wrong_value,
@@ -165,11 +164,10 @@ class Story:
         calls = self._selection.flow.calls
         affected = list(calls_affected_by(calls, roots, causes))
         self._blocked = messages_blocked_by(calls, roots, causes, until)
-        effects = FaultEffects(affected, self._blocked)
         if self._is_stuck:
-            keep_causes_of_stuck_run(self._selection, effects, self._symptoms)
+            keep_causes_of_stuck_run(self._selection, affected, self._blocked, self._symptoms)
         else:
-            keep_causes_of_wrong_value(self._selection, effects)
+            keep_causes_of_wrong_value(self._selection, affected, self._blocked)
 
     # --- details ----------------------------------------------------------------------------------
 

@@ -3,6 +3,7 @@
 A story uses one of two lists of rules: `keep_causes_of_wrong_value` or `keep_causes_of_stuck_run`.
 The order in a list is a priority. Each rule starts from the calls that are essential by then, and
 some rules apply only while the story is short. The rules and their limits are heuristic.
+Both lists take the results of `calls_affected_by` and `messages_blocked_by`.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -28,24 +29,14 @@ _DEAD_END_CALLS = 2
 _SKIPPED_WRITES = 4
 
 
-class FaultEffects(NamedTuple):
-    """What the root causes of a violation did to the recorded calls.
-
-    Attributes:
-        affected: The result of `calls_affected_by`.
-        blocked: The result of `messages_blocked_by`.
-    """
-
-    affected: list[HandlerCall]
-    blocked: list[SentMessage]
-
-
-def keep_causes_of_wrong_value(selection: Selection, effects: FaultEffects) -> None:
+def keep_causes_of_wrong_value(
+    selection: Selection, affected: Sequence[HandlerCall], blocked: Sequence[SentMessage]
+) -> None:
     """Keep the calls that show how a wrong answer, a false invariant or an exception came about."""
-    affected = _keep_affected(selection, effects.affected, may_be_idle=False)
+    affected = _keep_affected(selection, affected, may_be_idle=False)
     _keep_races(selection, affected)
     if selection.is_short:
-        _keep_blocked_sender(selection, effects.blocked)
+        _keep_blocked_sender(selection, blocked)
 
     dependencies = list(selection.flow.distances(selection.essential))
     _keep_unusual_suspects(selection, dependencies)
@@ -55,16 +46,19 @@ def keep_causes_of_wrong_value(selection: Selection, effects: FaultEffects) -> N
 
 
 def keep_causes_of_stuck_run(
-    selection: Selection, effects: FaultEffects, symptoms: Sequence[HandlerCall]
+    selection: Selection,
+    affected: Sequence[HandlerCall],
+    blocked: Sequence[SentMessage],
+    symptoms: Sequence[HandlerCall],
 ) -> None:
     """Keep the calls that show why something failed to happen.
 
     Here the cause is often a message that did not arrive, or a call that did nothing. No value
     leads to those, so this list also looks for the calls at which the code stopped.
     """
-    affected = _keep_affected(selection, effects.affected, may_be_idle=True)
+    affected = _keep_affected(selection, affected, may_be_idle=True)
     _keep_races(selection, affected)
-    if sender := _keep_blocked_sender(selection, effects.blocked):
+    if sender := _keep_blocked_sender(selection, blocked):
         affected.append(sender)
         if sender.setter:
             affected.append(sender.setter)
