@@ -15,6 +15,7 @@ from ringscope.analysis.stories.scene import (
     Scene,
     StoryContext,
     highlight_peers,
+    outcome_scene,
 )
 from ringscope.analysis.why.operation_trace import OperationTrace
 from ringscope.checking.history.operations import OperationView
@@ -307,11 +308,8 @@ class ClientScenes:
         if operation.started in story.crowds:
             keys = count(self._starts[operation.started, operation.kind] - 1, "other key")
             note = f"{note} At the same moment, clients {_verb(operation)} {keys}.".strip()
-        start = operation.started + 1
-        highlights = story.highlights()
-        return Scene(
-            start, end, title, note, weight, chapter, highlights, (operation,), reveals_outcome=True
-        )
+        scene = outcome_scene(operation, title, note, weight, story.highlights())
+        return scene._replace(chapter=chapter)
 
     def _caption_with_holders(
         self, operation: OperationView, holders: Sequence[int]
@@ -395,21 +393,14 @@ class ClientScenes:
         else:
             title = f"A client asks peer {operation.coordinator} for {key}. It gets {value}."
             note = _explain_read(operation, trace.replicas)
-        start = operation.started + 1
-        highlights = story.highlights()
-        return Scene(
-            start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
-        )
+        return outcome_scene(operation, title, note, weight, story.highlights())
 
     # --- other operations ------------------------------------------------------------------------
 
     def _unsuccessful(self, operation: OperationView, is_repeated: bool) -> Iterator[Scene]:
-        start = operation.started + 1
-        end = (operation.ended or 0) + 1
         highlights = (("key", operation.key),) if operation.key == self._story.key else ()
         title = f"A client {describe_request(operation)}."
         note = ""
-        weight = NORMAL
         if operation.outcome == "timeout" and not is_repeated:
             yield from self._timeout_scenes(operation, title, highlights)
             return
@@ -427,9 +418,7 @@ class ClientScenes:
             title = f"{title} But peer {operation.coordinator} stops, so there will be no answer."
         else:
             title = f"{title} Again there is no answer in time."
-        yield Scene(
-            start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
-        )
+        yield outcome_scene(operation, title, note, NORMAL, highlights)
 
     def _timeout_scenes(
         self, operation: OperationView, request: str, highlights: Highlights

@@ -226,12 +226,7 @@ class PeerScenes:
 
     def _known_since(self, change: GroupChange) -> int | None:
         """Return the first time at which all other members list the new peers, or None."""
-        times = {
-            counts.snapshot
-            for peer in change.peers
-            for counts in self._run.listing_counts(peer, change.tick + 1)
-        }
-        for time in sorted(times):
+        for time in self._reactions.count_times(change):
             if all(c.listed == c.others > 0 for c in self._reactions.counts(change, time)):
                 return time
         return None

@@ -46,12 +46,7 @@ class Reactions:
         suspected = removed = mostly_suspected = None
         largest_share = 0.5  # Only a majority counts.
         until = self.end_of(change)
-        times = {
-            counts.snapshot
-            for peer in change.peers
-            for counts in self._run.listing_counts(peer, change.tick + 1)
-        }
-        for time in sorted(times):
+        for time in self.count_times(change):
             now = self.counts(change, time)
             other_members = set(self._run.members(time)) - set(change.peers)
             if time > until or removed or not other_members:
@@ -80,6 +75,11 @@ class Reactions:
             if has_same_peer or has_same_fault:
                 ends.append(later.tick)
         return min(ends, default=self._run.tick)
+
+    def count_times(self, change: GroupChange) -> list[int]:
+        """Return the times after `change` at which the result of `counts` changes, in order."""
+        histories = (self._run.listing_counts(peer, change.tick + 1) for peer in change.peers)
+        return sorted({counts.snapshot for history in histories for counts in history})
 
     def counts(self, change: GroupChange, time: int) -> list[ListingCounts]:
         """For each peer in `change.peers`, count the members that list or suspect it at `time`."""

@@ -174,6 +174,17 @@ class StoryContext:
         return is_new
 
 
+def outcome_scene(
+    operation: OperationView, title: str, note: str, weight: int, highlights: Highlights
+) -> Scene:
+    """Return a scene that shows a finished operation from its start, and reveals its outcome."""
+    start = operation.started + 1
+    end = (operation.ended or 0) + 1
+    return Scene(
+        start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
+    )
+
+
 def highlight_peers(peers: Sequence[int]) -> Highlights:
     """Return items such as `("peer", 3)` that make the page point out the first few `peers`."""
     return tuple(("peer", peer) for peer in peers[:NAMED])

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 
 from ringscope.analysis.stories.client_scenes import ClientScenes, describe_request
-from ringscope.analysis.stories.scene import MINOR, NORMAL, Scene
+from ringscope.analysis.stories.scene import MINOR, NORMAL, Scene, outcome_scene
 from ringscope.checking.history.operations import OperationView
 from ringscope.checking.properties.answers import AnswerTracker
 from ringscope.support.phrasing import capitalize, quote_names
@@ -29,10 +29,8 @@ class WorkloadScenes(ClientScenes):
                 result = operation.kind, operation.outcome, operation.value
                 title = f"A client {describe_request(operation)}. {_describe_answer(operation)}"
                 weight = MINOR if result in seen else NORMAL
-                span = (operation.started + 1, (operation.ended or 0) + 1)
-                shown = story.highlights()
                 seen.add(result)
-                yield Scene(*span, title, "", weight, "", shown, (operation,), reveals_outcome=True)
+                yield outcome_scene(operation, title, "", weight, story.highlights())
             elif operation.outcome and unanswered < _MAX_UNANSWERED:
                 unanswered += 1
                 yield from self._unsuccessful(operation, is_repeated=False)

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.analysis.stories.client_scenes import describe_request
-from ringscope.analysis.stories.scene import MAJOR, Scene, StoryContext
+from ringscope.analysis.stories.scene import MAJOR, Scene, StoryContext, outcome_scene
 from ringscope.checking.course.report import Check
 from ringscope.checking.history.operations import OperationView
 from ringscope.checking.properties import PropertyChange
@@ -117,17 +117,9 @@ def _wrong_answer_scene(
     note = ""
     if failed_checks:
         note = f"{_describe_cost(failed_checks)} {escape_undecoded(failed_checks[0].reason)}"
-    return Scene(
-        since=operation.started + 1,
-        tick=(operation.ended or 0) + 1,
-        title=f"A client {describe_request(operation)}. {mistake}",
-        note=note,
-        weight=MAJOR,
-        highlights=(("key", operation.key),),
-        operations=(operation,),
-        reveals_outcome=True,
-        is_wrong=True,
-    )
+    title = f"A client {describe_request(operation)}. {mistake}"
+    scene = outcome_scene(operation, title, note, MAJOR, (("key", operation.key),))
+    return scene._replace(is_wrong=True)
 
 
 def _violation_scenes(story: StoryContext) -> Iterator[Scene]:
