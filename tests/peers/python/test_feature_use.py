@@ -7,7 +7,7 @@ import pytest
 import ringscope as rs
 from ringscope.peers.python.loading.code import from_source
 from ringscope.peers.python.loading.files import load_node
-from ringscope.simulation.scenario.capabilities import node_capabilities
+from ringscope.simulation.scenario.node_capabilities import node_capabilities
 from ringscope.simulation.scenario.with_node import parse_with_node, scenario_of
 from ringscope.support.testcases import NODES_DIR
 

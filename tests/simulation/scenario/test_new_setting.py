@@ -59,7 +59,7 @@ def test_every_setting_is_tried_with_every_kind_of_peer():
 def test_a_node_that_uses_no_feature_gets_a_note_for_every_setting_of_a_protocol():
     scenario = rs.load(HEAD + "TICKS: 2\n", node=WithoutLists)
     unnoted = {name for name in SETTINGS if not scenario.note_settings([name])}
-    advice = "add the setting to `_unread` in scenario/capabilities/python.py"
+    advice = "add the setting to `_unread` in scenario/node_capabilities.py"
     assert unnoted == {*OF_THE_RUN, "STARTS_PER_TICK"}, advice
 
 

@@ -14,7 +14,7 @@ from ringscope.peers.ranges import FULL_CIRCLE
 from ringscope.simulation.faults.fault import Fault, LastingFault
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError
-from ringscope.simulation.scenario.capabilities import features_under
+from ringscope.simulation.scenario.node_capabilities import features_under
 from ringscope.simulation.scenario.rules import NEWEST_RULES
 from ringscope.simulation.scenario.settings import ScenarioSettings
 from ringscope.workloads.declared import DeclaredWorkload

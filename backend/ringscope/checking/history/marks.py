@@ -38,8 +38,7 @@ from ringscope.simulation.faults.fault import LastingFault
 from ringscope.simulation.faults.peers import Forget
 from ringscope.simulation.faults.steps import StepCrash
 from ringscope.simulation.scenario import parse_scenario
-from ringscope.simulation.scenario.capabilities.declaration import PeerWords
-from ringscope.simulation.scenario.capabilities.store import STORE_CAPABILITIES
+from ringscope.simulation.scenario.capabilities import STORE_CAPABILITIES, PeerWords
 
 #: If a tick has more operations of one kind than this, they share a mark.
 FEW = 3

@@ -33,7 +33,7 @@ from ringscope.simulation.hosts.host import Inbox, LocalHost, Ports, get_lists_c
 from ringscope.simulation.hosts.node_conditions import ConditionChecker
 from ringscope.simulation.hosts.node_lists import NodeLists, known_ring
 from ringscope.simulation.scenario import Scenario
-from ringscope.simulation.scenario.capabilities import features_under
+from ringscope.simulation.scenario.node_capabilities import features_under
 from ringscope.simulation.scenario.with_node import limit_scale
 
 

@@ -22,5 +22,5 @@ __all__ = [
     "ScenarioError",
     "load_scenario",
     "parse_scenario",
+    "shipped",
 ]
-__all__ += ["shipped"]

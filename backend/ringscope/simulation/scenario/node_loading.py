@@ -7,9 +7,9 @@ from ringscope.peers.python.loading.code import NodeCode
 from ringscope.peers.python.loading.files import before_workloads, find_node
 from ringscope.peers.python.loading.old_rules import find_versions
 from ringscope.simulation.faults.registry import check_verbs
-from ringscope.simulation.scenario.capabilities import features_under, node_capabilities
 from ringscope.simulation.scenario.conf_reader import ConfReader
 from ringscope.simulation.scenario.conf_syntax import ConfEntry
+from ringscope.simulation.scenario.node_capabilities import features_under, node_capabilities
 from ringscope.simulation.scenario.settings import MAX_NODE_PEERS, SETTINGS, ScenarioSettings
 
 _STORE_VERBS = ("create", "read", "update", "delete")

@@ -9,9 +9,9 @@ import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.python.constants import WORD, Constant, NodeConstants
-from ringscope.simulation.scenario.capabilities.python import settable_constants
 from ringscope.simulation.scenario.conf_syntax import MAX_ERRORS, ErrorCollector, parse_entries
 from ringscope.simulation.scenario.ineffective_lines import find_constant
+from ringscope.simulation.scenario.node_capabilities import settable_constants
 from ringscope.simulation.scenario.rules import NEWEST_RULES, NODE_SETTINGS
 from ringscope.simulation.scenario.settings import (
     RESERVED_SETTINGS,

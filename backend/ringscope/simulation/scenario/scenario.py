@@ -26,11 +26,7 @@ from ringscope.peers.ring import OWN_POSITIONS, ForeignPlacement, Placement
 from ringscope.simulation.faults.peers import disturbs_leaving_peer
 from ringscope.simulation.faults.registry import validate
 from ringscope.simulation.faults.validation import TimelineValidator
-from ringscope.simulation.scenario.capabilities import (
-    STORE_CAPABILITIES,
-    Capabilities,
-    node_capabilities,
-)
+from ringscope.simulation.scenario.capabilities import STORE_CAPABILITIES, Capabilities
 from ringscope.simulation.scenario.conf_reader import (
     ConfReader,
     NumberedAction,
@@ -46,6 +42,7 @@ from ringscope.simulation.scenario.conf_syntax import (
     with_value,
 )
 from ringscope.simulation.scenario.ineffective_lines import IdleWords
+from ringscope.simulation.scenario.node_capabilities import node_capabilities
 from ringscope.simulation.scenario.node_settings import (
     find_node_and_rules,
     settings_in,

@@ -1,12 +1,21 @@
-"""Types that describe the code that peers run: its features, and how messages refer to it."""
+"""Describe which features each kind of peer supports, and how messages to users refer to it.
+
+This module defines `Capabilities`, and fills it in for the built-in store. `node_capabilities` does
+that for a user's code. The cluster, the properties, the explanations and the failure search mostly
+read these fields instead of testing the kind of peer. The fields depend only on the scenario, so
+they are known before a run begins. Code that must read the internal state of a peer, such as
+*Why?*, uses `Capabilities.kind` to look up an implementation in a table.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import TYPE_CHECKING, Literal, NamedTuple, get_args
 
 from ringscope.actions.action import Action
+from ringscope.actions.operations import OperationKind
 from ringscope.peers.python.assumptions import Assumptions, Recovery
 from ringscope.peers.python.constants import NodeConstants
 from ringscope.peers.ring import OWN_POSITIONS, Positions
+from ringscope.peers.store.messages import StoreMessage
 
 if TYPE_CHECKING:
     from ringscope.peers.python.conditions import LivenessForm
@@ -179,3 +188,48 @@ class Capabilities(NamedTuple):
     def handles(self, kind: str) -> bool:
         """Return whether the peers handle client operations of this kind."""
         return self.operations is None or kind in self.operations
+
+
+_STORE_WORDS = PeerWords(
+    member_list="ring",
+    outcomes={
+        "failure": "fails: the key's newest copy does not allow this operation",
+        "timeout": "times out: too few replicas answered",
+        "lost": "is lost: its coordinator went down",
+    },
+    no_answer="Too few replicas answered it",
+    joins="asks to join",
+    leaves="announces that it is leaving and hands over its keys",
+    returns_with_disk="starts again, with the store it had on disk, and joins",
+    returns_without_disk="starts again, with empty memory, and joins",
+    no_error="The store has not failed.",
+    keeps_members="keeps its member lists",
+    replay=(
+        "To see the violation, run this file with --properties, or open the file in the dashboard "
+        "and go to the tick of the violation."
+    ),
+)
+
+STORE_CAPABILITIES = Capabilities(
+    name="store",
+    kind="store",
+    words=_STORE_WORDS,
+    operations=None,
+    properties=None,
+    invariants=(),
+    has_member_lists=True,
+    needs_protocol=True,
+    uses_ring=True,
+    has_versions=True,
+    shows_rounds=True,
+    has_message_sizes=True,
+    interprets_values=False,
+    uses_disk=True,
+    relies_on_disk=False,
+    may_crash=False,
+    can_be_copied=True,
+    messages=(  # A query has the kind of its operation.
+        *get_args(OperationKind),
+        *(message.kind for message in get_args(StoreMessage) if isinstance(message.kind, str)),
+    ),
+)

@@ -1,17 +1,20 @@
-"""The capabilities of a user's Python `Node`, derived from inspecting its code."""
+"""Derive the `Capabilities` of a user's code by inspecting that code.
+
+Those of a C++ solution and of a socket program begin as those of a Python node (`offered`), and are
+then adapted.
+"""
 
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING
+from functools import lru_cache
+from typing import TYPE_CHECKING, cast
 
 from ringscope.peers.python.constants import NodeConstants
-from ringscope.simulation.scenario.capabilities.declaration import (
-    Capabilities,
-    PeerWords,
-    accept_any_words,
-)
+from ringscope.simulation.scenario.capabilities import Capabilities, PeerWords, accept_any_words
 from ringscope.simulation.scenario.rules import (
     CHOICES,
+    FAITHFUL_SYSTEM,
     FIXED_RING,
+    NEWEST_RULES,
     NODE_SETTINGS,
     SEPARATE_PEERS,
     STRICT_RECOVERY,
@@ -19,17 +22,42 @@ from ringscope.simulation.scenario.rules import (
 from ringscope.simulation.scenario.settings import is_free_name
 
 if TYPE_CHECKING:
+    from ringscope.peers.cpp.code import CppCode
+    from ringscope.peers.programs.code import ProgramCode
     from ringscope.peers.python.inspection.feature_use import FeatureUse
     from ringscope.peers.python.loading.code import NodeCode
 
 #: A finding does not record where the code is. The command line prints the full command next to it.
-REPLAY_WITH_CODE = (
+_REPLAY_WITH_CODE = (
     "To see the violation, run this file with --properties, and pass your code with --node."
 )
 #: The built-in settings that also set a node's constant of the same name. Other names, such as
 #: `TICKS` or `KEYS`, rarely mean the same in a class as in a scenario.
 _MEMBERSHIP_SETTINGS = ("FANOUT", "T_FAIL", "T_CLEANUP")
 _STORE_SETTINGS = ("REPLICAS", "VIRTUAL_NODES", "READ_QUORUM", "WRITE_QUORUM")
+#: The course's driver starts the store this many ticks after it has started the last peer.
+_STORE_DELAY = 51
+_NO_MP1 = (
+    "{}/ has MP2Node.cpp, but no MP1Node.cpp. Copy your MP1Node files into that folder, or use a "
+    "built-in membership protocol: pass --membership gossip, or add the line MEMBERSHIP: GOSSIP "
+    "to the scenario"
+)
+_MEMBERSHIP_PROPERTIES = ("completeness", "accuracy", "agreement")
+_POWER_CUT = (
+    "{line} simulates a power cut, so the peer's connections were not closed. Use KILL to end "
+    "only the process."
+)
+
+
+@lru_cache(maxsize=32)
+def node_capabilities(code: "NodeCode", membership: str, rules: int = NEWEST_RULES) -> Capabilities:
+    """Return the capabilities of a user's code, for these values of `MEMBERSHIP` and `RULES`."""
+    offered = _python_capabilities(code, membership, rules)
+    if code.language == "C++":
+        return _adapt_to_cpp(offered, cast("CppCode", code), membership)
+    if code.language == "program":
+        return _adapt_to_program(offered, cast("ProgramCode", code), rules)
+    return offered
 
 
 def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
@@ -44,7 +72,7 @@ def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
     return features
 
 
-def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
+def _python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
     """Return the features that the Python node `code` supports.
 
     `membership` names the membership protocol, and `rules` is the version of the simulator.
@@ -192,7 +220,7 @@ def _words(code: "NodeCode") -> PeerWords:
         returns_without_disk="starts again, with an empty disk",
         no_error="No handler has raised an exception.",
         keeps_members="sets self.members",
-        replay=from_class if code.source is None else REPLAY_WITH_CODE,
+        replay=from_class if code.source is None else _REPLAY_WITH_CODE,
         source=f"{code.name}.py",
         title=f"node {code.name}.py",
     )
@@ -216,3 +244,82 @@ def _node_properties(code: "NodeCode", features: "FeatureUse") -> Sequence[str]:
     if features.keeps_members:
         properties += ["completeness", "accuracy", "agreement"]
     return properties
+
+
+def _adapt_to_cpp(offered: Capabilities, code: "CppCode", membership: str) -> Capabilities:
+    """Return the features that the C++ solution `code` supports."""
+    lacks_mp1 = membership == "NODE" and not code.has_mp1
+    of_store = ["replicas", "consistency", "progress"] if offered.operations else []
+    words = offered.words._replace(
+        no_answer="No peer logged a success or a failure for it",
+        no_error="The code has not crashed.",
+        keeps_members="keeps its member lists",
+        replay=_REPLAY_WITH_CODE,
+        source=f"{code.name}/",
+        title=f"C++ in {code.name}/",
+    )
+    unread = {**offered.unread, "KEEP": "has no hash table"}
+    if offered.operations:
+        del unread["KEEP"]
+    return offered._replace(
+        kind="C++",
+        words=words,
+        properties=[*of_store, "completeness", "accuracy", "agreement"],
+        recovery=code.recovery,  # The assignment asks only for the state at the end of a run.
+        interprets_values=False,
+        fixed_settings=[("REPLICAS", 3), ("VIRTUAL_NODES", 1)],
+        store_delay=_STORE_DELAY,
+        shows_variables=False,
+        is_graded_as_both=False,
+        writes_log=True,
+        is_remote=True,
+        may_borrow_lists=bool(offered.operations),
+        missing_code=_NO_MP1.format(code.name) if lacks_mp1 else "",
+        gossip=offered.gossip if membership == "NODE" else (),
+        unread=unread,
+    )
+
+
+def _adapt_to_program(offered: Capabilities, program: "ProgramCode", rules: int) -> Capabilities:
+    """Return the features that the user's socket `program` supports."""
+    unchecked = ["convergence"]
+    if not program.checks_lists:
+        unchecked += _MEMBERSHIP_PROPERTIES
+    if program.pace.settled is None:
+        unchecked.append("progress")
+    implied = [name for name in offered.properties or () if name not in unchecked]
+    fixes = {"completeness": program.why_lists_unchecked} if program.why_lists_unchecked else {}
+    # `KEEP` always has an effect, because it keeps the program's files.
+    unread = {word: text for word, text in offered.unread.items() if word != "KEEP"}
+    if unread.get("T_CLEANUP"):
+        unread["T_CLEANUP"] += (
+            "; to set a time limit for detecting crashes, define detects_within in the program's "
+            "class"
+        )
+    words = offered.words._replace(
+        no_answer="The method that sends the request has not returned",
+        no_error=(
+            "The program has not caused a violation with an exception, or with too many messages."
+        ),
+        returns_with_disk="starts again, with its files",
+        returns_without_disk="starts again, without the files that it has written",
+        keeps_members="keeps its member list",
+        title=f"program {program.name}.py",
+        power_cut=_POWER_CUT if program.pace.has_connections else "",
+    )
+    return offered._replace(
+        kind="program",
+        words=words,
+        properties=[*implied, *fixes] if program.cls.properties is None else offered.properties,
+        detects_within=program.detects_within,
+        flawed_conditions={**offered.flawed_conditions, **fixes},
+        has_message_sizes=rules >= FAITHFUL_SYSTEM,
+        messages=None,
+        default_settings=program.defaults,
+        settle_ticks=program.settle_ticks,
+        tick_ms=program.pace.tick_ms,
+        has_course_points=False,
+        is_remote=True,
+        has_steps=False,
+        unread=unread,
+    )
