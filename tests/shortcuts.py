@@ -4,6 +4,13 @@ Imports are inside the functions, so that a test loads only the parts of Ringsco
 """
 
 
+def run(scenario, seed=None, observers=(), actions=(), trace=True, counted=None, until=None):
+    """Run `scenario` with `RunInputs.run`, by default traced, and return the final cluster."""
+    from ringscope.simulation.inputs import RunInputs
+
+    return RunInputs.of(scenario, seed, actions).run(observers, until, trace=trace, counted=counted)
+
+
 def check_seed(scenario, seed):
     """Run `scenario` with `seed`, and return the verdict and the status of each property."""
     from ringscope.checking.result.run_verdict import RunChecker

@@ -19,10 +19,10 @@ USES = {
     "a fault": """
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.simulation.faults.palette import palette
-from ringscope.simulation.run import run
+from ringscope.simulation.inputs import RunInputs
 
 log = DebugLog(store=False)
-run(rs.load("deaf"), observers=[log], until=89)
+RunInputs.of(rs.load("deaf")).run([log], until=89, trace=True)
 removals = [line for line in log.text().splitlines() if "removed" in line]
 assert len(removals) == 5, removals
 assert all(line.startswith(" 3.0.0.0:0") for line in removals), removals
@@ -30,17 +30,17 @@ assert "Deaf peer" in [form.title for form in palette()]
 """,
     "an operation": """
 from ringscope.checking.history.operations import OperationTracker
-from ringscope.simulation.run import run
+from ringscope.simulation.inputs import RunInputs
 
 lines = ["20 CREATE tea hot", "30 SWAP tea hot iced", "40 SWAP tea hot warm", "50 READ tea"]
 swaps = rs.run("MAX_NNB: 5\\nTICKS: 60\\n" + "".join(f"AT {line}\\n" for line in lines))
-run(swaps.scenario, observers=[tracker := OperationTracker()])
+RunInputs.of(swaps.scenario).run([tracker := OperationTracker()], trace=True)
 ends = [(one.outcome, one.value) for one in tracker.operations.values()]
 assert ends[1:] == [("success", "iced"), ("failure", "warm"), ("success", "iced")], ends
 assert {one.name: one.standing for one in rs.judge_run(swaps.scenario)}["consistency"] == "holds"
 lines = ["20 APPEND tea a", "30 APPEND tea b VIA 1", "30 APPEND tea b VIA 2", "50 READ tea"]
 appends = rs.run("MAX_NNB: 5\\nTICKS: 60\\n" + "".join(f"AT {line}\\n" for line in lines))
-run(appends.scenario, observers=[tracker := OperationTracker()])
+RunInputs.of(appends.scenario).run([tracker := OperationTracker()], trace=True)
 assert tracker.operations[4].value == "abb"
 assert {one.name: one.standing for one in rs.judge_run(appends.scenario)}["consistency"] == "holds"
 assert any("The key had the value 'iced'" in step.text for step in swaps.why(3).steps)

@@ -15,7 +15,6 @@ import pytest
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import combine, grade_run
 from ringscope.events import ActionRejected, AnyEvent
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import (
     COURSE_SCENARIOS,
     Scenario,
@@ -23,6 +22,7 @@ from ringscope.simulation.scenario import (
     parse_scenario,
     shipped,
 )
+from shortcuts import run
 
 GOLDEN = Path(__file__).parent / "golden"
 OTHERS = [name for name in shipped() if name not in COURSE_SCENARIOS]

@@ -9,8 +9,8 @@ import pytest
 
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import grade_run
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario
+from shortcuts import run
 
 TESTCASES = Path(__file__).parent.parent / "testcases"
 POINTS = {

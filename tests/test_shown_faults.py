@@ -28,8 +28,8 @@ from ringscope.events import (
 )
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.palette import palette
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario, parse_scenario, shipped
+from shortcuts import run
 
 SHOWN = [name for name, path in shipped().items() if path.parent.name == "faults"]
 

@@ -23,8 +23,8 @@ from tests.waiting import PATIENCE
 
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import TESTS
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario, shipped
+from shortcuts import run
 
 from .test_access import serious, serious_in_both_themes, tab_to
 

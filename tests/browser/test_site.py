@@ -14,8 +14,8 @@ from tests.browser.workbench import expect_text
 from ringscope.benchmarks.site import READY, ask_engine, differences, static_host
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.server.static_site.prepared import empty_server
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario, shipped
+from shortcuts import run
 
 from . import main_job
 from .test_logs import drop

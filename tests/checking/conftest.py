@@ -7,8 +7,8 @@ import pytest
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import grade_run, read_log
 from ringscope.checking.course.report import Check
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, load_scenario, shipped
+from shortcuts import run
 
 Lines = list[str]
 #: Grades the lines of a log by the rules for a scenario: points by check id.

@@ -19,8 +19,8 @@ from ringscope.checking.course.rubric import RULES
 from ringscope.cli import grade_log as grade_submissions
 from ringscope.cli import main
 from ringscope.cli.formats import FORMATS
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import COURSE_SCENARIOS, load_scenario, shipped
+from shortcuts import run
 
 #: A line that every format has to defuse, in a key that the reason quotes.
 HOSTILE = '<script>alert(1)</script>|=cmd]]>&amp;"\x1b[31m\u202e'

@@ -17,9 +17,9 @@ from ringscope import events
 from ringscope.analysis.search.aimed import AIMED
 from ringscope.analysis.search.schedules import RandomSchedules, quiet_scenario
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.rules import NEWEST_RULES
+from shortcuts import run
 
 #: Ticks without a fault or a change of members after which a group counts as healthy.
 HEALTHY_TICKS = 50

@@ -19,9 +19,9 @@ from random import Random
 from typing import NamedTuple
 
 from ringscope.checking.course.debug_log import DebugLog
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.scenario.rules import NEWEST_RULES
+from shortcuts import run
 
 T_CLEANUP, OPERATION_TIMEOUT = 20, 10
 #: The ticks after the deadline in which the lists must stay correct.

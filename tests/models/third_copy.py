@@ -10,9 +10,9 @@ from math import inf
 from types import SimpleNamespace
 
 from ringscope.events import CopyStored, OperationEnded
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.scenario.rules import NEWEST_RULES
+from shortcuts import run
 
 KEYS, FIRST_TICK = 50, 30
 

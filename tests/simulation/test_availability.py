@@ -11,8 +11,8 @@ from ringscope.analysis.why.operation import WhyOperation
 from ringscope.checking.properties import judge_run
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import ScenarioError
+from shortcuts import run
 
 #: The result of the last operation, and the state at the end as release 0.8 computed it.
 SILENT_UNDER_RULES_7 = {

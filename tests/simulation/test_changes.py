@@ -9,8 +9,8 @@ from ringscope.checking.properties import judge_run
 from ringscope.events import OperationEnded
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario, parse_scenario
+from shortcuts import run
 
 
 def load(name, **settings):

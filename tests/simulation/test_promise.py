@@ -6,8 +6,8 @@ from ringscope import hunt
 from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.checking.properties import judge_run
 from ringscope.events import OperationEnded, OperationStarted
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import parse_scenario
+from shortcuts import run
 
 #: What happened, the scenario, and what clients are told: an operation by its tick, and its end.
 BROKEN = {

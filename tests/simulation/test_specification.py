@@ -17,9 +17,9 @@ from ringscope.peers.store.messages import QueryRequest, make_repair_version
 from ringscope.peers.store.node import KeyValueNode
 from ringscope.peers.store.replica import Replica
 from ringscope.simulation.checkpoints import state_hash
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.scenario.rules import NEWEST_RULES
+from shortcuts import run
 from zoo.planting import Change, planted
 
 PAGE = (Path(__file__).parents[2] / "docs/explanation/protocol.md").read_text("utf-8")

@@ -12,7 +12,7 @@ from ringscope.peers.store.hand_over import MANY_MEMBERS, State
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.run import run
+from shortcuts import run
 
 REBOOT = [f"46 FAIL {peer}" for peer in (2, 3, 4)]
 REBOOT += [f"47 RESTART {peer} KEEP" for peer in (2, 3, 4)]

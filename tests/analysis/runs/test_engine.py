@@ -11,7 +11,7 @@ from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import GRADED_PEERS, grade_run
 from ringscope.checking.result.campaign import grade_seed
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.run import run
+from shortcuts import run
 
 
 def official_part(section):

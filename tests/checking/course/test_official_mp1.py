@@ -6,8 +6,8 @@ from tests.checking.conftest import Grade, Lines
 from ringscope.checking.course.debug_log import DebugLog, LogLine
 from ringscope.checking.course.official import grade_run
 from ringscope.checking.course.official_mp1 import grade_membership
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario, parse_scenario, shipped
+from shortcuts import run
 
 FULL = {
     "singlefailure": {"single.join": 10, "single.completeness": 10, "single.accuracy": 10},

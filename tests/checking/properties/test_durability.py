@@ -8,9 +8,9 @@ from tests.checking.history.verdicts import status, verdicts
 import ringscope as rs
 from models.disks import compare, story
 from ringscope.checking.properties import new_monitor
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.scenario.rules import NEWEST_RULES
+from shortcuts import run
 
 OUTAGE = "30 CREATE k v; 50 FAIL 1; 50 FAIL 2; 50 FAIL 3"
 WIPED = f"{OUTAGE}; 55 RESTART 1; 55 RESTART 2; 55 RESTART 3"

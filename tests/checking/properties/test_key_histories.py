@@ -23,8 +23,8 @@ from ringscope.events import (
     RunStarted,
 )
 from ringscope.simulation.faults.registry import parse_line
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario
+from shortcuts import run
 
 
 class Operations:

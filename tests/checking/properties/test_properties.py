@@ -31,7 +31,6 @@ from ringscope.peers.membership.lists import MEMBER
 from ringscope.peers.ring import Ring
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.registry import parse_action
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import (
     COURSE_SCENARIOS,
     Scenario,
@@ -39,6 +38,7 @@ from ringscope.simulation.scenario import (
     parse_scenario,
     shipped,
 )
+from shortcuts import run
 
 # --- against a simple recomputation from the state of the cluster -----------------------------
 

@@ -13,8 +13,8 @@ from ringscope import events
 from ringscope.peers.python.loading.code import from_source
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import find_nondeterminism
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario.with_node import parse_with_node
+from shortcuts import run
 
 
 def scenario(body, *lines, peers=3, ticks=30):

@@ -26,8 +26,8 @@ from ringscope.simulation import determinism
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import find_nondeterminism
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario.with_node import course_scenarios, parse_with_node, scenario_of
+from shortcuts import run
 
 GLOBAL_DICT = """import ringscope as rs
 

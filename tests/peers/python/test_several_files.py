@@ -77,7 +77,7 @@ SPELLINGS = {
 }
 #: The beginning of a program that can play a scenario, for the limit of its first peer.
 WORKER = """import pickle, sys
-from ringscope.simulation.run import run
+from shortcuts import run
 def value(scenario): return run(scenario).nodes[0].node.limit
 """
 

@@ -24,10 +24,10 @@ from ringscope.checking.course.debug_log import DebugLog
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.server.wire.submissions import LogGrading, LogLines, LogSetGrade
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import load_scenario
 from ringscope.simulation.snapshot import Snapshot
 from ringscope.support.system.signals import time_limit
+from shortcuts import run
 
 TESTCASES = Path(__file__).parents[3] / "testcases"
 BOMB = b"\0" * 3_000_000

@@ -24,9 +24,9 @@ from ringscope.server.problems import ProblemError
 from ringscope.server.runs.exports import write_log
 from ringscope.server.runs.session import Session
 from ringscope.simulation.checkpoints import state_hash
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import Scenario, parse_scenario
 from ringscope.simulation.scenario.run_id import run_id
+from shortcuts import run
 
 peers = st.integers(1, 12)
 until = st.sampled_from(["", " UNTIL 90", " UNTIL 200"])

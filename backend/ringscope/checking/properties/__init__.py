@@ -10,8 +10,7 @@ status is "open" until a deadline, and "violated" after that.
 """
 
 import builtins
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import closing
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 from math import inf
 from typing import Any, get_args
@@ -49,15 +48,9 @@ from ringscope.events import (
     RunStarted,
     TickEnded,
 )
-from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.peers import cuts_power
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.observed_run import (
-    EventDispatcher,
-    EventObserver,
-    deferred_gc,
-    run_with_observers,
-)
+from ringscope.simulation.observed_run import EventDispatcher, EventObserver, deferred_gc
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.scenario.rules import rules_of
 from ringscope.simulation.scenario.scenario import check_is_scenario
@@ -566,20 +559,20 @@ def judge_run(
     seed: int | None = None,
     actions: Iterable[Action] = (),
     observers: Iterable[EventObserver] = (),
-    drive: Callable[[Cluster, EventDispatcher], object] = run_with_observers,
 ) -> list[PropertySummary]:
     """Run `scenario` and return the final verdict on each of its properties.
 
     This keeps no history and writes no files, so it is suitable for many runs.
 
     Args:
-        drive: Advances the cluster to the end of the run. The failure search passes a function that
-            adds faults on the way. The other arguments are as for `simulation.run.run`.
+        seed: The random seed, or None to use the scenario's seed.
+        actions: Actions to inject in addition to the scenario's timeline.
+        observers: Further observers of the run's events.
     """
     check_is_scenario(scenario)
     monitor, needed = new_monitor(scenario)
-    with deferred_gc(), closing(RunInputs.of(scenario, seed, actions).cluster()) as cluster:
-        drive(cluster, EventDispatcher([*needed, *observers]))
+    with deferred_gc():
+        RunInputs.of(scenario, seed, actions).run([*needed, *observers])
     monitor.record_counts()
     return summarize_properties(monitor.changes)
 

@@ -9,8 +9,8 @@ from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.grading.dbg_log.course_log import CourseLog, RunConditions
 from ringscope.grading.dbg_log.strict import RULES, grade_strict
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import parse_scenario
+from shortcuts import run
 
 from .conftest import Lines, Lost, check_log
 

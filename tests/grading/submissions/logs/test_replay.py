@@ -23,9 +23,9 @@ from ringscope.grading.dbg_log.course_log import CourseLog
 from ringscope.grading.submissions.logs.logged_run import LoggedRun, reconstruct_run
 from ringscope.grading.submissions.logs.replay import Replay
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.run import run
 from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, load_scenario
 from ringscope.simulation.snapshot import NOT_LISTED, Snapshot
+from shortcuts import run
 
 TESTCASES = Path(__file__).parents[4] / "testcases"
 
