@@ -18,6 +18,7 @@ from ringscope.actions.operations import ClientOperation
 from ringscope.checking.audit.added_lines import list_added_faults
 from ringscope.checking.audit.copies import CopiesState, CopyWatcher
 from ringscope.checking.audit.unanswered import Unanswered, explain_unanswered
+from ringscope.checking.history import Tracker
 from ringscope.checking.history.damage import DamageChange, DamageTracker
 from ringscope.checking.history.incidents import ABSENCES
 from ringscope.checking.properties.property import DISTURBANCES, Disturbances
@@ -92,7 +93,7 @@ class _FaultSnapshot(NamedTuple):
     faults: Disturbances
 
 
-class RunRecord:
+class RunRecord(Tracker):
     """Keeps the faults of a run, its unanswered operations, and its main events.
 
     Attributes:
@@ -165,11 +166,6 @@ class RunRecord:
             WaitChanged: self._on_wait,
             TickEnded: self._on_tick,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Record `event`, if it is of a kind that matters."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def is_scripted(self, action: Action | None) -> bool:
         """Return whether `action` is a fault that the course's test itself contains."""

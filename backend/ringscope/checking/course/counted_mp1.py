@@ -5,7 +5,7 @@ same as from `official_mp1` with the newest grading script. The exception is a g
 peers, for which only `official_mp1` reproduces the script's quirks.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 import numpy as np
 from numpy.typing import NDArray
@@ -14,11 +14,12 @@ from ringscope.checking.course.debug_log import address
 from ringscope.checking.course.editions import EDITIONS, NEWEST_EDITION
 from ringscope.checking.course.official_mp1 import MembershipTest
 from ringscope.checking.course.rubric import OfficialResult, official_result
-from ringscope.events import AnyEvent, MembersJoined, MembersRemoved, PeerFailed, PeerStarted
+from ringscope.checking.history import Tracker
+from ringscope.events import MembersJoined, MembersRemoved, PeerFailed, PeerStarted
 from ringscope.support.phrasing import pluralize
 
 
-class CountedLog:
+class CountedLog(Tracker):
     """An event observer that grades membership (MP1) by counting log lines, not storing them."""
 
     def __init__(self, peers: int) -> None:
@@ -28,17 +29,12 @@ class CountedLog:
         self._named = np.zeros(peers + 1, np.int64)
         self._removals = 0
         self._failed: list[int] = []
-        self.handlers: dict[type, Callable[..., None]] = {
+        self.handlers = {
             PeerStarted: self._peer_started,
             PeerFailed: lambda event: self._failed.append(event.peer),
             MembersJoined: self._members_joined,
             MembersRemoved: self._members_removed,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Count the log lines that `event` would produce."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def _peer_started(self, event: PeerStarted) -> None:
         if (more := event.peer + 1 - len(self._named)) > 0:

@@ -20,7 +20,7 @@ prints peer 128 as `-128.0.0.0:0` on most machines.
 import re
 from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from itertools import accumulate, chain, count
 from operator import add
 from typing import NamedTuple, TextIO, cast
@@ -28,8 +28,8 @@ from typing import NamedTuple, TextIO, cast
 import numpy as np
 
 from ringscope.actions.operations import OPERATIONS
+from ringscope.checking.history import Tracker
 from ringscope.events import (
-    AnyEvent,
     MembersJoined,
     MembersRemoved,
     NodeFailed,
@@ -81,7 +81,7 @@ ADDRESSES = _Addresses()
 address = ADDRESSES.__getitem__
 
 
-class DebugLog:
+class DebugLog(Tracker):
     """An event observer that produces the course's dbg.log.
 
     Args:
@@ -102,7 +102,7 @@ class DebugLog:
         self._end: int | None = None  # The number of lines to keep after a C++ crash or a stop.
         self._time_line_due: int | None = None
         self._uncounted: set[tuple[str, str]] = set()  # The kinds and keys of added operations.
-        self.handlers: dict[type, Callable[..., None]] = {
+        self.handlers = {
             RunStarted: self._run_started,
             PeerStarted: self._peer_started,
             PeerFailed: self._peer_failed,
@@ -157,12 +157,6 @@ class DebugLog:
     def text(self) -> str:
         """Return the content of dbg.log, provided that the log is kept in memory."""
         return "\n".join([MAGIC, "", *self._lines]) if self._lines else ""
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Write the records of `event`, if any."""
-        handler = self.handlers.get(type(event))
-        if handler is not None:
-            handler(event)
 
     def _record(self, peer: int, tick: int, message: str) -> None:
         self._lines.append(f" {address(peer)} [{tick}] {message}")

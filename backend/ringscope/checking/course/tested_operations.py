@@ -1,13 +1,12 @@
 """Follow the client operations that the course's store tests send, to know when each test ends."""
 
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 from ringscope.checking.course.timetable import CheckPlan
+from ringscope.checking.history import Tracker
 from ringscope.events import (
-    AnyEvent,
     OperationEnded,
     OperationStarted,
     PeerFailed,
@@ -43,7 +42,7 @@ class Batch:
     has_refusal: bool = False
 
 
-class OperationBatches:
+class OperationBatches(Tracker):
     """An event observer that groups a run's operations by the check that tests them.
 
     Attributes:
@@ -61,18 +60,13 @@ class OperationBatches:
         }
         self._by_transaction: dict[int, Batch] = {}
         self._crashed: set[int] = set()
-        self.handlers: dict[type, Callable[[Any], None]] = {
+        self.handlers = {
             OperationStarted: self._on_start,
             ReplicaAnswered: self._on_answer,
             OperationEnded: self._on_end,
             PeerFailed: lambda event: self._crashed.add(event.peer),
             PeerStarted: lambda event: self._crashed.discard(event.peer),
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Update the batch that `event` concerns, if any."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def _on_start(self, event: OperationStarted) -> None:
         if event.is_uncounted:

@@ -2,12 +2,12 @@
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from operator import itemgetter
-from typing import Any
 
+from ringscope.checking.history import Tracker
 from ringscope.checking.history.membership_matrix import MembershipMatrix
-from ringscope.events import AnyEvent, CopyDropped, CopyStored, PeerFailed, PeerLeft, PeerStarted
+from ringscope.events import CopyDropped, CopyStored, PeerFailed, PeerLeft, PeerStarted
 from ringscope.peers.ring import Placement
 from ringscope.peers.store.messages import Version
 
@@ -16,7 +16,7 @@ type CopyState = tuple[Version, bool]
 _HAS_VALUE = itemgetter(1)
 
 
-class CopyTracker:
+class CopyTracker(Tracker):
     """Tracks the copies of keys that running peers hold. `held[key][peer]` is one such copy.
 
     `membership` supplies the live members, and must receive each event before this tracker does.
@@ -40,18 +40,13 @@ class CopyTracker:
         self._replica_sets: dict[str, tuple[int, ...]] = {}  # A cache for the current ring.
         self._members: Sequence[int] = ()  # Zero-based peer indexes.
         self._seen = -1
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             CopyStored: self._stored,
             CopyDropped: self._dropped,
             PeerStarted: self._emptied,
             PeerFailed: self._emptied,
             PeerLeft: self._emptied,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Update the copies if `event` stores or drops one, or starts or stops a peer."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def newest(self, key: str) -> CopyState | None:
         """Return the newest copy of `key` at any running peer, or None if there is no copy."""

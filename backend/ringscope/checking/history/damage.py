@@ -8,14 +8,14 @@ an audit (`checking/audit/key_audit.py`) finds the rest by reading the keys.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Sequence
-from typing import Any, Literal, NamedTuple
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
 
 import msgspec
 
 from ringscope.actions.operations import OPERATIONS
+from ringscope.checking.history import Tracker
 from ringscope.events import (
-    AnyEvent,
     CopyDropped,
     CopyStored,
     OperationEnded,
@@ -127,7 +127,7 @@ class _Key:
         return None
 
 
-class DamageTracker:
+class DamageTracker(Tracker):
     """Follows the damaged keys of a run.
 
     Attributes:
@@ -145,7 +145,7 @@ class DamageTracker:
         self._reported_total = 0
         self._touched: dict[str, None] = {}  # in this tick
         self._due: dict[str, int] = {}  # The tick from which the new damage of a key counts.
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             CopyStored: self._on_stored,
             CopyDropped: self._on_dropped,
             **dict.fromkeys((PeerFailed, PeerLeft, PeerStarted), self._on_emptied),
@@ -153,11 +153,6 @@ class DamageTracker:
             OperationEnded: self._on_answer,
             TickEnded: self._on_tick,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Track `event`, if it is about a copy, a peer, an operation or the end of a tick."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def _on_stored(self, event: CopyStored) -> None:
         key = self._keys[event.key]

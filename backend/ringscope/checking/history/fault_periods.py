@@ -4,16 +4,17 @@ The marks are written for people, and omit an end that another mark implies. For
 that is replaced by a greater loss has no mark for its end.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any
 
 from msgspec.structs import replace
 
 from ringscope.actions.action import Action
+from ringscope.checking.history import Tracker
 from ringscope.checking.history.incidents import Incident, IncidentTracker
 from ringscope.checking.history.marks import FaultPeriod, PeriodEnding, PeriodKind
 from ringscope.checking.history.membership_matrix import MembershipMatrix
-from ringscope.events import ActionApplied, AnyEvent, PeerFailed, PeerStarted, TickEnded
+from ringscope.events import ActionApplied, PeerFailed, PeerStarted, TickEnded
 from ringscope.simulation.faults.fault import SpeedFault
 from ringscope.simulation.faults.peers import Churn, Forget
 from ringscope.simulation.faults.steps import StepCrash
@@ -28,7 +29,7 @@ _KINDS: dict[str, PeriodKind] = {
 }
 
 
-class FaultPeriodTracker:
+class FaultPeriodTracker(Tracker):
     """Builds the `periods` of a run's faults at the end of each tick.
 
     `membership` and `incidents` must receive each event before this tracker does.
@@ -51,17 +52,12 @@ class FaultPeriodTracker:
         self._forgets: list[Forget] = []  # Those of this tick.
         self._has_lists = False
         self._seen_changes = 0  # The value of `membership.changes` at the last check of crashes.
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             PeerFailed: self._peer_changed,
             PeerStarted: self._peer_changed,
             ActionApplied: self._action_applied,
             TickEnded: self._tick_ended,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Begin or end the periods that `event` affects."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def take_changed(self) -> list[FaultPeriod]:
         """Return the periods that are new or have changed since the last call, sorted by number."""

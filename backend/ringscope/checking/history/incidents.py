@@ -4,15 +4,14 @@ Each incident records when it began and ended, and which action caused it.
 """
 
 from collections import defaultdict
-from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Literal
 
 from ringscope.actions.action import Action
+from ringscope.checking.history import Tracker
 from ringscope.emulnet.effect import FaultImpact
 from ringscope.events import (
     ActionApplied,
-    AnyEvent,
     FaultBegan,
     FaultEnded,
     Interruption,
@@ -77,7 +76,7 @@ class Incident:
         return self.began <= last and (self.ended is None or first < self.ended)
 
 
-class IncidentTracker:
+class IncidentTracker(Tracker):
     """Collects the faults, starts, crashes and departures of a run in `all`, ordered by start.
 
     Pass the run's events to `on_event`. Include `RunStarted`, which identifies the initial peers,
@@ -93,7 +92,7 @@ class IncidentTracker:
         self._peers = 0  # The number of peers that start with the run.
         self._attributed = 0  # The index in `all` of the first incident since the last action.
         self._crashing: list[Action] = []  # Crash actions whose crash comes after the action.
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             RunStarted: self._run_started,
             FaultBegan: self._fault_began,
             FaultEnded: self._fault_ended,
@@ -104,11 +103,6 @@ class IncidentTracker:
             PeerLeft: self._peer_left,
             ActionApplied: self._action_applied,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Begin or end the incidents that `event` reports."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     # --- queries ---------------------------------------------------------------------------------
 

@@ -5,7 +5,7 @@ suspicion of a peer since its last start gets a mark.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any, Literal
 
 import msgspec
@@ -13,14 +13,13 @@ import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
-from ringscope.checking.history import mark_words
+from ringscope.checking.history import Tracker, mark_words
 from ringscope.checking.history.incidents import Incident, IncidentTracker
 from ringscope.checking.history.mark_words import Lane, MarkKind
 from ringscope.checking.history.membership_matrix import MembershipMatrix
 from ringscope.events import (
     ActionApplied,
     ActionRejected,
-    AnyEvent,
     FaultBegan,
     FaultEnded,
     MembersRemoved,
@@ -157,7 +156,7 @@ def why_removed(member: int, observer: int, tick: int) -> str:
     return f"removed={member}&by={observer}&tick={tick + 1}"
 
 
-class MarkBuilder:
+class MarkBuilder(Tracker):
     """Turns the events of a run into timeline `marks`, in chronological order.
 
     `membership` and `incidents` must receive each event before this builder does.
@@ -192,7 +191,7 @@ class MarkBuilder:
             int, Incident
         ] = {}  # This tick's incidents, by index of their mark.
         self._ended: tuple[Mark, LastingFault] | None = None  # The fault that ended last.
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             RunStarted: self._run_started,
             NodeFailed: self._node_failed,
             PeerStarted: self._peer_started,
@@ -208,11 +207,6 @@ class MarkBuilder:
             ActionRejected: self._action_rejected,
             TickEnded: self._tick_ended,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Add the marks for `event`. Marks for operations are added at the end of their tick."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def _run_started(self, event: RunStarted) -> None:
         # Without a user's node, the default words apply, so we need not parse the scenario.
@@ -354,6 +348,7 @@ class MarkBuilder:
         self.marks.append(new_mark(event.tick, "rejected", phrase=event.reason, detail=line))
 
     def _tick_ended(self, event: TickEnded) -> None:
+        """Add the marks for the operations of the tick, which are grouped if there are many."""
         for (detail, kind), events in self._operations.items():
             if len(events) > FEW:
                 self.marks.append(new_mark(event.tick, kind, detail=detail, count=len(events)))

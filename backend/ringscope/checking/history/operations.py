@@ -1,13 +1,13 @@
 """Client operations with their answers and outcomes, collected from events."""
 
-from collections.abc import Callable, Sequence
-from typing import Any, ClassVar
+from collections.abc import Sequence
+from typing import ClassVar
 
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.checking.history import Tracker
 from ringscope.events import (
-    AnyEvent,
     Hop,
     LoggedEnd,
     OperationEnded,
@@ -73,7 +73,7 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     asked: ClassVar[str] = vars(OperationStarted)["asked"]
 
 
-class OperationTracker:
+class OperationTracker(Tracker):
     """Collects the client operations of a run in `operations`, by transaction number.
 
     `changed` is an ordered set of the transactions that have changed. The caller may clear it.
@@ -82,18 +82,13 @@ class OperationTracker:
     def __init__(self) -> None:
         self.operations: dict[int, OperationView] = {}
         self.changed: dict[int, None] = {}
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             OperationStarted: self._started,
             ReplicaAnswered: self._answered,
             OperationForwarded: self._forwarded,
             _RepliesChanged: self._replies_changed,
             OperationEnded: self._ended,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Add the operation that `event` starts, or update the known operation it belongs to."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def take(self, transaction: int) -> OperationView:
         """Remove and return an operation, so that a long run needs little memory."""

@@ -1,12 +1,11 @@
 """Track which peers are up, leaving or down, and since when each peer has kept its data."""
 
-from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Literal
 
+from ringscope.checking.history import Tracker
 from ringscope.events import (
     ActionApplied,
-    AnyEvent,
     PeerFailed,
     PeerLeaving,
     PeerLeft,
@@ -43,7 +42,7 @@ class Incarnation:
         return self.origin == "back" and not self.has_disk
 
 
-class Presence:
+class Presence(Tracker):
     """Tracks the starts, crashes and departures of peers.
 
     Attributes:
@@ -67,18 +66,13 @@ class Presence:
         self.crashed: set[int] = set()
         self.changed = 0
         self._uses_disk = scenario.capabilities.uses_disk
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             PeerStarted: self._started,
             PeerLeaving: self._leaving,
             PeerFailed: self._stopped,
             PeerLeft: self._stopped,
             ActionApplied: self._action_applied,
         }
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Update the peer sets if `event` starts or stops a peer, or is a `FORGET` action."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def remembers(self, peer: int, tick: int) -> bool:
         """Return whether `peer` is running and has not lost its data in a crash since `tick`."""

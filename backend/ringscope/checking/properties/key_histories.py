@@ -3,11 +3,11 @@
 from bisect import bisect_left
 from collections.abc import Callable, Mapping, Sequence
 from itertools import dropwhile, takewhile
-from typing import Any
 
 import msgspec
 import numpy as np
 
+from ringscope.checking.history import Tracker
 from ringscope.checking.history.incidents import Incident, IncidentKind, IncidentTracker
 from ringscope.checking.properties import PropertyStatus
 from ringscope.checking.properties.answers import AnswerTracker, object_verdict
@@ -127,7 +127,7 @@ class KeyHistories(msgspec.Struct, frozen=True):
     disturbances: Sequence[Disturbance]
 
 
-class KeyHistoryBuilder:
+class KeyHistoryBuilder(Tracker):
     """Collects the operations on each key of a run, and checks their consistency on request.
 
     The right answers are defined by the workload of `scenario`, or by a plain key-value store if
@@ -140,7 +140,7 @@ class KeyHistoryBuilder:
         self._calls: dict[str, dict[int, Call]] = {}  # by key and transaction
         self._changed: dict[str, int] = {}  # The tick of the last event about each key.
         self._verdicts: dict[str, KeyVerdict] = {}  # A cache, valid until the key's next event.
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             **self._incidents.handlers,
             OperationStarted: self._operation_started,
             OperationEnded: self._operation_ended,
@@ -152,11 +152,6 @@ class KeyHistoryBuilder:
         assert self._answers is not None
         self._incidents.on_event(event)
         self._answers.on_event(event)
-
-    def on_event(self, event: AnyEvent) -> None:
-        """Record `event` if it is about an operation, a fault or a change of peers."""
-        if handler := self.handlers.get(type(event)):
-            handler(event)
 
     def _operation_started(self, event: OperationStarted) -> None:
         self._calls.setdefault(event.key, {})[event.transaction] = Call.from_event(event)

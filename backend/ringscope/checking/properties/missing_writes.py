@@ -9,13 +9,14 @@ because a copy that covers it also covers the others.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cache, partial
 from math import inf
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from ringscope.actions.operations import OPERATIONS
+from ringscope.checking.history import Tracker
 from ringscope.checking.properties.fault_free import recovery_ticks
 from ringscope.checking.properties.obstacles import last_arrival
 from ringscope.checking.properties.property import DISTURBANCES, Disturbances
@@ -90,7 +91,7 @@ class _Key:
         return [peer for peer, value in self.copies.items() if self.covers(value, started)]
 
 
-class MissingWriteTracker:
+class MissingWriteTracker(Tracker):
     """Finds acknowledged writes that no running peer has. Call `update` after each tick.
 
     Args:
@@ -126,7 +127,7 @@ class MissingWriteTracker:
         self._unended: dict[int, tuple[int, list[str | None]]] = {}
         self._changed: dict[str, None] = {}
         self._transaction = 0
-        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+        self.handlers = {
             **dict.fromkeys(DISTURBANCES, self._on_disturbance),
             OperationStarted: self._on_started,
             OperationEnded: self._on_ended,
@@ -348,6 +349,5 @@ def find_lost_write(scenario: Scenario, events: Iterable[AnyEvent], key: str) ->
             tracker.update(event.tick)
         elif type(event) in DISTURBANCES:
             faults.on_disturbance(event)
-        if handler := tracker.handlers.get(type(event)):
-            handler(event)
+        tracker.on_event(event)
     return tracker.lost[key]
