@@ -22,14 +22,13 @@ from typing import Any
 from ringscope.actions.operations import OPERATIONS
 from ringscope.checking.audit.exemptions.course import NEAR_TICKS
 from ringscope.checking.audit.exemptions.evidence import Evidence, Group
-from ringscope.checking.audit.exemptions.key_risks import Copies
+from ringscope.checking.audit.exemptions.key_risks import KEY_EVENTS, Copies
 from ringscope.checking.audit.lost_state import find_excess_loss, max_lost_peers
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties.fault_free import recovery_ticks
 from ringscope.checking.properties.property import recovery_limits
 from ringscope.events import (
     AnyEvent,
-    CopyDropped,
     CopyStored,
     MembersJoined,
     MembersRemoved,
@@ -44,7 +43,6 @@ from ringscope.simulation.scenario.course_driver import TEST_TICKS
 
 #: The course's tests leave this time for repair between their crashes.
 _COURSE_REPAIR_TICKS = TEST_TICKS[2] - TEST_TICKS[1]
-_KEY_EVENTS = CopyStored, CopyDropped, OperationStarted, OperationEnded
 
 
 def find_loss_of_holders(run: Evidence, broken: Violation) -> int | None:
@@ -146,13 +144,13 @@ class _Holders:
         self._is_uncertain = False  # Whether a fault may have kept a copy from one of `_holders`.
         self._has_unnoticed_restart = False
         self._has_weak_write = False
-        kinds: list[Any] = [*self._group.handlers, *_KEY_EVENTS]
+        kinds: list[Any] = [*self._group.handlers, *KEY_EVENTS]
         self.handlers = dict.fromkeys(kinds, self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
         self.repair_until(event.tick)
         self._group.on_event(event)
-        if isinstance(event, _KEY_EVENTS) and event.key != self._key:
+        if isinstance(event, KEY_EVENTS) and event.key != self._key:
             return
         self._copies.on_event(event)
         match event:
@@ -262,12 +260,12 @@ class _OldCopies:
         self._last_repair = -inf
         self._replicas: set[int] = set()
         self._may_have_spares = False
-        kinds: list[Any] = [*self._group.handlers, *_KEY_EVENTS]
+        kinds: list[Any] = [*self._group.handlers, *KEY_EVENTS]
         self.handlers = dict.fromkeys(kinds, self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
         self._group.on_event(event)
-        if isinstance(event, _KEY_EVENTS) and event.key != self._key:
+        if isinstance(event, KEY_EVENTS) and event.key != self._key:
             return
         self._copies.on_event(event)
         match event:
@@ -286,7 +284,7 @@ class _OldCopies:
                 self._on_end_of_write(self._writes.pop(event.transaction), event)
             case MembersJoined() | MembersRemoved() if self._replicas:
                 self._on_change_of_list(event.tick)
-        if not isinstance(event, _KEY_EVENTS):
+        if not isinstance(event, KEY_EVENTS):
             self._follow_split(event.tick)
 
     def _on_change_of_list(self, tick: int) -> None:

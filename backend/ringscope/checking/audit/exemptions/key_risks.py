@@ -16,9 +16,11 @@ from ringscope.events import (
     AnyEvent,
     CopyDropped,
     CopyStored,
+    MembersRemoved,
     OperationEnded,
     OperationStarted,
     PeerFailed,
+    PeerLeaving,
     PeerLeft,
     PeerStarted,
 )
@@ -29,7 +31,7 @@ from ringscope.simulation.scenario.rules import REPAIRS_KEEP_RANK
 
 #: A placeholder that compares as older than every real version.
 OLDEST_VERSION: Version = (-1, 0, 0)
-_KEY_EVENTS = CopyStored, CopyDropped, OperationStarted, OperationEnded
+KEY_EVENTS = CopyStored, CopyDropped, OperationStarted, OperationEnded
 
 
 class Copies:
@@ -97,7 +99,7 @@ class KeyRisk:
         self.key = key
         self.group = Group(scenario)
         self.copies = Copies()
-        kinds: list[Any] = [*self.group.handlers, *_KEY_EVENTS]
+        kinds: list[Any] = [*self.group.handlers, *KEY_EVENTS]
         self.handlers = dict.fromkeys(kinds, self.on_event)
         self.is_used = False  # Whether any operation on the key has started.
         self._periods: list[tuple[int, int]] = []  # The first and last tick of each past risk.
@@ -129,7 +131,7 @@ class KeyRisk:
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`, which may begin or end a period in which wrong answers are allowed."""
         self.group.on_event(event)
-        if isinstance(event, _KEY_EVENTS) and self.key not in (event.key, None):
+        if isinstance(event, KEY_EVENTS) and self.key not in (event.key, None):
             return
         self.copies.on_event(event)
         self.observe(event)
@@ -161,6 +163,9 @@ class KeyRisk:
         self.since = None
         self._restored_since = None
         self._needs_write = False
+
+    def _replicas_and_holders(self) -> set[int]:
+        return {*self.group.replicas(self.key or ""), *self.copies.held}
 
     def _follow_clients(self, event: AnyEvent) -> int:
         """Track pending operations. Return the start tick of a write that `event` confirms, or -1.
@@ -208,8 +213,7 @@ class Split(KeyRisk):
         group = self.group
         if not group.is_split:
             return False
-        concerned = {*group.replicas(self.key or ""), *self.copies.held}
-        return any(map(group.is_taken_for_dead, concerned))
+        return any(map(group.is_taken_for_dead, self._replicas_and_holders()))
 
     def observe(self, event: AnyEvent) -> None:
         """Allow wrong answers until the next write, if `event` is a repair that began in a split.
@@ -399,3 +403,89 @@ class LastHolderCrashed(KeyRisk):
         was_last = isinstance(event, PeerFailed) and self._holders > 0 and not held
         self._is_lost = was_last or (self.is_used and not presence.up)
         self._holders = len(held)
+
+
+class QuorumsMissed(KeyRisk):
+    """Finds the periods in which clients use a key while its replicas may differ.
+
+    This matters only if read and write quorums do not overlap. With R = 1 and N = 3, a read right
+    after a write may go to a replica that the write has not reached yet. Once all three replicas
+    have the copy, every quorum gives the same answer.
+    """
+
+    def has_cause(self) -> bool:
+        """Return whether clients use the key during another write, or while its copies differ."""
+        pending = self._pending
+        held = self.copies.held
+        if len(pending) > 1 and any(operation.writes for operation in pending.values()):
+            return True
+        peers = self._replicas_and_holders().union(
+            *(operation.replicas for operation in pending.values())
+        )
+        versions = {held.get(peer, OLDEST_VERSION) for peer in peers}
+        # Versions created by the pending write do not count, since they cannot mislead that write.
+        writers = [transaction for _, transaction, _ in versions if transaction not in pending]
+        return bool(pending) and len(writers) > 1
+
+
+class Turnover(KeyRisk):
+    """Finds the periods from when a replica of the key leaves or returns until the group adapts.
+
+    The group has adapted when the member lists and the copies of the key are up to date.
+
+    Attributes:
+        moved: The tick at which each peer left or returned. An entry is removed once all member
+            lists are correct about the peer.
+    """
+
+    def __init__(self, scenario: Scenario, key: str | None) -> None:
+        super().__init__(scenario, key)
+        self.moved: dict[int, int] = {}
+        self._serving: set[int] = set()  # The peers that have ever been replicas or holders.
+
+    def observe(self, event: AnyEvent) -> None:
+        """Update the record of peers that left or returned from `event`."""
+        incarnations = self.group.presence.incarnations
+        moved = self.moved
+        match event:
+            case MembersRemoved():
+                for member in event.members:
+                    # A returned peer may restart its heartbeat at 0, and so appear silent.
+                    if member in incarnations and incarnations[member].origin != "first":
+                        moved.setdefault(member, incarnations[member].started)
+            case OperationStarted():  # A returned coordinator may have an outdated ring.
+                self._serving |= {*event.replicas, *(moved.keys() & {event.coordinator})}
+        if self.is_used or isinstance(event, OperationStarted):
+            self._serving |= self._replicas_and_holders()
+        self.moved = {peer: tick for peer, tick in moved.items() if not self._has_settled(peer)}
+        match event:
+            case PeerLeaving():
+                self.moved.setdefault(event.peer, event.tick)
+            case PeerStarted() if incarnations[event.peer].origin != "first":
+                self.moved.setdefault(event.peer, event.tick)
+
+    def has_cause(self) -> bool:
+        """Return whether a replica has left or returned, and some member list is still outdated."""
+        return not self._serving.isdisjoint(self.moved)
+
+    def is_restored(self) -> bool:
+        """Return whether only the replicas hold the key, and they all have the same version."""
+        held = self.copies.held
+        replicas = self.group.replicas(self.key or "")
+        return set(held) == set(replicas) and len(set(held.values())) == 1
+
+    def needs_write(self) -> bool:
+        """Return False, because answers must be correct again as soon as the copies agree."""
+        return False
+
+    def _has_settled(self, peer: int) -> bool:
+        """Return whether the member lists are correct about `peer`.
+
+        If it is running, it and all other running peers must list each other. Otherwise no running
+        peer may list it.
+        """
+        others = self.group.presence.running - {peer}
+        listed_by = self.group.listed_by
+        if peer not in self.group.presence.running:
+            return not any(peer in listed_by(other) for other in others)
+        return all(peer in listed_by(other) and other in listed_by(peer) for other in others)

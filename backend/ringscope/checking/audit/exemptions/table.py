@@ -12,7 +12,6 @@ from msgspec.structs import replace
 from ringscope.checking.audit.exemptions import holders, key_risks
 from ringscope.checking.audit.exemptions.course import CourseLimits
 from ringscope.checking.audit.exemptions.evidence import Evidence
-from ringscope.checking.audit.exemptions.replica_risks import QuorumsMissed, Turnover
 from ringscope.checking.audit.exemptions.silences import Silences
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.history.incidents import Incident
@@ -75,7 +74,9 @@ def _second_quorum(run: Evidence, broken: Violation) -> int | None:
 
 
 def _quorum_gap(run: Evidence, broken: Violation) -> int | None:
-    return _risk(QuorumsMissed, run, broken) if describe_quorum_gap(run.scenario) else None
+    return (
+        _risk(key_risks.QuorumsMissed, run, broken) if describe_quorum_gap(run.scenario) else None
+    )
 
 
 # --- member lists ---------------------------------------------------------------------------------
@@ -153,8 +154,8 @@ def _limits(run: Evidence, broken: Violation) -> CourseLimits:
 
 def _left_or_returned(run: Evidence, broken: Violation) -> int | None:
     if broken.property == "progress":
-        return _risk(Turnover, run, broken)
-    turnover = run.show(Turnover(run.scenario, broken.key))
+        return _risk(key_risks.Turnover, run, broken)
+    turnover = run.show(key_risks.Turnover(run.scenario, broken.key))
     if broken.property == "replicas":
         return turnover.since
     # Member lists must handle a peer that leaves or returns, unless it was removed while running.
