@@ -97,7 +97,8 @@ def exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:
 
     The assignment requires neither. A value that no client wrote to the key is never exempt.
     """
-    if violation.excuse or violation.kind != "wrong-answer":
+    is_cpp = run.scenario.capabilities.kind == "C++"
+    if not is_cpp or violation.excuse or violation.kind != "wrong-answer":
         return violation
     names = []
     limits = run.show(CourseLimits(run.scenario), violation.tick)

@@ -107,10 +107,14 @@ def find_dirty_read(run: Evidence) -> Violation | None:
     """Return the first read of a failed write, unless the run had broken an assumption by then."""
     if Consistency not in properties_of(run.scenario):
         return None
-    first = _DirtyReads(run.events).first
-    if first is None or _is_outside(run, first.tick):
+    read = _find_read_of_failed_write(run.events)
+    if read is None or _is_outside(run, read.tick):
         return None
-    return first
+    text = (
+        f"Key {read.key}: Peer {read.coordinator} read '{read.value}' at tick {read.tick}, "
+        "although the write of this value had been reported as failed."
+    )
+    return Violation.of_wrong_answer(read, text)
 
 
 def _is_outside(run: Evidence, tick: int) -> bool:
@@ -200,43 +204,22 @@ def _check_again(
     return None
 
 
-class _DirtyReads:
-    """Finds reads that returned the value of a write that had been reported as failed.
-
-    `first` is the earliest such violation, or None.
-    """
-
-    def __init__(self, events: Iterable[AnyEvent]) -> None:
-        self.first: Violation | None = None
-        # For each (key, value) pair, the number of its writes that have not failed.
-        self._writes: dict[tuple[str, str | None], int] = {}
-        for event in events:
-            if type(event) is OperationStarted or type(event) is OperationEnded:
-                self._on_event(event)
-
-    def _on_event(self, event: OperationStarted | OperationEnded) -> None:
+def _find_read_of_failed_write(events: Iterable[AnyEvent]) -> OperationEnded | None:
+    """Return the first read of a value whose writes had all been reported as failed, or None."""
+    # For each (key, value) pair, the number of its writes that have not failed.
+    writes: dict[tuple[str, str | None], int] = {}
+    for event in events:
+        if type(event) is not OperationStarted and type(event) is not OperationEnded:
+            continue
         kind = OPERATIONS[event.kind]
         write = (event.key, event.value)
         if isinstance(event, OperationStarted):
             if kind.stores:
-                self._writes[write] = self._writes.get(write, 0) + 1
+                writes[write] = writes.get(write, 0) + 1
         elif event.outcome == "failure":
             # If the pair is unknown, the value is a workload's answer and was not written.
-            if kind.stores and write in self._writes:
-                self._writes[write] -= 1
-        elif event.outcome == "success" and not kind.writes and self._writes.get(write) == 0:
-            if self.first is None:
-                self.first = _as_dirty_read(event)
-
-
-def _as_dirty_read(read: OperationEnded) -> Violation:
-    return Violation(
-        "consistency",
-        read.tick,
-        f"Key {read.key}: Peer {read.coordinator} read '{read.value}' at tick {read.tick}, "
-        "although the write of this value had been reported as failed.",
-        kind="wrong-answer",
-        key=read.key,
-        peers=(read.coordinator,),
-        transaction=read.transaction,
-    )
+            if kind.stores and write in writes:
+                writes[write] -= 1
+        elif event.outcome == "success" and not kind.writes and writes.get(write) == 0:
+            return event
+    return None

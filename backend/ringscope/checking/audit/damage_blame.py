@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from heapq import merge
 
+from ringscope.checking.audit.assignment import exempt_outdated_answer
 from ringscope.checking.audit.exemptions.evidence import Evidence
 from ringscope.checking.audit.exemptions.table import with_exemption
 from ringscope.checking.audit.experiments import Steps
@@ -14,7 +15,7 @@ from ringscope.checking.audit.finding import DAMAGED_KEYS, Finding, limit_of
 from ringscope.checking.audit.key_states import CheckedKey
 from ringscope.checking.audit.record import RunRecord
 from ringscope.checking.audit.report import rank_of
-from ringscope.checking.audit.run_blame import RunBlame, list_exemptions
+from ringscope.checking.audit.run_blame import list_exemptions
 from ringscope.checking.audit.unanswered import Limit
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties import new_monitor, properties_of
@@ -39,7 +40,6 @@ class DamageBlame:
         self._exemptions = list_exemptions(real, tick)
         self._scenario = scenario
         self._record = RunRecord(scenario, is_course_test=real.is_course_test)
-        self._blame = RunBlame(self._record)
         self._promised = {prop.name for prop in properties_of(scenario)}
         self._monitor, self._observers = new_monitor(scenario, only="progress")
         self._most_keys = max(_MIN_EXAMINED_KEYS, _MAX_EXAMINED_PAIRS // scenario.peers**2)
@@ -116,7 +116,7 @@ class DamageBlame:
         run = self._evidence(answer.key)
         violation = run.invented_reads.get(answer.transaction) or _violation_by(answer)
         violation = with_exemption(violation, run, self._exemptions)
-        return self._blame.with_allowances(violation, run)
+        return exempt_outdated_answer(violation, run)
 
     def _examine_silence(self, read: OperationEnded) -> Finding:
         for entry in reversed(self._record.unanswered):
@@ -150,12 +150,5 @@ def _exempt(limit: Limit) -> Finding:
 
 def _violation_by(answer: OperationEnded) -> Violation:
     subject = f"key {answer.key}" if answer.key else "the data"
-    return Violation(
-        "consistency",
-        answer.tick,
-        f"Peer {answer.coordinator} gave a wrong answer about {subject} at tick {answer.tick}.",
-        kind="wrong-answer",
-        key=answer.key,
-        peers=(answer.coordinator,),
-        transaction=answer.transaction,
-    )
+    text = f"Peer {answer.coordinator} gave a wrong answer about {subject} at tick {answer.tick}."
+    return Violation.of_wrong_answer(answer, text)

@@ -54,12 +54,4 @@ def _returned_values(answer: OperationEnded, *, is_json: bool) -> set[str]:
 def _as_violation(read: OperationEnded, value: str) -> Violation:
     text = f"Peer {read.coordinator} read '{value}' at tick {read.tick}, but no client had written"
     text = f"Key {read.key}: {text} this value to the key." if read.key else f"{text} this value."
-    return Violation(
-        "consistency",
-        read.tick,
-        text,
-        kind="wrong-answer",
-        key=read.key,
-        peers=(read.coordinator,),
-        transaction=read.transaction,
-    )
+    return Violation.of_wrong_answer(read, text)

@@ -177,13 +177,7 @@ class RunBlame:
         found = with_hidden_violations(
             violation, run, list_exemptions(self._record, violation.tick + 1)
         )
-        return (self.with_allowances(entry, run) for entry in found)
-
-    def with_allowances(self, violation: Violation, run: Evidence) -> Violation:
-        """Exempt `violation` if it is C++, and the assignment's design explains it."""
-        if self._scenario.capabilities.kind == "C++":
-            return exempt_outdated_answer(violation, run)
-        return violation
+        return (exempt_outdated_answer(entry, run) for entry in found)
 
     def _evidence(self, tick: int) -> Evidence:
         events = self._record.events

@@ -4,6 +4,7 @@ import msgspec
 
 from ringscope.checking.properties import PropertySummary
 from ringscope.checking.properties.property import VerdictKind
+from ringscope.events import OperationEnded
 
 
 class Violation(msgspec.Struct, frozen=True):
@@ -41,3 +42,16 @@ class Violation(msgspec.Struct, frozen=True):
         names = "kind", "key", "peers", "transaction", "claim", "place"
         subjects = {name: getattr(verdict, name) for name in names}
         return cls(verdict.name, tick, verdict.text, **subjects)
+
+    @classmethod
+    def of_wrong_answer(cls, answer: OperationEnded, text: str) -> "Violation":
+        """Create a violation of consistency by `answer`, with no exemption."""
+        return cls(
+            "consistency",
+            answer.tick,
+            text,
+            kind="wrong-answer",
+            key=answer.key,
+            peers=(answer.coordinator,),
+            transaction=answer.transaction,
+        )
