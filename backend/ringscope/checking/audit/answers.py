@@ -1,4 +1,4 @@
-"""Put the harm or the survival in a period into words, as a `ToleranceReport`."""
+"""Put the harm in a period, or the lack of any fault, into words, as a `ToleranceReport`."""
 
 from collections.abc import Sequence
 
@@ -6,7 +6,6 @@ from ringscope.checking.audit.attribution import Harm
 from ringscope.checking.audit.finding import DAMAGED_KEYS, Finding
 from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.report import ToleranceReport
-from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.unanswered import RECENT_FAULT
 from ringscope.checking.audit.wording import describe_damage, name_faults
 from ringscope.checking.history.incidents import Incident
@@ -84,39 +83,6 @@ def _explain(finding: Finding, *, is_users_code: bool) -> str:
     return f"{finding.text} This is not a bug, because {finding.limit.clause}."
 
 
-def report_survival(
-    period: Period, survival: Survival, faults: str, *, is_active: bool
-) -> ToleranceReport:
-    """Return the answer for a period without harm.
-
-    Args:
-        faults: The name of the faults, such as "your crash of peer 3".
-        is_active: Whether one of these faults still lasts.
-    """
-    doubt = next(survival.list_doubts(), None)
-    if doubt is None:
-        headline = f"Survived {faults}{' so far' if is_active else ''}"
-        return ToleranceReport("survived", headline, survival.describe())
-    words = "Not decided"
-    evidence = doubt.text
-    if doubt.is_recovering and period.tick < period.run.scenario.ticks:
-        words = "Not decided yet"
-    elif doubt.is_recovering:
-        evidence = f"the run has ended, but {evidence}"
-    return ToleranceReport(
-        "unchecked",
-        f"{words} after {faults}",
-        evidence,
-        guarantee=doubt.guarantee,
-        is_recovering=doubt.is_recovering,
-    )
-
-
 def report_untested(reason: str) -> ToleranceReport:
     """Return the answer for a period in which no fault has taken effect."""
     return ToleranceReport("unchecked", "Fault tolerance was not tested", reason)
-
-
-def has_active_fault(incidents: Sequence[Incident]) -> bool:
-    """Return whether a lasting fault among `incidents` has not ended."""
-    return any(incident.fault and incident.ended is None for incident in incidents)

@@ -17,9 +17,7 @@ from contextlib import closing
 from msgspec.structs import replace
 
 from ringscope.checking.audit.answers import (
-    has_active_fault,
     report_harm,
-    report_survival,
     report_untested,
 )
 from ringscope.checking.audit.attribution import Harm, attribute, rank_harm
@@ -44,7 +42,7 @@ from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import ToleranceReport, rank_of
 from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.unanswered import RECENT_FAULT
-from ringscope.checking.audit.wording import describe_damage, name_faults
+from ringscope.checking.audit.wording import describe_damage, name_faults, survival_headline
 from ringscope.checking.properties import PropertySummary, faults, new_monitor, summarize_properties
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.fault import Fault
@@ -167,9 +165,7 @@ def _report_own_faults(period: Period) -> ToleranceReport:
         return report_harm(period, Harm(period.findings[0]), incidents, is_added=False)
     if not incidents:
         return report_untested("no fault has taken effect.")
-    faults = f"the {name_faults(incidents)}"
-    survival = Survival(period, incidents)
-    return report_survival(period, survival, faults, is_active=has_active_fault(incidents))
+    return Survival(period, incidents).report("the")
 
 
 def _outranks(finding: Finding, harm: Harm) -> bool:
@@ -240,8 +236,6 @@ class _WholeRun:
         if not self._effective:
             return self._answers[-1].report
         last = self._effective[-1]
-        faults = f"your {name_faults(self._incidents)}"
-        is_active = has_active_fault(self._incidents)
         undecided = [
             answer
             for answer in self._effective
@@ -250,12 +244,11 @@ class _WholeRun:
         if undecided:
             return undecided[-1].report
         if self._period.audit:
-            survival = Survival(self._period, self._incidents)
-            report = report_survival(self._period, survival, faults, is_active=is_active)
+            report = Survival(self._period, self._incidents).report("your")
             if report.result != "survived":
                 return replace(report, headline="Not decided at the end of the run")
         elif last.report.result == "survived":
-            headline = f"Survived {faults}{' so far' if is_active else ''}"
+            headline = survival_headline(f"your {name_faults(self._incidents)}", self._incidents)
             report = replace(last.report, headline=headline)
         else:
             return last.report

@@ -7,9 +7,7 @@ from msgspec.structs import asdict, replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.checking.audit.answers import (
-    has_active_fault,
     report_harm,
-    report_survival,
     report_untested,
 )
 from ringscope.checking.audit.attribution import Harm, attribute
@@ -114,8 +112,7 @@ class EpisodeAnswer:
         survival = Survival(period, self.incidents, settled)
         if not self.harms:
             self.doubt = next(survival.list_doubts(), None)
-        faults = f"your {name_faults(self.incidents)}"
-        return report_survival(period, survival, faults, is_active=has_active_fault(self.incidents))
+        return survival.report("your")
 
     def _with_restoration(self, report: ToleranceReport) -> ToleranceReport:
         if self.restoration is None:

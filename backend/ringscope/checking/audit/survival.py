@@ -10,6 +10,7 @@ The evidence is not enough in these cases:
 """
 
 from collections.abc import Iterator, Sequence
+from typing import Literal
 
 from msgspec.structs import replace
 
@@ -26,7 +27,12 @@ from ringscope.checking.audit.recovery import (
     list_missing_evidence,
     list_unsettled,
 )
-from ringscope.checking.audit.wording import as_clause, describe_survival
+from ringscope.checking.audit.report import ToleranceReport
+from ringscope.checking.audit.wording import (
+    as_clause,
+    name_faults,
+    survival_headline,
+)
 from ringscope.checking.history.incidents import Incident
 from ringscope.checking.properties import PropertySummary, assumptions
 from ringscope.checking.properties.fault_free import find_fault_free_start
@@ -36,6 +42,14 @@ from ringscope.support.phrasing import pluralize, verb
 _OF_ANSWERS = ("consistency", "progress", "durability")
 #: The properties that can show that a node works, although the audit cannot check its values.
 _OF_COMPUTED_VALUES = ("convergence", "invariant", "eventually")
+#: What each property shows if it holds, in the order in which the evidence lists them.
+_HOLDING = {
+    "convergence": "all copies equal",
+    "consistency": "no wrong answer",
+    "invariant": "invariants hold",
+    "eventually": "liveness conditions hold",
+    "detection": "crashes detected in time",
+}
 
 
 class Survival:
@@ -79,6 +93,27 @@ class Survival:
             return holding
         # In an episode, the problem is either a finding or older than the episode.
         return summary if self._period.since is None else None
+
+    def report(self, whose: Literal["your", "the"]) -> ToleranceReport:
+        """Return the answer for the period. `whose` is the word before the name of the faults."""
+        faults = f"{whose} {name_faults(self._incidents)}"
+        doubt = next(self.list_doubts(), None)
+        if doubt is None:
+            headline = survival_headline(faults, self._incidents)
+            return ToleranceReport("survived", headline, self.describe())
+        words = "Not decided"
+        evidence = doubt.text
+        if doubt.is_recovering and self._period.tick < self._record.scenario.ticks:
+            words = "Not decided yet"
+        elif doubt.is_recovering:
+            evidence = f"the run has ended, but {evidence}"
+        return ToleranceReport(
+            "unchecked",
+            f"{words} after {faults}",
+            evidence,
+            guarantee=doubt.guarantee,
+            is_recovering=doubt.is_recovering,
+        )
 
     def list_doubts(self) -> Iterator[Doubt]:
         """Yield the reasons why the evidence is not enough, the main one first."""
@@ -149,18 +184,43 @@ class Survival:
 
     def describe(self) -> str:
         """Return the evidence as text that follows a headline. There must be no doubt."""
-        exempt = {"accuracy"} if self._has_removed_live_peer() else set()
-        data = list(self._describe_data())
-        clauses = describe_survival(
-            self._record, self._incidents, self._properties, exempt, self._tick, data
-        )
-        text = f"{', '.join(clauses) or 'all checked guarantees hold'}."
+        text = f"{', '.join(self._list_clauses()) or 'all checked guarantees hold'}."
         for summary in self._period.properties:
             late = self._period.run.blame.find_missed_deadline(summary)
             if late and self._period.includes(late.tick):
                 due = late.tick - 1
                 return f"{text} But recovery was slow: {late.property} was due by tick {due}."
         return text
+
+    def _list_clauses(self) -> Iterator[str]:
+        """Yield a clause for each thing that was checked after the incidents."""
+        holding = self._list_holding()
+        data = list(self._describe_data())
+        if "completeness" in holding:
+            ticks = self._find_removal_time()
+            if ticks is not None:
+                yield f"removed by all in {pluralize(ticks, 'tick')}"
+            if self._has_removed_live_peer():
+                yield "unreachable peers were removed and taken back"
+            elif ticks is None:
+                yield "all member lists correct"
+        if "accuracy" in holding and not data:
+            yield "no live peer removed"
+        yield from data
+        yield from (clause for name, clause in _HOLDING.items() if name in holding)
+        if "progress" in holding and "completeness" not in holding:
+            yield "clients get answers"
+
+    def _find_removal_time(self) -> int | None:
+        """Return the longest time from a crash to the last removal of its peer, if it is down."""
+        times = (
+            removed - incident.began
+            for incident in self._incidents
+            if incident.kind == "crashed" and incident.ended is None and incident.peer
+            for removed in self._record.removals_of.get(incident.peer, ())
+            if incident.began <= removed < self._tick
+        )
+        return max(times, default=None)
 
     def _list_holding(self) -> set[str]:
         return {summary.name for summary in self._properties if summary.standing == "holds"}

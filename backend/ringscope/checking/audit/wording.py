@@ -1,11 +1,9 @@
-"""Put faults, and the evidence that the peers have survived them, into words."""
+"""Put faults, and the damage that they have done to keys, into words."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Sequence
 
-from ringscope.checking.audit.record import RunRecord
 from ringscope.checking.audit.report import KeyCounts
 from ringscope.checking.history.incidents import Incident
-from ringscope.checking.properties import PropertySummary
 from ringscope.support.phrasing import join_words, name_peers, pluralize, verb
 
 #: The nouns for lasting faults, by the first word of their line.
@@ -19,14 +17,6 @@ _CHANGES_OF_PEERS = {
     "crashed": "crash", "leaving": "shutdown", "left": "shutdown", "joined": "addition",
     "returned": "restart", "started": "start",
 }  # fmt: skip
-#: What each property shows if it holds, in the order in which the evidence lists them.
-_HOLDING = {
-    "convergence": "all copies equal",
-    "consistency": "no wrong answer",
-    "invariant": "invariants hold",
-    "eventually": "liveness conditions hold",
-    "detection": "crashes detected in time",
-}
 #: The words for one key and for several keys, by the field of `KeyCounts`.
 _KEY_STATES = {
     "lost": ("is lost", "are lost"),
@@ -53,6 +43,12 @@ def describe_active_fault(incident: Incident) -> str:
     if until is None:
         return f"the {name} is still active. End it to see whether the peers recover."
     return f"the {name} lasts until tick {until}."
+
+
+def survival_headline(faults: str, incidents: Sequence[Incident]) -> str:
+    """Return a headline such as "Survived your pause of peer 3 so far", given the name `faults`."""
+    is_active = any(incident.fault and incident.ended is None for incident in incidents)
+    return f"Survived {faults}{' so far' if is_active else ''}"
 
 
 def name_faults(incidents: Sequence[Incident]) -> str:
@@ -100,44 +96,3 @@ def describe_damage(keys: KeyCounts, example: str | None = None, state: str = ""
             if example and name == state:
                 clauses[-1] += f" (see key {example})"
     return join_words(clauses)
-
-
-def describe_survival(
-    record: RunRecord,
-    incidents: Sequence[Incident],
-    properties: Sequence[PropertySummary],
-    exempt: Collection[str],
-    tick: int,
-    data: Sequence[str] = (),
-) -> Iterator[str]:
-    """Yield a clause for each thing that was checked after `incidents`.
-
-    `data` has the clauses about keys and copies, which come from an audit.
-    """
-    holding = {summary.name for summary in properties if summary.standing == "holds"}
-    if "completeness" in holding:
-        ticks = _find_removal_time(record, incidents, tick)
-        if ticks is not None:
-            yield f"removed by all in {pluralize(ticks, 'tick')}"
-        if "accuracy" in exempt:
-            yield "unreachable peers were removed and taken back"
-        elif ticks is None:
-            yield "all member lists correct"
-    if "accuracy" in holding and not data:
-        yield "no live peer removed"
-    yield from data
-    yield from (clause for name, clause in _HOLDING.items() if name in holding)
-    if "progress" in holding and "completeness" not in holding:
-        yield "clients get answers"
-
-
-def _find_removal_time(record: RunRecord, incidents: Sequence[Incident], tick: int) -> int | None:
-    """Return the longest time from a crash until the last removal of its peer, if it is down."""
-    times = (
-        removed - incident.began
-        for incident in incidents
-        if incident.kind == "crashed" and incident.ended is None and incident.peer
-        for removed in record.removals_of.get(incident.peer, ())
-        if incident.began <= removed < tick
-    )
-    return max(times, default=None)
