@@ -91,8 +91,6 @@ class BreachTracker:
                 self._leave(now, event.peer)
             case PeerStarted():
                 self._start(now, event.peer)
-            case _:
-                pass
 
     def _begin_fault(self, now: int, fault: Fault) -> None:
         others = still_delaying(self._faults.items(), now) if self.assumed.delay else ()

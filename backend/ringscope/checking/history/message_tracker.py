@@ -187,13 +187,7 @@ class MessageTracker:
 
     def on_tick(self, tick: ComputedTick) -> TickMessages:
         """Return the tracked messages that were sent or arrived in `tick`."""
-        received: list[TracedMessage] = []
-        undelivered: list[TracedMessage] = []
-        for message in self._take_arrivals(tick):
-            if tick.peers_up[message.target - 1]:
-                received.append(message)
-            else:
-                undelivered.append(message)
+        arrived = self._take_arrivals(tick)
         sent: list[TracedMessage] = []
         for event in tick.traffic:
             if type(event) is MessagesSent:
@@ -202,15 +196,19 @@ class MessageTracker:
         for message in sent:
             # `CourseNet` can deliver a message in the tick in which it is sent.
             if message.arrival == now:
-                if tick.peers_up[message.target - 1]:
-                    received.append(message)
-                else:
-                    undelivered.append(message)
+                arrived.append(message)
             elif message.fate not in (LOST, CUT):
                 position = message.layer, message.tick, message.number
                 self.in_flight[position] = message
                 if message.arrival is not None:
                     self._due[message.arrival][position] = None
+        received: list[TracedMessage] = []
+        undelivered: list[TracedMessage] = []
+        for message in arrived:
+            if tick.peers_up[message.target - 1]:
+                received.append(message)
+            else:
+                undelivered.append(message)
         return TickMessages(sent, received, undelivered)
 
     def _take_arrivals(self, tick: ComputedTick) -> list[TracedMessage]:

@@ -152,22 +152,18 @@ class WaitTracker:
     """Determines which peers the store needs before it can answer clients again.
 
     Each blocked peer names the peers that it needs in a `WaitChanged` event. This class combines
-    those events with crashes and faults. A given `presence` must receive each event first.
+    those events with crashes and faults. `presence` must receive each event first.
     """
 
-    def __init__(self, scenario: Scenario, presence: Presence | None = None) -> None:
-        self._has_own_presence = presence is None
-        self._presence = peers = presence or Presence(scenario)
-        self.roster = peers.roster
-        self.running = peers.running
-        self.crashed = peers.crashed
+    def __init__(self, scenario: Scenario, presence: Presence) -> None:
+        self.roster = presence.roster
+        self.running = presence.running
+        self.crashed = presence.crashed
         self._scenario = scenario
         self._reported: dict[int, WaitChanged] = {}
 
     def on_event(self, event: AnyEvent) -> None:
         """Update the record of which peers are blocked, and which other peers they need."""
-        if self._has_own_presence:
-            self._presence.on_event(event)
         if isinstance(event, WaitChanged | PeerFailed | PeerLeaving):
             self._reported.pop(event.peer, None)
         if isinstance(event, WaitChanged) and event.awaited:

@@ -209,11 +209,7 @@ class AnswerTracker:
 
     def _explain_no_read_due(self, is_current: bool) -> str:
         run = self._run
-        faults = [
-            obstacle.incident.action
-            for obstacle in run.obstacles
-            if obstacle.incident.ended is None
-        ]
+        faults = [obstacle.incident.action for obstacle in run.active_obstacles()]
         if is_current and faults:
             are = verb(len(faults), "is", "are")
             return f"Reads may miss a write while {join_words(faults, 3)} {are} active."
@@ -231,8 +227,7 @@ class AnswerTracker:
         if self._has_own_record:
             run.on_disturbance(event)
         since = max([run.presence.changed, *(obstacle.cleared for obstacle in run.obstacles)])
-        is_fault_free = all(obstacle.incident.ended is not None for obstacle in run.obstacles)
-        is_fault_free = is_fault_free and not run.too_many_down()
+        is_fault_free = not (run.active_obstacles() or run.too_many_down())
         self._conditions = self._conditions._replace(
             fault_free_since=int(since) if is_fault_free else None
         )

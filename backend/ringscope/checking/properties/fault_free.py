@@ -53,10 +53,10 @@ def find_fault_free_start(run: Disturbances) -> int:
     ]
     if run.scenario.capabilities.recovery.is_strict:
         # In strict mode even a brief relapse is a violation, so a late duplicate counts as a fault.
-        effect_ticks = (
+        effective = (
             incident for incident in run.incidents.faults if incident.action not in run.unstruck
         )
-        ticks.append(last_duplicate_arrival(effect_ticks))
+        ticks.append(last_duplicate_arrival(effective))
     return max([run.last_disturbance, *ticks])
 
 

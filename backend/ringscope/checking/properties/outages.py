@@ -134,8 +134,6 @@ class Outages:
                 self._on_stop(event)
             case ActionApplied(action=Forget()):
                 self._is_thinned = True
-            case _:
-                pass
         self._was_ever_thinned |= self._is_thinned
 
     def _on_start(self, peer: int, incarnation: Incarnation) -> None:

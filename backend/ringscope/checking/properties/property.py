@@ -208,7 +208,7 @@ class Disturbances:
         """Record that a peer started or stopped, or that a fault began, took effect or ended."""
         self.presence.on_event(event)
         self.incidents.on_event(event)
-        effect_tick = None
+        effective = None
         match event:
             case FaultBegan(fault=LastingFault(may_miss=True)):
                 self.unstruck[event.fault] = self.incidents.faults[-1]
@@ -216,12 +216,16 @@ class Disturbances:
             case FaultEnded() if event.fault in self.unstruck:
                 return
             case FaultBegan():
-                effect_tick = self.incidents.faults[-1]
+                effective = self.incidents.faults[-1]
             case FaultStruck():
-                effect_tick = self.unstruck.pop(event.fault, None)
+                effective = self.unstruck.pop(event.fault, None)
         self.last_disturbance = event.tick
-        if effect_tick and (found := find_obstacle(effect_tick, event.tick)):
+        if effective and (found := find_obstacle(effective, event.tick)):
             self.obstacles.append(found)
+
+    def active_obstacles(self) -> list[Obstacle]:
+        """Return those of `obstacles` whose fault has not ended."""
+        return [obstacle for obstacle in self.obstacles if obstacle.incident.ended is None]
 
     def faults_in_force(self, first: int, last: int) -> list[Incident]:
         """Return the faults active in ticks `first` to `last`, except those without any effect."""
@@ -285,7 +289,7 @@ class PropertyContext(Disturbances):
         Counting begins in tick `start`, or later if ended faults still have messages in flight.
         Active faults that delay or lose messages extend the time.
         """
-        active = [obstacle for obstacle in self.obstacles if obstacle.incident.ended is None]
+        active = self.active_obstacles()
         late = [
             int(obstacle.cleared)
             for obstacle in self.obstacles

@@ -71,8 +71,6 @@ class KeyChanges:
                     self._last_by_key[event.key] = event.tick
             case MembersJoined() | MembersRemoved():
                 self._last_list_change = event.tick
-            case _:
-                pass
 
     def last_change(self, key: str) -> int:
         """Return the last tick with an operation or new value for `key`, or a membership change."""
@@ -124,7 +122,7 @@ class _StaysTrue(LivenessProperty):
             return self.verdict_if_sound()
         subject = problem.kind, problem.key, problem.peers
         # Under a fault, brief errors may follow each other, so each gets its own deadline.
-        if self.since is None or (subject != self._subject and self._active_obstacles()):
+        if self.since is None or (subject != self._subject and self.context.active_obstacles()):
             self.since = now
         self._subject = subject
         if fault := self._find_blocking_fault(problem):
@@ -144,13 +142,10 @@ class _StaysTrue(LivenessProperty):
         context = self.context
         if self.since != now or self._settled_at < context.last_disturbance:
             return False
-        if self._active_obstacles() and not self._lists_stopped_peer(problem):
+        if self.context.active_obstacles() and not self._lists_stopped_peer(problem):
             return False  # A lost or late message can make any live peer seem dead.
         ticks = max(self._patience, context.limits.members)
         return now > context.deadline(self.quiet_since(problem), ticks)
-
-    def _active_obstacles(self) -> list[Obstacle]:
-        return [obstacle for obstacle in self.context.obstacles if obstacle.incident.ended is None]
 
     def _lists_stopped_peer(self, problem: Verdict) -> bool:
         return problem.kind == "still-listed" and problem.peers[1] in self.context.presence.down
@@ -169,7 +164,7 @@ class _StaysTrue(LivenessProperty):
                 return incident
         # An unbounded delay may exceed any timeout, but it cannot make a crashed peer seem alive.
         may_be_late = assumed.delay is not None or self._lists_stopped_peer(problem)
-        for obstacle in self._active_obstacles():
+        for obstacle in self.context.active_obstacles():
             lets_messages_pass = may_be_late if obstacle.delay else obstacle.loss
             if not lets_messages_pass and self._is_in_the_way(obstacle, problem):
                 return obstacle.incident

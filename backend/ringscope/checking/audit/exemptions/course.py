@@ -64,8 +64,6 @@ class CourseLimits:
                 self._repairs.add(event.tick)
             case OperationStarted():
                 self._operations.append(event)
-            case _:
-                pass
 
     def racing(self) -> list[OperationStarted]:
         """Return the operations that may have raced with re-replication.

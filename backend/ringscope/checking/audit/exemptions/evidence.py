@@ -217,8 +217,6 @@ class Group:
             case OperationStarted():
                 quorums = scenario.read_quorum, scenario.write_quorum, len(self.presence.roster)
                 self.has_lowered_quorum |= event.quorum < min(quorums)
-            case _:
-                pass
         if self._removed:
             self.is_split = True
         elif self.is_split:

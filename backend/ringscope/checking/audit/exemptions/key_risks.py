@@ -80,8 +80,6 @@ class Copies:
                     self.seen = max([self.seen, *versions.values()])
                 else:  # The operation failed because the key was absent.
                     self.seen = max(self.seen, versions.get(None, OLDEST_VERSION))
-            case _:
-                pass
 
 
 class KeyRisk:
@@ -368,8 +366,6 @@ class GivenUp(KeyRisk):
             ):
                 # The repair may have given an old value a higher version than the lost one.
                 self._needs_write |= event.version > self._given_up
-            case _:
-                pass
 
 
 class LastHolderCrashed(KeyRisk):
