@@ -76,7 +76,7 @@ def simulate(monkeypatch):
 
 def test_a_host_gets_the_turns_of_a_tick_in_one_call_and_faults_apply_to_its_messages(simulate):
     cluster, _ = simulate("AT 29 CUT FROM 1 TO 3 UNTIL 33", "AT 30 CREATE k v VIA 1")
-    assert [call for call in cluster._host.exchanges if call[0] > 30] == [(31, [1, 2, 4])]
+    assert [call for call in cluster.hosting.exchanges if call[0] > 30] == [(31, [1, 2, 4])]
     [key] = cluster.snapshot().keys
     assert (key.key, key.value, key.holders) == ("k", "v", [1, 2, 4])
 

@@ -91,6 +91,7 @@ class Cluster:
 
     Attributes:
         tick: The number of ticks computed so far, which is also the tick that `step` computes next.
+        hosting: The `Host` object that runs the code of the peers.
         capabilities: The features that the peers support.
         group: The member lists of all peers.
         nodes: The node that runs on each peer, at index ``peer - 1``.
@@ -142,7 +143,7 @@ class Cluster:
             crash_points=self.active_faults.crash_points,
         )
         host: Host[Any] = new_host(scenario, self.seed, ports)
-        self._host = host
+        self.hosting = host
         self.capabilities = host.capabilities
         self.group = host.group
         self.disks = host.disks
@@ -218,7 +219,9 @@ class Cluster:
         network = self.network
         group = self.group
         now = self.tick
-        if own_turns := self._host.own_membership_turns(now, network, paused_or_slowed, self.trace):
+        if own_turns := self.hosting.own_membership_turns(
+            now, network, paused_or_slowed, self.trace
+        ):
             return own_turns
         if not group.has_protocol:
             return _NO_TURNS
@@ -233,7 +236,7 @@ class Cluster:
             until = self._end_of_batch(until)
             # In a batch, the member lists run ahead of the store turns. Each store turn must still
             # see the rings as they were in its own tick.
-            needs_rings = until > now + 1 and self._host.follows_rings
+            needs_rings = until > now + 1 and self.hosting.follows_rings
             if needs_rings:
                 group.cache_rings()
             turns = group.turns(now, in_flight, network.rules, until, needs_rings)
@@ -282,7 +285,7 @@ class Cluster:
         In most ticks nothing happens, so each phase is called only if it has work to do.
         """
         first = self.tick
-        host = self._host
+        host = self.hosting
         network = self.network
         first_effects = self.active_faults.first_effects
         replies = self._clients.replies
@@ -325,7 +328,7 @@ class Cluster:
 
         The last tick of a run normally does this automatically.
         """
-        self._host.close()
+        self.hosting.close()
 
     # --- the phases of a tick -----------------------------------------------------------------
 
@@ -357,9 +360,9 @@ class Cluster:
         for due in self._due.get(now, ()):
             action = due.action
             if isinstance(action, Fault):
-                self._host.before_fault(action)
+                self.hosting.before_fault(action)
                 reason = action.apply(self)
-                self._host.before_fault(None)
+                self.hosting.before_fault(None)
                 coordinators = []
             else:
                 assert isinstance(action, ClientOperation), "there are no other actions"
@@ -381,7 +384,7 @@ class Cluster:
         """Mark the cached rings of `peers` as outdated, and wake them if their code uses rings."""
         for peer, _ in groupby(peers):
             self.group.invalidate_ring(peer - 1)
-            if self._host.follows_rings:
+            if self.hosting.follows_rings:
                 self.schedule_turn(peer, self.tick)
 
     def _report_membership(self, now: int) -> None:
@@ -409,7 +412,7 @@ class Cluster:
         arriving = network.add_same_tick_messages(now, arriving, paused_or_slowed)
         inboxes, received = self._inboxes(due, arriving) if due or arriving else ({}, 0)
         if inboxes:
-            for peer, tick in self._host.turns(now, inboxes):
+            for peer, tick in self.hosting.turns(now, inboxes):
                 if tick < self.ticks:  # This is `schedule_turn`, inlined for speed.
                     self._wake_ups[tick].add(peer)
         network.send_store(now)
@@ -443,7 +446,7 @@ class Cluster:
         received = len(arriving)
         state = self.group.state.item
         for peer in sorted({*due, *by_target}):
-            if state(peer - 1) != DOWN or peer in self._host.exited_peers:
+            if state(peer - 1) != DOWN or peer in self.hosting.exited_peers:
                 inboxes[peer] = by_target.get(peer, ())
             else:
                 received -= len(by_target.get(peer, ()))
@@ -453,8 +456,8 @@ class Cluster:
         """Stop the peers that go down at the end of a tick. `failed` had an error in their code."""
         for peer in failed:
             self.fail(peer)
-        if deferred := self._host.deferred_crashes:
-            self._host.deferred_crashes = {}
+        if deferred := self.hosting.deferred_crashes:
+            self.hosting.deferred_crashes = {}
             self._late_crashes[now] = list(deferred)
             for peer, group_failure in deferred.items():
                 if self.group.state[peer - 1] != DOWN:
@@ -496,7 +499,7 @@ class Cluster:
         seeks_group = is_late and self.group.are_saved
         # If no other peer is left, nobody could admit this one, so it founds the group again.
         is_alone = seeks_group and (
-            self._host.was_alone(peer, keep) or self._host.is_only_peer(peer)
+            self.hosting.was_alone(peer, keep) or self.hosting.is_only_peer(peer)
         )
         founder = founder or is_alone
         self.group.start(peer - 1, self.tick, founder, seeks_group)
@@ -508,7 +511,7 @@ class Cluster:
             self.events.append(MembersJoined(self.tick, [peer], [peer]))
         if is_alone:
             self._rings_changed([peer])
-        self.schedule_turn(peer, self._host.start(self.tick, peer, keep))
+        self.schedule_turn(peer, self.hosting.start(self.tick, peer, keep))
 
     def grow(self, size: int) -> None:
         """Add peers until there are `size` of them. The new peers are not started."""
@@ -519,7 +522,7 @@ class Cluster:
         self.active_faults.update_network()
 
     def _grow_lists(self) -> None:
-        self._host.grow(self.tick, self.size)
+        self.hosting.grow(self.tick, self.size)
         added = self.size - len(self.since)
         self.down_states += ["waiting"] * added
         self.since += [0] * added
@@ -529,19 +532,19 @@ class Cluster:
 
         `group_failure` marks the crash as part of the course's test in which half the group fails.
         """
-        if self._host.defer_crash(peer, group_failure):
+        if self.hosting.defer_crash(peer, group_failure):
             return
-        within = self._host.interruptions.pop(peer, None)
+        within = self.hosting.interruptions.pop(peer, None)
         self.events.append(PeerFailed(self.tick, peer, group_failure, within))
-        self._host.save_disk(peer)
+        self.hosting.save_disk(peer)
         self.stop(peer, "failed")
 
     def stop(self, peer: int, condition: PeerState) -> None:
         """Stop `peer` and discard its memory. `condition` is its new state, "failed" or "left"."""
-        if self.group.are_saved and self._host.knows_group(peer):
+        if self.group.are_saved and self.hosting.knows_group(peer):
             self.group.save(peer - 1, self.tick)
-        self._host.stop(self.tick, peer)
-        if peer in self._host.exited_peers:
+        self.hosting.stop(self.tick, peer)
+        if peer in self.hosting.exited_peers:
             self.schedule_turn(peer, self.tick + 1)
         self.group.stop(peer - 1)
         self.network.drop_waiting(self.tick, peer)
@@ -558,7 +561,7 @@ class Cluster:
         stops.
         """
         deadline = self.tick + _LEAVE_CLEANUP_PERIODS * self.scenario.t_cleanup
-        self._host.leave(self.tick, peer, deadline)
+        self.hosting.leave(self.tick, peer, deadline)
         if self.nodes[peer - 1].may_say_goodbye:
             self.group.leave(peer - 1)
         self.leaving.append(peer)
@@ -588,7 +591,7 @@ class Cluster:
 
         Returns None on success, or an error message for the user.
         """
-        reason = self._host.forget(self.tick, peer)
+        reason = self.hosting.forget(self.tick, peer)
         self._roster_shrank()
         return reason
 
@@ -598,10 +601,10 @@ class Cluster:
         They get a turn in the next tick. If the only remaining peer is still joining, it becomes a
         member, because no other peer can admit it.
         """
-        for peer in self._host.roster_watchers():
+        for peer in self.hosting.roster_watchers():
             self.schedule_turn(peer, self.tick + 1)
         for peer in range(1, self.size + 1):
-            if self._host.is_only_peer(peer) and self.group.state[peer - 1] == JOINING:
+            if self.hosting.is_only_peer(peer) and self.group.state[peer - 1] == JOINING:
                 self.group.state[peer - 1] = MEMBER
                 self.events.append(MembersJoined(self.tick, [peer], [peer]))
                 self._rings_changed([peer])
@@ -629,13 +632,9 @@ class Cluster:
         }
         self._due = {**self._due, **kept}
 
-    def _cancel_later_actions(self) -> None:
+    def cancel_later_actions(self) -> None:
         """Empty the schedule, so that only newly injected actions are applied."""
         self._due = {}
-
-    def _await_slow_answers(self) -> None:
-        """Let the clients of later operations wait as long as the course does for C++."""
-        self._host._await_slow_answers()
 
     def replace_actions(self, others: Mapping[Action, Action]) -> None:
         """Replace each scheduled action that is a key of `others` with the mapped action.
@@ -668,8 +667,8 @@ class Cluster:
     def live_members(self) -> list[int]:
         """Return the peers that are running, have joined, and are not leaving or about to crash."""
         members = self.group.members()
-        if self.leaving or self._host.deferred_crashes:
-            leaving = {*self.leaving, *self._host.deferred_crashes}
+        if self.leaving or self.hosting.deferred_crashes:
+            leaving = {*self.leaving, *self.hosting.deferred_crashes}
             return [peer for peer in members if peer not in leaving]
         return members
 
@@ -697,7 +696,7 @@ class Cluster:
         of the live members.
         """
         live = self.live_members()
-        from_host = self._host.find_replicas(
+        from_host = self.hosting.find_replicas(
             self.tick, key, lambda: live[self.randbelow(len(live))]
         )
         if from_host is not None:
@@ -713,12 +712,12 @@ class Cluster:
         """
         peers = [(self.state_of(peer), self.since[peer - 1]) for peer in range(1, self.size + 1)]
         return take_snapshot(
-            self.tick, peers, self._host, self.network, self.active_faults, ages, keys
+            self.tick, peers, self.hosting, self.network, self.active_faults, ages, keys
         )
 
     def key_views(self) -> list[KeyView]:
         """Return the value, replicas and holders of every existing key, sorted by key."""
-        return KeyViewCache().views(self._host)
+        return KeyViewCache().views(self.hosting)
 
     def state_for_hash(self) -> object:
         """Return the state to include in `state_hash`.
@@ -726,19 +725,12 @@ class Cluster:
         Keep the order and the nesting of the parts, or the hashes of stored runs will change.
         """
         alarms = sorted((tick, sorted(peers)) for tick, peers in self._wake_ups.items() if peers)
-        disks = self._host.disks_for_hash()
+        disks = self.hosting.disks_for_hash()
         peers: tuple[object, ...] = self.down_states, self.since, self.leaving, disks, alarms
         if self.group.are_saved:
             peers += (self.group.saved,)
         draws = self._clients.count, self._fault_stream, self._clients.stream
         return self.tick, peers, draws, self.group, self.nodes, self.network, self.active_faults
-
-    # --- for code that is written for one kind of peer ----------------------------------------
-
-    @property
-    def hosting(self) -> Host[Any]:
-        """The `Host` object that runs the code of the peers."""
-        return self._host
 
     def store_node(self, peer: int) -> KeyValueNode:
         """Return the node of a peer that runs the built-in store."""

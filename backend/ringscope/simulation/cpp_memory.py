@@ -106,17 +106,14 @@ def examine_memory(scenario: Scenario) -> str | None:
     inputs = _code(scenario).program(), scenario.text, shutil.which("valgrind")
     known = recall(*inputs)
     if known is None:
-        known = _examine(scenario)
+        try:
+            known = _compare(scenario)
+        except _RunawayError:
+            # Where a runaway solution is stopped may depend on the machine, so its runs cannot be
+            # compared. Its author also has a more urgent problem.
+            known = ""
         remember(known, *inputs)
     return known or None
-
-
-def _examine(scenario: Scenario) -> str:
-    # Where a runaway solution is stopped may depend on the machine, so its runs cannot be compared.
-    # Its author also has a more urgent problem.
-    with suppress(_RunawayError):
-        return _compare(scenario)
-    return ""
 
 
 def _compare(scenario: Scenario) -> str:

@@ -117,7 +117,7 @@ class CheckedRun:
             outcomes.extend(end.outcome for end in ends if end.transaction == transaction)
 
         with closing(self._new_copy()) as copy:
-            copy._await_slow_answers()
+            copy.hosting.await_slow_answers()
             yield from advance(copy, tick, collect)
             while not (outcomes or copy.finished):
                 yield from advance(copy, copy.tick + 1, collect)

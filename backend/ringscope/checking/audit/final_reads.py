@@ -82,10 +82,10 @@ class FinalReads:
 
     def run(self) -> Steps[None]:
         """Let the peers recover, and read the keys."""
-        self._cluster._cancel_later_actions()
+        self._cluster.cancel_later_actions()
         yield from as_part(self._recover(), 0.0, 0.0)
         self._look_at_copies()
-        self._cluster._await_slow_answers()
+        self._cluster.hosting.await_slow_answers()
         yield from as_part(self._read(list(self.reads), attempt=0), 0.0, 0.9)
         yield from as_part(self._read_through_other_peers(), 0.9, 0.9)
         yield from as_part(self._read_one_by_one(), 1.0, 1.0)

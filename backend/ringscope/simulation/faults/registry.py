@@ -137,19 +137,15 @@ def split_tick(line: str) -> tuple[int, list[Token]]:
 
 
 def parse_line(
-    line: str,
-    peers: int = ANY_PEER,
-    ticks: int | None = None,
-    workload: "DeclaredWorkload | None" = None,
+    line: str, peers: int = ANY_PEER, workload: "DeclaredWorkload | None" = None
 ) -> Action:
     """Parse a full scenario line such as `AT 120 FAIL 3` into an action.
 
-    Unlike `parse_action`, this rejects loose spellings such as `fail peer 3`. `peers` and `ticks`
-    limit the valid peer numbers and ticks. The operations of `workload` replace those of the
-    built-in store.
+    Unlike `parse_action`, this rejects loose spellings such as `fail peer 3`. `peers` limits the
+    valid peer numbers. The operations of `workload` replace those of the built-in store.
     """
     tick, words = split_tick(line)
-    return parse_tokens(words, tick, peers, ticks, workload)
+    return parse_tokens(words, tick, peers, ticks=None, workload=workload)
 
 
 def parse_action(
@@ -187,8 +183,7 @@ def usage(verb: str) -> str:
     """
     examples = VERBS[verb].usage() if verb in VERBS else ()
     longer = [action.usage()[0] for other, action in VERBS.items() if other.startswith(f"{verb} ")]
-    *first, last = [*examples, *longer]
-    return f"{', '.join(first)} or {last}" if first else last
+    return join_words([*examples, *longer], last="or")
 
 
 def parse_tokens(

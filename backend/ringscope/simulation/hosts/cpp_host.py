@@ -420,7 +420,8 @@ class CppHost(CourseHost[CppPeer]):
                 options |= wire.TELLS_VARIABLES
         return options
 
-    def _await_slow_answers(self) -> None:
+    def await_slow_answers(self) -> None:
+        """Let the clients of later operations wait as long as the course does."""
         self.clients._timeout = max(self.clients._timeout, _COURSE_ANSWER_TICKS)
 
     def _is_held(self, key: str) -> bool:
