@@ -16,12 +16,18 @@ of which 3 to 6 are skipped until the store starts:
 """
 
 from array import array
+from bisect import bisect_left
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple, cast
 
+import numpy as np
+
 from ringscope.actions.operations import ClientOperation
+from ringscope.emulnet.course_net import CourseNet
+from ringscope.emulnet.layer_queue import PeerMask
 from ringscope.emulnet.message import Envelope
-from ringscope.events import AnyEvent, MembershipEvent, MembersJoined, NodeFailed
+from ringscope.emulnet.traffic import hold_events
+from ringscope.events import AnyEvent, NodeFailed
 from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.messages import CppMessage
@@ -37,14 +43,16 @@ from ringscope.peers.cpp.reply import (
 from ringscope.peers.cpp.results import LoggedClients
 from ringscope.peers.cpp.runaway import RunawayWatch
 from ringscope.peers.cpp.variables import PeerVariables
-from ringscope.peers.membership.lists import ABSENT, DOWN, JOINING, MEMBER
+from ringscope.peers.membership.lists import DOWN
 from ringscope.peers.python.runaway import Failures
 from ringscope.peers.store.coordinator import NEVER
-from ringscope.simulation.hosts.course_host import CourseHost
+from ringscope.simulation.faults.fault import Fault
+from ringscope.simulation.faults.peers import Crash
 from ringscope.simulation.hosts.host import Host, Inbox, Ports, get_lists_class
-from ringscope.simulation.hosts.node_lists import NodeLists
+from ringscope.simulation.hosts.node_lists import LoggedLists
+from ringscope.simulation.member_lists import TickResults
 from ringscope.simulation.scenario import Scenario, course_driver
-from ringscope.simulation.scenario.rules import FINE_CLOCK
+from ringscope.simulation.scenario.rules import COURSE_BUFFER, FINE_CLOCK
 from ringscope.simulation.scenario.with_node import limit_scale
 
 #: The course's tests accept a coordinator's "fail" up to this many ticks after the request.
@@ -111,8 +119,15 @@ class _Settings(NamedTuple):
         )
 
 
-class CppHost(CourseHost[CppPeer]):
+class CppHost(Host[CppPeer]):
     """Runs all peers of a student's C++ solution in one child process.
+
+    It imitates two details of the course's framework, because a student's points can depend on
+    them:
+
+    - In a scenario with the course's schedule, a crashing peer still takes its turn in that tick.
+    - A message waits in the network until its receiver has started. Older simulation rules lack
+      this.
 
     The peers use `code`, `clock`, `clients` and `requests` (see `CppEnvironment`). The other public
     attributes are options, which a caller can set before the first tick.
@@ -134,9 +149,14 @@ class CppHost(CourseHost[CppPeer]):
         assert isinstance(code, CppCode)
         lists = LoggedLists if self._runs_mp1 else get_lists_class(scenario)
         group = lists(scenario.peers, scenario, scenario.ticks, seed)
-        super().__init__(scenario, group)
+        super().__init__(scenario.capabilities, group)
         self._settings = _Settings.of(scenario, code, seed)
         self._ports = ports
+        self._has_course_schedule = scenario.has_course_schedule
+        self._defers_crashes = False
+        self._has_course_buffer = scenario.rules >= COURSE_BUFFER
+        early = range(1, scenario.peers + 1) if self._has_course_buffer else ()
+        self._start_ticks = list(map(scenario.start_tick, early))
 
         self.code = code
         self.clock = ports.clock
@@ -144,7 +164,7 @@ class CppHost(CourseHost[CppPeer]):
         self.requests: list[tuple[wire.Call, int]] = []
 
         self.launch = Launch()
-        self.conf = _course_conf(scenario)
+        self.conf = course_driver.course_conf(scenario)
         self.watched: Container[int] = ()
         self.watcher: Callable[[CppCall], object] = lambda call: None
         self.reports_variables = False
@@ -170,8 +190,26 @@ class CppHost(CourseHost[CppPeer]):
         self._settings = self._settings._replace(limit_scale=0)
         self.launch = Launch(is_patient=True)
 
+    @staticmethod
+    def new_network(scenario: Scenario) -> CourseNet:
+        """Create a network that behaves like the course's own."""
+        return CourseNet(scenario.peers)
+
     def _new_node(self, now: int, peer: int) -> CppPeer:
         return CppPeer(self, peer)
+
+    def before_fault(self, fault: Fault | None) -> None:
+        """Record whether `fault` is a crash that must be postponed to the end of the tick."""
+        self._defers_crashes = self._has_course_schedule and isinstance(fault, Crash)
+
+    def defer_crash(self, peer: int, group_failure: bool) -> bool:
+        """Return True and queue the crash of `peer` if it must wait until the end of the tick.
+
+        This happens in the course's tests, for faults that choose their victims (`FAIL RANDOM`).
+        """
+        if self._defers_crashes:
+            self.deferred_crashes[peer] = group_failure
+        return self._defers_crashes
 
     def stop(self, now: int, peer: int) -> None:
         """Stop a peer. Its C++ objects are kept, because messages in flight may point into them."""
@@ -188,6 +226,44 @@ class CppHost(CourseHost[CppPeer]):
             self._process.close()
 
     # --- turns ----------------------------------------------------------------------------------
+
+    def own_membership_turns(
+        self, now: int, network: CourseNet, paused_or_slowed: PeerMask | None, trace: bool
+    ) -> TickResults:
+        """Deliver this tick's membership messages, run the peers' turns, and send their output."""
+        is_up = self.group.state != DOWN
+        arrival, arriving = network.deliver_gossip(now, self._not_fetching(now, paused_or_slowed))
+        if trace and arrival:
+            for event in hold_events(now, "membership", arrival):
+                self.emit(event)
+        awake = (
+            (is_up if paused_or_slowed is None else is_up & ~paused_or_slowed).nonzero()[0].tolist()
+        )
+        inboxes: dict[int, list[Any]] = {index + 1: [] for index in awake}
+        network.fetching = list(inboxes) if self._has_course_buffer else ()
+        for envelope in network.as_fetched(arriving):
+            if envelope[1] in inboxes:
+                inboxes[envelope[1]].append(envelope)
+        network.send_gossip(now, self.membership_turns(now, inboxes))
+        queue = network.membership
+        received = sum(map(len, inboxes.values()))
+        return TickResults([[queue.sent, received, queue.lost]], {})
+
+    def _not_fetching(self, now: int, paused_or_slowed: PeerMask | None) -> PeerMask | None:
+        """Return a mask of the peers whose messages wait in the network in this tick, or None.
+
+        These are the `paused_or_slowed` peers. From version 10 of the simulation rules,
+        peers that start in this tick or later are included too.
+        """
+        if not self._start_ticks or now > self._start_ticks[-1]:
+            return paused_or_slowed
+        mask = (
+            np.zeros(len(self.group.state), np.bool_)
+            if paused_or_slowed is None
+            else paused_or_slowed.copy()
+        )
+        mask[bisect_left(self._start_ticks, now) : len(self._start_ticks)] = True
+        return mask
 
     def membership_turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[Envelope[Any]]:
         """Run the membership code of each peer in `inboxes`, and return the messages that it sent.
@@ -501,50 +577,3 @@ def _new_watched_call(now: int, report: CallReport) -> CppCall:
         events=[],
         receive_index=report.receive_index,
     )
-
-
-def _course_conf(scenario: Scenario) -> str:
-    """Return the scenario's settings in the text format that the course's `Params` class reads."""
-    if scenario.capabilities.has_clients:
-        return f"MAX_NNB: {scenario.peers}\nCRUD_TEST: {scenario.crud_test or 'CREATE'}\n"
-    is_single_failure = scenario.single_failure is not False  # None means that it is not set.
-    return (
-        f"MAX_NNB: {scenario.peers}\n"
-        f"SINGLE_FAILURE: {is_single_failure:d}\n"
-        f"DROP_MSG: {scenario.drop_messages:d}\n"
-        f"MSG_DROP_PROB: {scenario.drop_probability}\n"
-        "CRUD_TEST: CREATE\n"
-    )
-
-
-class LoggedLists(NodeLists):
-    """Member lists without heartbeats: no member is ever suspected, and all entries have age 0.
-
-    Attributes:
-        arrived: The number of membership messages that each peer received in the last tick.
-    """
-
-    arrived: Sequence[int] = ()
-
-    def received(self) -> list[int]:
-        """Return how many messages each peer received in the last tick."""
-        return list(self.arrived)
-
-    def take_listed(
-        self, now: int, peer: int, members: Iterable[int], has_joined: bool
-    ) -> list[MembershipEvent]:
-        """Set the member list of `peer` (numbered from 1), and return events for the changes.
-
-        Numbers in `members` that belong to no peer are ignored. If `has_joined` is True, a joining
-        peer becomes a member even if its list is empty.
-        """
-        listed = {member for member in members if 0 < member <= self.size and member != peer}
-        self._write(
-            now, peer, [now if member in listed else ABSENT for member in range(1, self.size + 1)]
-        )
-        events = list(self._changes(now, peer, listed, set()))
-        if has_joined and self.state[peer - 1] == JOINING:  # Its list is still empty.
-            self.state[peer - 1] = MEMBER
-            self.invalidate_ring(peer - 1)
-            events.append(MembersJoined(now, [peer], [peer]))
-        return events

@@ -1,6 +1,6 @@
 """Member lists for `MEMBERSHIP: NODE`, where no built-in membership protocol runs."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Any
 
@@ -153,3 +153,36 @@ class NodeLists(MemberLists):
         ):
             if members:
                 yield kind(now, [peer] * len(members), sorted(map(int, members)))
+
+
+class LoggedLists(NodeLists):
+    """The member lists of C++, without heartbeats: nobody is suspected, and each entry has age 0.
+
+    Attributes:
+        arrived: The number of membership messages that each peer received in the last tick.
+    """
+
+    arrived: Sequence[int] = ()
+
+    def received(self) -> list[int]:
+        """Return how many messages each peer received in the last tick."""
+        return list(self.arrived)
+
+    def take_listed(
+        self, now: int, peer: int, members: Iterable[int], has_joined: bool
+    ) -> list[MembershipEvent]:
+        """Set the member list of `peer` (numbered from 1), and return events for the changes.
+
+        Numbers in `members` that belong to no peer are ignored. If `has_joined` is True, a joining
+        peer becomes a member even if its list is empty.
+        """
+        listed = {member for member in members if 0 < member <= self.size and member != peer}
+        self._write(
+            now, peer, [now if member in listed else ABSENT for member in range(1, self.size + 1)]
+        )
+        events = list(self._changes(now, peer, listed, set()))
+        if has_joined and self.state[peer - 1] == JOINING:  # Its list is still empty.
+            self.state[peer - 1] = MEMBER
+            self.invalidate_ring(peer - 1)
+            events.append(MembersJoined(now, [peer], [peer]))
+        return events

@@ -92,6 +92,20 @@ def list_counted_operations(scenario: Scenario, test: list[Action]) -> set[tuple
     return counted
 
 
+def course_conf(scenario: Scenario) -> str:
+    """Return the scenario's settings in the text format that the course's `Params` class reads."""
+    if scenario.capabilities.has_clients:
+        return f"MAX_NNB: {scenario.peers}\nCRUD_TEST: {scenario.crud_test or 'CREATE'}\n"
+    is_single_failure = scenario.single_failure is not False  # None means that it is not set.
+    return (
+        f"MAX_NNB: {scenario.peers}\n"
+        f"SINGLE_FAILURE: {is_single_failure:d}\n"
+        f"DROP_MSG: {scenario.drop_messages:d}\n"
+        f"MSG_DROP_PROB: {scenario.drop_probability}\n"
+        "CRUD_TEST: CREATE\n"
+    )
+
+
 def _crud_test(test: str, pairs: list[tuple[str, str]], delay: int) -> list[Action]:
     if test == "DELETE":
         return _deletes(pairs, TEST_TICKS[0] + delay)
