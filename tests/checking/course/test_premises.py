@@ -8,8 +8,11 @@ from msgspec.structs import replace
 from tests.checking.audit.made_up import added, effects_of, operation
 
 import ringscope as rs
-from ringscope.checking.course.added_actions import AddedActions
-from ringscope.checking.course.changed_premises import membership_premise, store_premise
+from ringscope.checking.course.changed_premises import (
+    AddedActions,
+    membership_premise,
+    store_premise,
+)
 from ringscope.checking.course.premises import list_operation_premises, list_premises, premises_of
 from ringscope.checking.course.tested_operations import OperationBatches
 from ringscope.checking.course.timetable import plan_checks

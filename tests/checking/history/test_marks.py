@@ -4,7 +4,7 @@ from typing import get_args
 
 from tests.checking.history.runs import HEAD, STALE_READ
 
-from ringscope.checking.history.mark_words import SENTENCES, MarkKind
+from ringscope.checking.history.marks import SENTENCES, MarkKind
 from ringscope.checking.history.run_history import HistoryBuilder
 from ringscope.simulation.faults.registry import parse_line
 from ringscope.simulation.inputs import RunInputs

@@ -9,8 +9,12 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from ringscope.checking.course.added_actions import AddedAction, AddedActions
-from ringscope.checking.course.changed_premises import membership_premise, store_premise
+from ringscope.checking.course.changed_premises import (
+    AddedAction,
+    AddedActions,
+    membership_premise,
+    store_premise,
+)
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.expected_failures import with_expected_failures
 from ringscope.checking.course.official import GRADED_PEERS

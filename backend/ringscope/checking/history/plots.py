@@ -8,8 +8,7 @@ draws its own plots.
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-from ringscope.checking.history.mark_words import Lane
-from ringscope.checking.history.marks import Mark
+from ringscope.checking.history.marks import Lane, Mark
 from ringscope.checking.history.run_history import History
 
 type PlotlyFigure = dict[str, Any]

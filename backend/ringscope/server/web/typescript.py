@@ -17,7 +17,7 @@ from ringscope.actions.operations import OPERATIONS, OperationKind
 from ringscope.actions.param_types import FieldKind
 from ringscope.analysis.runs.info import RunOrigin, RunState
 from ringscope.checking.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
-from ringscope.checking.history.mark_words import Lane, MarkKind
+from ringscope.checking.history.marks import Lane, MarkKind
 from ringscope.checking.history.operations import MAX_PATH
 from ringscope.checking.properties import (
     NODE_LIVENESS,
