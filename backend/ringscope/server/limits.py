@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from ringscope.actions.action import Action
 from ringscope.checking.course.official import MAX_MEMBERSHIP_PEERS
-from ringscope.server.problems import invalid, too_many
+from ringscope.server.problems import as_invalid, invalid, too_many
 from ringscope.simulation.faults.peers import Join
 from ringscope.simulation.faults.registry import VERBS
 from ringscope.simulation.inputs import RunInputs
@@ -202,14 +202,12 @@ class ServerLimits:
         lines = [line] if isinstance(line, str) else line
         if len(inputs.lines) + len(lines) > self.actions:
             raise too_many(f"a run can have at most {self.actions} injected actions", "too-large")
-        try:
+        with as_invalid(ScenarioError, "invalid-action"):
             actions = list(parse_all_injected(lines, tick, inputs.scenario, inputs.actions))
             # In a file, an argument outside the allowed choices only causes a warning. A client
             # would not see that warning, and a typo would crash the peer that handles the action.
             for action in actions:
                 inputs.scenario.capabilities.check_choices(action)
-        except ScenarioError as error:
-            raise invalid(str(error), "invalid-action") from None
         if any(isinstance(action, Join) and action.peer > self.peers for action in actions):
             raise too_many(f"a run on this server can have at most {self.peers} peers", "too-large")
         size = len(inputs.conf.encode()) + len("\n".join(map(str, actions)).encode())

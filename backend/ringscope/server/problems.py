@@ -1,5 +1,7 @@
 """Exceptions that are sent to the client as a `Problem`, the error format of RFC 9457."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Literal
 
 from msgspec import UNSET
@@ -85,6 +87,15 @@ def invalid(
 ) -> ProblemError:
     """Return a 422 error, for a well-formed request whose values are not acceptable."""
     return ProblemError(422, "Not possible", sentence(detail), kind, line)
+
+
+@contextmanager
+def as_invalid(error_type: type[Exception], kind: ProblemKind = "invalid-value") -> Iterator[None]:
+    """Turn an `error_type` that leaves the `with` block into a 422 error with the same message."""
+    try:
+        yield
+    except error_type as error:
+        raise invalid(str(error), kind) from None
 
 
 def no_code() -> ProblemError:

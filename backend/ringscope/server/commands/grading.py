@@ -41,7 +41,7 @@ from ringscope.server.jobs.reports import (
     BookFormat,
     logs_report,
 )
-from ringscope.server.problems import conflict, invalid
+from ringscope.server.problems import as_invalid, conflict, invalid
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading
 from ringscope.server.wire.gradings import Grading
@@ -212,10 +212,8 @@ def _list_files_to_grade(
     if len(given) > 1 and not node:
         scenarios = [_load(server, choice, membership) for choice in given]
         if any(map(is_solution, scenarios)):
-            try:
+            with as_invalid(ScenarioError, "invalid-scenario"):
                 scenarios = list_scenarios_to_grade(scenarios)
-            except ScenarioError as error:
-                raise invalid(str(error), "invalid-scenario") from None
             return [(scenario.name, scenario.text) for scenario in scenarios]
     return [file for choice in given for file in _to_grade(server, choice, node, membership)]
 
@@ -252,11 +250,9 @@ def _to_grade(
 def _scenarios_of_node(
     server: Services, node: str, membership: str | None
 ) -> list[tuple[str, str]]:
-    try:
+    with as_invalid(ScenarioError, "invalid-scenario"):
         runs = runs_to_grade(served_run(server, node, membership))
         return [(run.scenario.name, run.scenario.text) for run in runs]
-    except ScenarioError as error:
-        raise invalid(str(error), "invalid-scenario") from None
 
 
 @reports("POST /api/grade", _JUNIT_REPORTS, upload=CONFS)

@@ -19,7 +19,7 @@ from ringscope.server.commands.scenario_choice import (
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ONE_CONF
-from ringscope.server.problems import invalid
+from ringscope.server.problems import as_invalid
 from ringscope.server.services import Services
 from ringscope.server.wire.hunts import Hunt
 from ringscope.simulation.scenario import ScenarioError
@@ -72,10 +72,8 @@ def start_hunt(
 
 
 def _scenario_text_of(server: Services, node: str) -> str:
-    try:
+    with as_invalid(ScenarioError, "invalid-scenario"):
         return served_run(server, node, None).scenario.text
-    except ScenarioError as error:
-        raise invalid(str(error), "invalid-scenario") from None
 
 
 @rest("GET /api/hunts/<job>")

@@ -19,7 +19,7 @@ from ringscope.server.commands.current_files import check_files_of_run, check_se
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
 from ringscope.server.jobs.node_checks import check_exercise_step, check_node_determinism
-from ringscope.server.problems import ProblemError, conflict, invalid, not_found
+from ringscope.server.problems import ProblemError, as_invalid, conflict, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import new_run
 from ringscope.server.wire.scenarios import ServedFileList
@@ -102,11 +102,9 @@ def list_course_scenarios(
 ) -> list[NodeScenario]:
     """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
     check_served_node(server, node)
-    try:
+    with as_invalid(ScenarioError):
         tests = (run.scenario for run in server.files.name_of(find_node(node)).course_tests())
         return [NodeScenario(test.name, test.text) for test in tests]
-    except ScenarioError as error:
-        raise invalid(str(error)) from None
 
 
 @rest("GET /api/nodes/<node>/standing")

@@ -22,7 +22,7 @@ from ringscope.server.jobs.omitted_corrections import StaffDecisions, list_chang
 from ringscope.server.jobs.staff_choices import list_uncorrected, load_class, recall, with_choices
 from ringscope.server.jobs.student_links import Links, list_links
 from ringscope.server.jobs.task import TaskContext, task
-from ringscope.server.problems import invalid
+from ringscope.server.problems import as_invalid
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire.submissions import LogGrading, LogOf, LogSetGrade
 from ringscope.support.intake.files import IntakeError
@@ -159,10 +159,8 @@ def continue_class(
     sheet = grading.sheet
     memory = recall(earlier.sheet).merge(known.recall_replaced_work(sheet))
     memory = memory.merge(known._recall_names(sheet))
-    try:
+    with as_invalid(IntakeError):
         columns = sheet.choices.columns or keep_columns(earlier.sheet, sheet.roster)
-    except IntakeError as error:
-        raise invalid(str(error)) from None
     corrections = _join_corrections(earlier, known, graded.entered)
     choices = replace(sheet.choices, columns=columns, corrections=corrections)
     sheet = replace(sheet, memory=memory, choices=choices)

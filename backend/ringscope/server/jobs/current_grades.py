@@ -19,7 +19,7 @@ from ringscope.peers.python.loading.files import find_node
 from ringscope.server.jobs.confirmations import Confirmations
 from ringscope.server.jobs.node_checks import NodeChecks, OutdatedError
 from ringscope.server.jobs.task import TaskContext, task
-from ringscope.server.problems import ProblemError, invalid, not_found
+from ringscope.server.problems import ProblemError, as_invalid, not_found
 from ringscope.server.storage.served_files import ServedFiles
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.support.phrasing import escape_unprintable
@@ -31,10 +31,8 @@ def grade_node(context: TaskContext, node: str, membership: str | None) -> Itera
 
     `node` is the node's reference, in the form `name@digest`.
     """
-    try:
+    with as_invalid(ScenarioError):
         yield current_grade_of(find_node(node), membership)
-    except ScenarioError as error:
-        raise invalid(str(error)) from None
 
 
 class CurrentGrades:

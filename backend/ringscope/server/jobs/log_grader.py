@@ -33,7 +33,7 @@ from ringscope.server.jobs.continued_class import EarlierRow, match_pages, match
 from ringscope.server.jobs.staff_choices import to_store
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import invalid
+from ringscope.server.problems import as_invalid, invalid
 from ringscope.server.storage.class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import (
@@ -123,10 +123,8 @@ def _grade_upload(
             return msgspec.structs.replace(graded, notes=notes)
         return graded
 
-    try:
+    with as_invalid(IntakeError):
         roster, choices = book.read_tables(upload.tables, upload.choices)
-    except IntakeError as error:
-        raise invalid(str(error)) from None
     upload = msgspec.structs.replace(upload, choices=choices)
     log_class = _log_class(upload, limits, roster, book)
     is_class = log_class.inventory or choices.corrections or upload.continued
@@ -160,12 +158,10 @@ def _log_class(
     max_sets = limits.log_sets
     scenario = parse_scenario(upload.conf[1], upload.conf[0]) if upload.conf else None
     files = {name: Path(path) for name, path in upload.files.items()}
-    try:
+    with as_invalid(IntakeError, "invalid-logs"):
         log_class = book.work.add_logs(files, scenario, zip_limits(limits), roster, upload.settings)
         book.check_logs(log_class)
         book.check_columns(upload.choices, roster)
-    except IntakeError as error:
-        raise invalid(str(error), "invalid-logs") from None
     if len(log_class.sets) > max_sets:
         raise invalid(
             f"this server grades at most {max_sets} log sets at once, not {len(log_class.sets)}; "

@@ -10,7 +10,7 @@ from ringscope.server.jobs.omitted_corrections import StaffDecisions
 from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import invalid
+from ringscope.server.problems import as_invalid
 from ringscope.support.intake.files import IntakeError
 
 
@@ -28,8 +28,6 @@ def propose(
     stored = map(StaffDecisions.read, classes)
     sheets = {decisions.id: decisions.sheet for decisions in stored if decisions.sheet}
     files = {name: Path(path) for name, path in saved["file"].items()}
-    try:
+    with as_invalid(IntakeError):
         roster, _ = uploaded_tables(saved, StaffChoices())
         yield propose_settings(files, zip_limits(limits), roster, sheets)
-    except IntakeError as error:
-        raise invalid(str(error)) from None

@@ -24,7 +24,7 @@ from ringscope.grading.students.roster import Roster, read_roster
 from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.server.jobs.student_links import list_links, list_pages
 from ringscope.server.jobs.task import TaskContext, task
-from ringscope.server.problems import conflict, invalid
+from ringscope.server.problems import as_invalid, conflict, invalid
 from ringscope.server.storage.class_summary import summarize_class
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire.submissions import CorrectedWork, LogGrading, LogSetGrade
@@ -116,10 +116,8 @@ def with_choices(
 ) -> GradedUpload:
     """Return a class in its stored form, with the staff's choices replaced by `choices`."""
     assert grading.sheet is not None
-    try:
+    with as_invalid(IntakeError):
         check_columns(choices, grading.sheet.roster)
-    except IntakeError as error:
-        raise invalid(str(error)) from None
     # Releases up to 0.12 stored corrections without an assignment. They keep their old meaning.
     bound = dict(
         zip(grading.sheet.choices.corrections, grading.sheet.bound_corrections, strict=True)

@@ -16,7 +16,7 @@ from ringscope.analysis.why.programs import with_output
 from ringscope.analysis.why.queries import Query
 from ringscope.grading.submissions.current_grade import causes_of_check
 from ringscope.server.jobs.task import TaskContext, task
-from ringscope.server.problems import conflict, invalid
+from ringscope.server.problems import as_invalid, conflict, invalid
 from ringscope.server.runs.given_grade import complete_given_grade
 from ringscope.server.runs.tasks import cached_rerun
 from ringscope.server.storage.stored_run import StoredRun
@@ -31,13 +31,11 @@ def answer_query(
     context: TaskContext, inputs: RunInputs, query: Query, until: int
 ) -> Iterator[bytes]:
     """Yield the answer to `query` as JSON, considering only the ticks before `until`."""
-    try:
+    with as_invalid(QueryError):
         answer = query.answer(rerun := cached_rerun(inputs, until, context))
         if isinstance(answer, Explanation):
             answer = with_other_run(with_output(answer, rerun), inputs)
         yield _json(answer)
-    except QueryError as error:
-        raise invalid(str(error)) from None
 
 
 @task("inquiries")
@@ -48,11 +46,9 @@ def answer_about_check(
 
     If `is_final` is true, the run is graded as if it ended at that tick.
     """
-    try:
+    with as_invalid(QueryError):
         answer = explain_check(inputs, check, until, is_final, context.yield_now, causes_of_check)
         yield _json(with_other_run(answer, inputs))
-    except QueryError as error:
-        raise invalid(str(error)) from None
 
 
 @task("inquiries")

@@ -19,7 +19,7 @@ from ringscope.events import (
 )
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import invalid
+from ringscope.server.problems import as_invalid, invalid
 from ringscope.simulation.inputs import RunInputs
 
 _MEMBERSHIP_EVENTS = (MembersJoined, MembersRemoved, MembersSuspected, MembersTrusted)
@@ -55,11 +55,9 @@ def export(
             arrive.
     """
     rerun = inputs.rerun(live, context.yield_now, checkpoints=False)
-    try:
+    with as_invalid(ExportTooLargeError, "too-large"):
         for text in FORMATS[form].write(rerun, range(first, until)):
             yield from _chunks(text)
-    except ExportTooLargeError as error:
-        raise invalid(str(error), "too-large") from None
 
 
 def _chunks(text: bytes) -> Iterator[bytes]:
