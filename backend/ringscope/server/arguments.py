@@ -45,5 +45,4 @@ def call(function: Callable[..., Any], context: object, arguments: msgspec.Struc
 
     `arguments` must be an instance of `arguments_of(function)`.
     """
-    names = arguments.__struct_fields__
-    return function(context, *(getattr(arguments, name) for name in names))
+    return function(context, *msgspec.structs.astuple(arguments))

@@ -20,7 +20,7 @@ LectureTitle = Annotated[str, Meta(max_length=1000)]
 ListIndex = Annotated[int, Meta(ge=0, le=2**31, description="counted from 0")]
 
 
-@rest("POST /api/lectures", status=201, location="/api/lectures/{code}")
+@rest("POST /api/lectures", status=201, location="/api/lectures/{0.code}")
 def open_lecture(server: Services, title: LectureTitle) -> Lecture:
     """Open a lecture, which phones join at /join/CODE."""
     return server.lectures.open(title)
@@ -90,7 +90,7 @@ class SharedLesson(msgspec.Struct, frozen=True):
     name: str
 
 
-@rest("POST /api/shared-lessons", status=201, location="/api/lessons/{code}")
+@rest("POST /api/shared-lessons", status=201, location="/api/lessons/{0.code}")
 def share_lesson(server: Services, text: LessonText, name: LessonName = "lesson") -> SharedLesson:
     """Validate a lesson file and store it, so that it can be opened with a short URL."""
     lesson = msgspec.json.decode(server.lessons.run(text, name, server.caller), type=Lesson)

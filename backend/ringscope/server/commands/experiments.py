@@ -25,8 +25,6 @@ from ringscope.server.services import Services
 
 SettingValues = Annotated[Sequence[Annotated[str, Meta(max_length=40)]], Meta(min_length=1)]
 
-_json = msgspec.json.Encoder().encode
-
 
 @rest("POST /api/experiments", media="application/jsonl", upload=ONE_CONF, open_to="guests")
 def run_experiment(
@@ -58,8 +56,8 @@ def run_experiment(
     wanted = server.caller.is_connected
     is_guest = not server.caller.trusted
     with closing(server.workers.results(task, wanted=wanted, for_guest=is_guest)) as reports:
-        yield _json(next(reports)) + b"\n"
+        yield msgspec.json.encode(next(reports)) + b"\n"
         try:
-            yield from (_json(report) + b"\n" for report in reports)
+            yield from (msgspec.json.encode(report) + b"\n" for report in reports)
         except ProblemError as error:  # The HTTP status has already been sent.
-            yield _json(ExperimentProgress([], error.problem.detail)) + b"\n"
+            yield msgspec.json.encode(ExperimentProgress([], error.problem.detail)) + b"\n"

@@ -130,7 +130,7 @@ def reports[F: Callable[..., Any]](
 # --- scenarios -----------------------------------------------------------------------------------
 
 
-@rest("POST /api/grade", status=202, location="/api/grade/{job}", upload=CONFS)
+@rest("POST /api/grade", status=202, location="/api/grade/{0.job}", upload=CONFS)
 def grade_scenarios(
     server: Services,
     scenarios: Scenarios = UNSET,
@@ -316,7 +316,7 @@ def propose_grading(server: Services, file: Mapping[str, Any]) -> Proposal:
     return server.log_gradings.propose(file, server.caller.owner, server.caller)
 
 
-@rest("POST /api/grade-log", location="/api/grade-log/{id}", upload=LOGS, open_to="guests")
+@rest("POST /api/grade-log", location="/api/grade-log/{0.id}", upload=LOGS, open_to="guests")
 def grade_logs(
     server: Services,
     log: Sequence[Any],

@@ -27,7 +27,9 @@ from ringscope.simulation.scenario import ScenarioError
 HuntId = Annotated[str, Meta(description="id of the search")]
 
 
-@rest("POST /api/hunts", status=202, location="/api/hunts/{job}", upload=ONE_CONF, open_to="guests")
+@rest(
+    "POST /api/hunts", status=202, location="/api/hunts/{0.job}", upload=ONE_CONF, open_to="guests"
+)
 def start_hunt(
     server: Services,
     scenario: StoredName = None,

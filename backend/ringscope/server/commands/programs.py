@@ -66,7 +66,7 @@ def may_grade_programs(server: Services) -> bool:
 @rest(
     "POST /api/grade-program",
     status=202,
-    location="/api/grade-program/{job}",
+    location="/api/grade-program/{0.job}",
     upload=PROGRAMS,
     open_to="guests",
 )

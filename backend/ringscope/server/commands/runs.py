@@ -54,7 +54,7 @@ def list_runs(server: Services) -> list[RunInfo]:
     return server.runs.all(server.caller.key)
 
 
-@rest("POST /api/runs", status=201, location="/api/runs/{id}", upload=ONE_CONF, open_to="guests")
+@rest("POST /api/runs", status=201, location="/api/runs/{0.id}", upload=ONE_CONF, open_to="guests")
 def start(
     server: Services,
     scenario: StoredName = None,
@@ -226,7 +226,7 @@ def undo(server: Services, run: RunId) -> RunInfo:
 # --- branches ------------------------------------------------------------------------------------
 
 
-@rest("POST /api/runs/<run>/branches", status=201, location="/api/runs/{id}", open_to="guests")
+@rest("POST /api/runs/<run>/branches", status=201, location="/api/runs/{0.id}", open_to="guests")
 def branch(
     server: Services,
     run: RunId,

@@ -108,7 +108,7 @@ def rest[F: Callable[..., Any]](
     Args:
         address: The method and the path, with arguments in angle brackets: "GET /api/runs/<run>".
         status: The HTTP status on success. 202 is replaced by 200 if the job has already ended.
-        location: The path of the created resource, with fields of the response in braces.
+        location: The path of the created resource, as a format string for the response.
         media: The media type of the response.
         upload: How to read arguments from uploaded files.
         given: Fixed argument values for this route, such as the format of a report.

@@ -51,8 +51,6 @@ _BROKEN = internal_error(
     "The server had an internal error in this run. See the server's log for details."
 ).problem
 
-_encode = msgspec.json.Encoder().encode
-
 
 class ClientSender(Protocol):
     """Sends messages to clients."""
@@ -165,7 +163,7 @@ class Broadcaster:
         """
         if viewers := self._viewers.pop(run, None):
             for client in viewers.behind:
-                self._sender.send(client, "gone", msgspec.Raw(_encode(reason)))
+                self._sender.send(client, "gone", msgspec.Raw(msgspec.json.encode(reason)))
 
     # --- messages --------------------------------------------------------------------------------
 
@@ -181,7 +179,7 @@ class Broadcaster:
 
     def _send_all(self, run: str, event: str, payload: Callable[[], object]) -> None:
         if viewers := self._viewers.get(run):
-            encoded = msgspec.Raw(_encode(payload()))
+            encoded = msgspec.Raw(msgspec.json.encode(payload()))
             for client in list(viewers.behind):
                 if self.is_late(client):
                     viewers.behind[client] = True
@@ -265,6 +263,6 @@ class Broadcaster:
             self._sender.send(client, "frame", msgspec.Raw(frame))
             sent += len(frame)
             if behind:
-                self._sender.send(client, "run", msgspec.Raw(_encode(run.info())))
+                self._sender.send(client, "run", msgspec.Raw(msgspec.json.encode(run.info())))
                 viewers.forget_grade()
         return sent

@@ -19,8 +19,6 @@ from ringscope.server.runs.frames import EncodedFrames, FrameBuilder
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
 
-_json = msgspec.json.Encoder().encode
-
 
 class _LiveEngine(RunEngine):
     """A `RunEngine` that also builds frames for viewers and reports what nodes print."""
@@ -117,15 +115,15 @@ def draw(context: TaskContext, state: RunState, whole: bool = False) -> Iterator
     frames = _engine(context).frames
     began = context.now()
     frame = frames.changes(state, began)
-    changes = b"" if frame is None else _json(frame)
-    full = _json(frames.full(state)) if whole else b""
+    changes = b"" if frame is None else msgspec.json.encode(frame)
+    full = msgspec.json.encode(frames.full(state)) if whole else b""
     yield EncodedFrames(changes, full, context.now() - began)
 
 
 @task()
 def snapshot(context: TaskContext) -> Iterator[bytes]:
     """Yield a `Snapshot` of the cluster's current state, as JSON."""
-    yield _json(_engine(context).cluster.snapshot())
+    yield msgspec.json.encode(_engine(context).cluster.snapshot())
 
 
 @task()

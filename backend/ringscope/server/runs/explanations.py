@@ -23,8 +23,6 @@ from ringscope.server.storage.stored_run import StoredRun
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
 
-_json = msgspec.json.Encoder().encode
-
 
 @task("inquiries")
 def answer_query(
@@ -35,7 +33,7 @@ def answer_query(
         answer = query.answer(rerun := cached_rerun(inputs, until, context))
         if isinstance(answer, Explanation):
             answer = with_other_run(with_output(answer, rerun), inputs)
-        yield _json(answer)
+        yield msgspec.json.encode(answer)
 
 
 @task("inquiries")
@@ -48,7 +46,7 @@ def answer_about_check(
     """
     with as_invalid(QueryError):
         answer = explain_check(inputs, check, until, is_final, context.yield_now, causes_of_check)
-        yield _json(with_other_run(answer, inputs))
+        yield msgspec.json.encode(with_other_run(answer, inputs))
 
 
 @task("inquiries")
@@ -58,7 +56,7 @@ def stream_story(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
     Each version is a `Lesson`, encoded as one line of JSON.
     """
     for lesson in build_story(cached_rerun(inputs, inputs.ticks, context)):
-        yield _json(lesson) + b"\n"
+        yield msgspec.json.encode(lesson) + b"\n"
 
 
 @task("inquiries")

@@ -20,8 +20,6 @@ from ringscope.server.storage.log_storage import LogStorage, StoredReplay
 from ringscope.server.wire.runs import Frame
 from ringscope.simulation.snapshot import Snapshot
 
-_json = msgspec.json.Encoder().encode
-
 
 class ReplayedLog:
     """An uploaded log, presented as a finished run. The dashboard can view it like a `Session`."""
@@ -59,7 +57,7 @@ class ReplayedLog:
 
     def snapshot(self, tick: int | None = None) -> bytes:
         """Return the state after `tick` ticks as JSON, or the final state if `tick` is None."""
-        return _json(self._snapshot(tick))
+        return msgspec.json.encode(self._snapshot(tick))
 
     def _snapshot(self, tick: int | None = None) -> Snapshot:
         if tick is None:
@@ -73,7 +71,9 @@ class ReplayedLog:
         run = self._stored.run
         grade = self._stored.grade
         checks = [*grade.mp1.checks, *grade.mp2.checks]
-        yield _json(build_log_story(run.events, run.replicas, run.name, checks)) + b"\n"
+        yield (
+            msgspec.json.encode(build_log_story(run.events, run.replicas, run.name, checks)) + b"\n"
+        )
 
     def grade(self, tick: int | None = None) -> RunGrade:
         """Return the grade of the whole log. `tick` is ignored."""
@@ -87,7 +87,7 @@ class ReplayedLog:
         if not whole:
             return EncodedFrames(b"", b"", 0.0)
         frame = Frame(self.id, 0, True, self.state, self._snapshot(), self._replay.history)
-        return EncodedFrames(b"", _json(frame), 0.0)
+        return EncodedFrames(b"", msgspec.json.encode(frame), 0.0)
 
 
 class ReplayCache:

@@ -24,8 +24,6 @@ from ringscope.support.yielding import yielding
 #: How many ticks are computed before other requests get a chance to run.
 _TICKS_AT_ONCE = 4
 
-_json = msgspec.json.Encoder().encode
-
 
 def cached_rerun(inputs: RunInputs, until: int, context: TaskContext) -> Rerun:
     """Return a `Rerun` that ends at tick `until` and reuses the checkpoints of earlier tasks."""
@@ -37,7 +35,7 @@ def cached_rerun(inputs: RunInputs, until: int, context: TaskContext) -> Rerun:
 def snapshot_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[bytes]:
     """Yield a `Snapshot` of the run after `tick` ticks, as JSON."""
     with cached_rerun(inputs, tick, context).cluster_at(tick) as cluster:
-        snapshot = _json(cluster.snapshot())
+        snapshot = msgspec.json.encode(cluster.snapshot())
     yield snapshot
 
 
@@ -64,7 +62,9 @@ def measure(
 def frame_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[bytes]:
     """Run `tick` ticks and yield a full `Frame` as JSON. The run does not have to be stored."""
     with _engine_at_tick(inputs, tick, context) as engine:
-        yield _json(Frame("", 0, True, "paused", engine.cluster.snapshot(), engine.history()))
+        yield msgspec.json.encode(
+            Frame("", 0, True, "paused", engine.cluster.snapshot(), engine.history())
+        )
 
 
 @task("inquiries")

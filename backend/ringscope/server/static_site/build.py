@@ -32,8 +32,6 @@ _UNUSED_OF_NUMPY = {"tests", "testing", "f2py", "fft", "random", "include", "_py
 #: Folders that get a copy of index.html, so that links look the same as on a server.
 _LINK_FOLDERS = ("play", "learn")
 
-_json = msgspec.json.encode
-
 
 def build_site(site: Path, demos: Iterable[str]) -> None:
     """Build the static site in the folder `site`, which must not exist yet.
@@ -47,14 +45,18 @@ def build_site(site: Path, demos: Iterable[str]) -> None:
         start = {"answers": prepared.lists(app), **prepared.node_sources()}
         manifest = {
             "engine": {name: _write_asset(site, name, data) for name, data in _engine(Path(work))},
-            "start": _write_asset(site, "start.json", _json(start)),
+            "start": _write_asset(site, "start.json", msgspec.json.encode(start)),
             "demos": {
-                name: _write_asset(site, f"demo-{name}.json", _json(demo))
+                name: _write_asset(site, f"demo-{name}.json", msgspec.json.encode(demo))
                 for name in demos
                 if (demo := prepared.demo(app, name))
             },
         }
-    page = (site / "index.html").read_text("utf-8").replace("MANIFEST", _json(manifest).decode())
+    page = (
+        (site / "index.html")
+        .read_text("utf-8")
+        .replace("MANIFEST", msgspec.json.encode(manifest).decode())
+    )
     # Inline the icon, because browsers resolve its relative URL again whenever the page's URL
     # changes.
     icon = quote((site / "favicon.svg").read_text("utf-8").strip())
@@ -121,7 +123,9 @@ def _write_service_worker(site: Path, page: str) -> None:
     """
     paths = sorted(file.relative_to(site).as_posix() for file in site.rglob("*") if file.is_file())
     files = [path.removesuffix("index.html") or "./" for path in paths if "/demo-" not in path]
-    constants = _json({"VERSION": sha256(page.encode()).hexdigest()[:10], "FILES": files}).decode()
+    constants = msgspec.json.encode(
+        {"VERSION": sha256(page.encode()).hexdigest()[:10], "FILES": files}
+    ).decode()
     script = (_FRONTEND / "service-worker.js").read_text("utf-8")
     (site / "service-worker.js").write_text(
         f"const {{ VERSION, FILES }} = {constants};\n{script}", "utf-8"

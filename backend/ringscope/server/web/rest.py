@@ -8,7 +8,6 @@ import logging
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext
 from functools import cache, partial
-from io import BytesIO
 from itertools import chain
 from typing import Any
 
@@ -53,7 +52,6 @@ _POLICY = (
 #: An empty value of these often comes from an unset variable, so the response has a note.
 _IGNORED_IF_EMPTY = ("node", "membership", "conf", "column", "columns", "faults")
 _FIRST_FIELDS = ("job", "run", "state", "final", "verdict", "summary")
-_json = msgspec.json.Encoder().encode
 
 
 class _LazyRule(Rule):
@@ -180,22 +178,12 @@ def _reply(route: Route, answer: Any) -> Response:
     if route.status == 202 and answer.state != "running":
         response.status_code = 200
     if route.location:
-        path = route.location.format_map(_Fields(answer))
+        path = route.location.format(answer)
         response.headers["Location"] = request.script_root + path
     # The page contains text from users, so browsers must not open it under this server's origin.
     if route.media == "text/html":
         response.headers["Content-Disposition"] = "attachment"
     return response
-
-
-class _Fields:
-    """Exposes an object's attributes as a mapping, for `str.format_map`."""
-
-    def __init__(self, value: object) -> None:
-        self._value = value
-
-    def __getitem__(self, name: str) -> object:
-        return getattr(self._value, name)
 
 
 def _plain(route: Route, answer: Any) -> Response:
@@ -209,7 +197,9 @@ def _plain(route: Route, answer: Any) -> Response:
         response.headers["X-Accel-Buffering"] = "no"  # Otherwise nginx buffers the stream.
         response.call_on_close(getattr(answer, "close", lambda: None))
     else:
-        response = Response(answer if isinstance(answer, bytes | str) else _json(answer))
+        response = Response(
+            answer if isinstance(answer, bytes | str) else msgspec.json.encode(answer)
+        )
     text = route.media.startswith("text/") or isinstance(answer, Iterator)
     response.content_type = f"{route.media}; charset=utf-8" if text else route.media
     return response
@@ -231,7 +221,9 @@ def _gzipped(answer: GzippedGrading) -> Response:
 
 def _problem(value: Problem) -> Response:
     headers = {"WWW-Authenticate": "Bearer"} if value.status == 401 else {}
-    return Response(_json(value), value.status, headers, content_type="application/problem+json")
+    return Response(
+        msgspec.json.encode(value), value.status, headers, content_type="application/problem+json"
+    )
 
 
 def _http_problem(error: HTTPException) -> Response:
@@ -303,9 +295,6 @@ def _compress(response: Response) -> Response:
         return response
     response.headers.add("Vary", "Accept-Encoding")
     if request.accept_encodings["gzip"] > 0:
-        compressed = BytesIO()
-        with gzip.GzipFile(fileobj=compressed, mode="wb", compresslevel=1, mtime=0) as file:
-            file.write(response.get_data())
-        response.set_data(compressed.getvalue())
+        response.set_data(gzip.compress(response.get_data(), compresslevel=1, mtime=0))
         response.headers["Content-Encoding"] = "gzip"
     return response

@@ -35,9 +35,6 @@ _log = logging.getLogger(__name__)
 #: A client with this many unread messages gets an error for each command until it catches up.
 _MAX_UNREAD = 16
 
-_encoder = msgspec.json.Encoder()
-_decoder = msgspec.json.Decoder()
-
 
 class Json:
     """A msgspec-based replacement for the functions of the `json` module that Socket.IO uses."""
@@ -45,13 +42,13 @@ class Json:
     @staticmethod
     def dumps(value: object, **_: object) -> str:
         """Return `value` as JSON."""
-        return _encoder.encode(value).decode()
+        return msgspec.json.encode(value).decode()
 
     @staticmethod
     def loads(text: str, **_: object) -> Any:
         """Parse `text` as JSON. Raises `ValueError` if it is invalid."""
         try:
-            return _decoder.decode(text)
+            return msgspec.json.decode(text)
         except (msgspec.DecodeError, RecursionError) as error:
             raise ValueError(str(error)) from None
 

@@ -137,7 +137,9 @@ class BrowserEngine:
         except Exception:
             _log.exception("%s failed", name)
             answer = INTERNAL_ERROR
-        _post("end", call, body=answer if isinstance(answer, bytes) else _json(answer))
+        _post(
+            "end", call, body=answer if isinstance(answer, bytes) else msgspec.json.encode(answer)
+        )
 
     def received(self, client: str) -> None:
         """Record that the socket `client` has handled one of the events that were sent to it."""
@@ -154,14 +156,11 @@ class BrowserEngine:
     def send(self, client: str, event: str, payload: object) -> None:
         """Send an event from this web worker to the browser page. `client` is a connection id."""
         self._unread[client] += 1
-        _post("event", client, event, _json(payload))
+        _post("event", client, event, msgspec.json.encode(payload))
 
     def unread(self, client: str) -> int:
         """Return the number of events that a socket has not handled yet."""
         return self._unread[client]
-
-
-_json = msgspec.json.Encoder().encode
 
 
 def _post(kind: str, to: str = "", text: str = "", body: bytes = b"") -> None:
