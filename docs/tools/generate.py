@@ -35,7 +35,6 @@ from ringscope.cli.group import COMMANDS, MANUAL_PAGES
 from ringscope.cli.sweep import MEASURES
 from ringscope.grading.dbg_log import log_file, strict
 from ringscope.grading.submissions.logs.logged_run import LIMITS as REPLAY
-from ringscope.server.commands import EVENTS
 from ringscope.server.commands.guide import (
     MAIN_GROUP,
     OTHER_GROUPS,
@@ -44,6 +43,7 @@ from ringscope.server.commands.guide import (
     list_routes,
 )
 from ringscope.server.commands.past import MAX_MESSAGES
+from ringscope.server.commands.table import EVENTS
 from ringscope.server.jobs.task_kinds import _MAX_QUEUED_GRADINGS
 from ringscope.server.limits import MAX_LOCAL_PEERS, MAX_STEP, ServerLimits
 from ringscope.server.problems import ProblemKind

@@ -9,7 +9,7 @@ import pytest
 from flask.testing import FlaskClient
 from tests.server.conftest import SMALL, application
 
-from ringscope.server.commands import EVENTS, ROUTES
+from ringscope.server.commands.table import EVENTS, ROUTES
 from ringscope.server.limits import ServerLimits
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.web.factory import Config

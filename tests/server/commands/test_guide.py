@@ -5,8 +5,8 @@ from io import BytesIO
 import pytest
 from tests.server.conftest import PATIENCE, SMALL
 
-from ringscope.server.commands import ROUTES
 from ringscope.server.commands.guide import MAIN_GROUP, MAIN_REQUESTS
+from ringscope.server.commands.table import ROUTES
 
 MULTIPART = "multipart/form-data"
 

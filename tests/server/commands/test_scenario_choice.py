@@ -10,8 +10,8 @@ from tests.checking.audit.stores import store_variant
 from tests.server.conftest import PATIENCE, application
 
 from ringscope.cli import main
-from ringscope.server.commands import ROUTES
 from ringscope.server.commands.scenario_choice import has_lost_line_ends
+from ringscope.server.commands.table import ROUTES
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.support.testcases import COURSE_SCENARIOS, shipped

@@ -23,7 +23,7 @@ from tests.server.web.test_every_route import (
 )
 from tests.stored.store import PHONES
 
-from ringscope.server.commands import EVENTS
+from ringscope.server.commands.table import EVENTS
 
 # ruff: noqa: F811  the tests take the imported fixture
 

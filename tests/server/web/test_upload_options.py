@@ -7,7 +7,7 @@ import pytest
 from tests.server.conftest import application
 from tests.server.jobs.test_log_gradings import correct_log
 
-from ringscope.server.commands import ROUTES
+from ringscope.server.commands.table import ROUTES
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid
 from ringscope.server.web.factory import Config

@@ -15,7 +15,7 @@ from tests.server.conftest import FewProcesses, application
 from tests.server.test_access import GUEST, STAFF, lesson
 from tests.server.web.test_every_route import Made, form, valid_requests
 
-from ringscope.server.commands import EVENTS, ROUTES
+from ringscope.server.commands.table import EVENTS, ROUTES
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.auth import parse_site
 from ringscope.server.web.factory import Config

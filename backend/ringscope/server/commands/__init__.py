@@ -1,11 +1,11 @@
 """The commands that clients can call over REST and Socket.IO.
 
 A command is a function with the decorator `@rest` or `@event`. Importing this package registers all
-commands in `ROUTES` and `EVENTS`. Start reading with `table`, which explains how to add a command,
-and then with `runs`.
+commands in `table.ROUTES` and `table.EVENTS`. Start reading with `table`, which explains how to add
+a command, and then with `runs`.
 """
 
-from ringscope.server.commands import (
+from ringscope.server.commands import (  # noqa: F401
     classes,
     classroom,
     cpp,
@@ -19,24 +19,3 @@ from ringscope.server.commands import (
     runs,
     scenarios,
 )
-from ringscope.server.commands.table import EVENTS, ROUTES, Command, Route, execute
-
-__all__ = [
-    "EVENTS",
-    "ROUTES",
-    "Command",
-    "Route",
-    "classes",
-    "classroom",
-    "cpp",
-    "execute",
-    "experiments",
-    "grading",
-    "hunting",
-    "index",
-    "nodes",
-    "past",
-    "programs",
-    "runs",
-    "scenarios",
-]  # fmt: skip

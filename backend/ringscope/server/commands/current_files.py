@@ -12,7 +12,8 @@ from unicodedata import normalize
 from flask import has_request_context
 
 from ringscope.server.commands.forms import add_note
-from ringscope.server.problems import conflict, invalid, sentence
+from ringscope.server.problems import invalid, sentence
+from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.server.services import Services
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.node_settings import find_node_and_rules
@@ -88,7 +89,7 @@ def _check_files(server: Services, paths: Sequence[Path]) -> None:
     """Wait until the latest content of `paths` has been loaded, and raise its error if any."""
     while server.files.is_loading_any(paths):
         if not server.caller.is_connected():
-            raise conflict("the client has disconnected", "disconnected")
+            raise ClientDisconnectedError
         # Without the token, a request leaves the compiling to the server's file watcher.
         server.files.refresh(may_build=server.caller.trusted)
         if server.files.is_loading_any(paths):

@@ -1,6 +1,6 @@
 """Commands that grade scenarios over many seeds, and commands that grade uploaded logs."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from textwrap import shorten
 from typing import Annotated, Any, Literal, get_args
 
@@ -36,7 +36,6 @@ from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
 from ringscope.server.jobs.omitted_corrections import Decision, StaffDecisions
 from ringscope.server.jobs.reports import (
     BOOK_REPORTS,
-    REPORTS,
     SMALL_REPORT_BYTES,
     BookFormat,
     logs_report,
@@ -117,14 +116,7 @@ ConfOfLogs = (
     | None
 )
 _JunitFormat = Literal["junit", "jenkins"]
-_JUNIT_REPORTS = {form: REPORTS[form] for form in get_args(_JunitFormat)}
-
-
-def reports[F: Callable[..., Any]](
-    address: str, forms: Mapping[str, tuple[str, str]] = REPORTS, **options: Any
-) -> Callable[[F], F]:
-    """Return a decorator that registers a command like `rest`, once for each report format."""
-    return rest(address, forms=forms, **options)
+_JUNIT_REPORTS = {form: BOOK_REPORTS[form] for form in get_args(_JunitFormat)}
 
 
 # --- scenarios -----------------------------------------------------------------------------------
@@ -210,7 +202,7 @@ def _list_files_to_grade(
 ) -> list[tuple[str, str]]:
     """Return the (name, text) pairs to grade. A served node among `given` runs the others, too."""
     if len(given) > 1 and not node:
-        scenarios = [_load(server, choice, membership) for choice in given]
+        scenarios = [_load(server, choice, None, membership) for choice in given]
         if any(map(is_solution, scenarios)):
             with as_invalid(ScenarioError, "invalid-scenario"):
                 scenarios = list_scenarios_to_grade(scenarios)
@@ -218,11 +210,13 @@ def _list_files_to_grade(
     return [file for choice in given for file in _to_grade(server, choice, node, membership)]
 
 
-def _load(server: Services, given: Conf | str, membership: str | None) -> Scenario:
+def _load(
+    server: Services, given: Conf | str, node: str | None, membership: str | None
+) -> Scenario:
     if isinstance(given, Conf):
-        conf = choose_scenario(server, None, given.text, given.name, None, membership)
+        conf = choose_scenario(server, None, given.text, given.name, node, membership)
     else:
-        conf = choose_scenario(server, given, None, None, None, membership)
+        conf = choose_scenario(server, given, None, None, node, membership)
     return server.library.check(conf.text, conf.name)
 
 
@@ -238,12 +232,10 @@ def _to_grade(
         conf = choose_scenario(server, None, given.text, given.name, node, membership)
         return [(conf.name, conf.text)]
     if node:
-        own = choose_scenario(server, given, None, None, None, None)
-        scenario = server.library.check(own.text, own.name)
+        scenario = _load(server, given, None, None)
         if scenarios_to_grade([scenario]) != [scenario]:  # `given` stands for the course's tests.
             return _scenarios_of_node(server, node, membership)
-    conf = choose_scenario(server, given, None, None, node, membership)
-    scenarios = scenarios_to_grade([server.library.check(conf.text, conf.name)])
+    scenarios = scenarios_to_grade([_load(server, given, node, membership)])
     return [(scenario.name, scenario.text) for scenario in scenarios]
 
 
@@ -255,7 +247,7 @@ def _scenarios_of_node(
         return [(run.scenario.name, run.scenario.text) for run in runs]
 
 
-@reports("POST /api/grade", _JUNIT_REPORTS, upload=CONFS)
+@rest("POST /api/grade", forms=_JUNIT_REPORTS, upload=CONFS)
 def grade_for_ci(
     server: Services,
     scenarios: Scenarios = UNSET,
@@ -279,7 +271,7 @@ def grade_for_ci(
     return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, *named), form)
 
 
-@reports("GET /api/grade/<job>", _JUNIT_REPORTS)
+@rest("GET /api/grade/<job>", forms=_JUNIT_REPORTS)
 def read_grading_for_ci(server: Services, job: GradingId, form: _JunitFormat = "junit") -> str:
     """Get the results of a finished grading as JUnit XML."""
     return _junit(server.gradings.find(job), form)
@@ -343,7 +335,7 @@ def grade_logs(
     )
 
 
-@reports("POST /api/grade-log", BOOK_REPORTS, upload=LOGS)
+@rest("POST /api/grade-log", forms=BOOK_REPORTS, upload=LOGS)
 def report_logs(
     server: Services,
     form: BookFormat,
@@ -415,7 +407,7 @@ def check_before_report(stored: bytes) -> None:
         add_note(shorten(note, _MAX_NOTE_LENGTH))
 
 
-@reports("GET /api/grade-log/<grading>", BOOK_REPORTS)
+@rest("GET /api/grade-log/<grading>", forms=BOOK_REPORTS)
 def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> str:
     """Get the grades of uploaded logs as a report, in the format that the path names."""
     stored = server.log_gradings.find(grading).content

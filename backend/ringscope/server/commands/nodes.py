@@ -25,6 +25,8 @@ from ringscope.server.storage.stored_run import new_run
 from ringscope.server.wire.scenarios import ServedFileList
 from ringscope.simulation.scenario import ScenarioError
 
+_NodeName = Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")]
+
 
 @rest("GET /api/files")
 def list_files(server: Services) -> ServedFileList:
@@ -96,10 +98,7 @@ class NodeScenario(msgspec.Struct, frozen=True):
 
 
 @rest("GET /api/nodes/<node>/course")
-def list_course_scenarios(
-    server: Services,
-    node: Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")],
-) -> list[NodeScenario]:
+def list_course_scenarios(server: Services, node: _NodeName) -> list[NodeScenario]:
     """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
     check_served_node(server, node)
     with as_invalid(ScenarioError):
@@ -108,10 +107,7 @@ def list_course_scenarios(
 
 
 @rest("GET /api/nodes/<node>/standing")
-def read_standing(
-    server: Services,
-    node: Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")],
-) -> Standing:
+def read_standing(server: Services, node: _NodeName) -> Standing:
     """Grade a node with the course's scenarios, and report the next thing to fix.
 
     The points of C++ code are provisional until the course's own test program confirms them. Repeat

@@ -18,7 +18,6 @@ from ringscope.server.commands.grading import (
     GradingId,
     Wait,
     check_before_report,
-    reports,
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import PROGRAMS
@@ -93,7 +92,7 @@ def grade_programs(
     return jobs.wait(grading.job, wait or 0, caller.is_connected)
 
 
-@reports("POST /api/grade-program", BOOK_REPORTS, upload=PROGRAMS)
+@rest("POST /api/grade-program", forms=BOOK_REPORTS, upload=PROGRAMS)
 @rest(
     "POST /api/grade-program/progress.jsonl",
     media="application/x-ndjson",
@@ -137,7 +136,7 @@ def read_program_grading(server: Services, job: GradingId) -> ProgramGrading:
     return server.program_gradings.find(job)
 
 
-@reports("GET /api/grade-program/<job>", BOOK_REPORTS)
+@rest("GET /api/grade-program/<job>", forms=BOOK_REPORTS)
 def read_program_report(server: Services, job: GradingId, form: BookFormat) -> str:
     """Get the grades of programs as a report, in the format that the path names."""
     stored = server.program_gradings.book(job)

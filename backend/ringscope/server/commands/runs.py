@@ -20,8 +20,9 @@ from ringscope.server.commands.scenario_choice import (
 from ringscope.server.commands.table import event, rest
 from ringscope.server.commands.uploads import ONE_CONF
 from ringscope.server.limits import MAX_STEP, MAX_WEB_SEED, is_large
-from ringscope.server.problems import conflict, invalid, too_many
+from ringscope.server.problems import invalid, too_many
 from ringscope.server.runs.tasks import frame_at
+from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import MAX_LABEL, new_run
 from ringscope.server.wire.common import Done
@@ -335,7 +336,7 @@ def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
     # This may have to compute the run again, and the client may disconnect in the meantime.
     server.runs.get_viewable(run)
     if not server.caller.is_connected():
-        raise conflict("the client has disconnected", "disconnected")
+        raise ClientDisconnectedError
     if len(server.broadcast.runs_watched_by(server.caller.client) | {run}) > server.limits.watched:
         raise too_many(
             f"you are already watching {server.limits.watched} runs; stop watching one of them "

@@ -317,17 +317,11 @@ def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
             "Send logs or zip files of logs as multipart/form-data, each in a field named `log`."
         )
     drop_empty_fields(request, _list_optional(*_LOG_OPTIONS, *_TABLES))
-    logs = [
-        (file.filename or "", file.save)
-        for file in _files_in_form(request, "log", *_LOG_OPTIONS, optional=_TABLES)
-    ]
-    tables = {
-        name: [(f.filename or "", f.save) for f in request.files.getlist(name)] for name in _TABLES
-    }
+    _files_in_form(request, "log", *_LOG_OPTIONS, optional=_TABLES)
     rubric = request.values.get("rubric", "both")
     if rubric not in get_args(Rubric):
         raise bad_request(f"the rubric must be one of {', '.join(RUBRICS)}, not {rubric[:40]!r}")
-    return {"log": logs, **tables}
+    return _files_by_field(request, ("log", *_TABLES))
 
 
 LOGS = Upload(_read_logs, _LOG_OPTIONS, (MULTIPART,), "log", texts=_LOG_OPTIONS, optional=_TABLES)
@@ -365,14 +359,12 @@ def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
             "The optional file fields are `skeleton`, `staff_mp1`, `tests`, `roster` and "
             f"`corrections`. The optional text fields are {_list_fields(_PROGRAM_OPTIONS)}"
         )
-    return _files_by_field(request, fields)
+    return {"file": _files_by_field(request, fields)}
 
 
 def _files_by_field(request: Request, fields: tuple[str, ...]) -> dict[str, Any]:
     sent = request.files.getlist
-    return {
-        "file": {name: [(file.filename or "", file.save) for file in sent(name)] for name in fields}
-    }
+    return {name: [(file.filename or "", file.save) for file in sent(name)] for name in fields}
 
 
 PROGRAMS = Upload(
@@ -393,7 +385,7 @@ def _read_submissions(request: Request, limits: ServerLimits) -> dict[str, Any]:
         raise _unsupported("Send the files as multipart/form-data, each in a field named `file`.")
     drop_empty_fields(request, ("roster",))
     _files_in_form(request, "file", optional=("roster",))
-    return _files_by_field(request, ("file", "roster"))
+    return {"file": _files_by_field(request, ("file", "roster"))}
 
 
 SUBMISSIONS = Upload(_read_submissions, (), (MULTIPART,), optional=("roster",))

@@ -9,8 +9,8 @@ import msgspec
 
 from ringscope import __version__
 from ringscope.actions.action import Action
-from ringscope.server.commands import Route
 from ringscope.server.commands.guide import INTRODUCTION, get_path, list_routes
+from ringscope.server.commands.table import Route
 from ringscope.server.wire.common import Problem
 
 _SCHEMAS = "#/components/schemas/"

@@ -1,4 +1,4 @@
-"""Serve the commands in `ringscope.server.commands.ROUTES` as a REST API.
+"""Serve the commands in `ringscope.server.commands.table.ROUTES` as a REST API.
 
 All errors are returned as problem details (RFC 9457). See `docs/reference/rest.md` for the API.
 """
@@ -18,8 +18,8 @@ from werkzeug.routing import Rule
 
 from ringscope.analysis.runs.engine import RunGrade
 from ringscope.server.access import Caller
-from ringscope.server.commands import ROUTES, Route, execute
 from ringscope.server.commands.forms import StrictRequest, note_empty_field
+from ringscope.server.commands.table import ROUTES, Route, execute
 from ringscope.server.commands.uploads import content, drop_unused_fields, json_body, text_fields
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
 from ringscope.server.services import INTERNAL_CALLER, Services

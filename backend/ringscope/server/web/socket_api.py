@@ -1,4 +1,4 @@
-"""Serve the commands in `ringscope.server.commands.EVENTS` over Socket.IO.
+"""Serve the commands in `ringscope.server.commands.table.EVENTS` over Socket.IO.
 
 Each event is acknowledged with the result of its command, or with a `Problem` if the command fails.
 
@@ -17,7 +17,7 @@ from flask_socketio import SocketIO
 from socketio.packet import Packet
 
 from ringscope.server.access import Caller
-from ringscope.server.commands import EVENTS, Command, execute
+from ringscope.server.commands.table import EVENTS, Command, execute
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, too_many
 from ringscope.server.services import Services
 from ringscope.server.web.auth import (

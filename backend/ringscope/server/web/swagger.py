@@ -88,18 +88,18 @@ class DocumentedApp(Flask):
         return adapt_for_swagger(self.api_doc)
 
 
-# Adapt the OpenAPI document for people who use "Try it out" on the Swagger page. The full document
-# does not suit that page. Its tags name the modules of generated clients, so they cannot be
-# regrouped. It also lists each argument of an upload twice, in the query and in the body, and
-# Swagger UI sends "string" for every field of a form. In this version:
-#
-# - The tags are the groups of `commands._guide`. - The body of an upload holds only the files or
-# the scenario. All options are in the query, where   Swagger UI sends only the fields that have a
-# value. - Examples make the requests work as they stand.
-
-
 def adapt_for_swagger(document: dict[str, Any]) -> dict[str, Any]:
-    """Return a copy of the OpenAPI `document` for the Swagger page."""
+    """Return a copy of the OpenAPI `document` for people who use "Try it out" on the Swagger page.
+
+    The full document does not suit that page. Its tags name the modules of generated clients, so
+    they cannot be regrouped. It also lists each argument of an upload twice, in the query and in
+    the body, and Swagger UI sends "string" for every field of a form. In the copy:
+
+    - The tags are the groups of `commands.guide`.
+    - The body of an upload holds only the files or the scenario. All options are in the query,
+      where Swagger UI sends only the fields that have a value.
+    - Examples make the requests work as they stand.
+    """
     document = deepcopy(document)
     document["tags"] = [{"name": group.name, "description": group.description} for group in GROUPS]
     for route in list_routes():

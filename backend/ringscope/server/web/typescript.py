@@ -31,7 +31,7 @@ from ringscope.checking.properties.property import VerdictKind
 from ringscope.emulnet.effect import FaultImpact
 from ringscope.events import Outcome, _ClientEvent
 from ringscope.peers.python.look_view import MAX_CELLS, MAX_DETAILED
-from ringscope.server.commands import EVENTS, ROUTES, Route
+from ringscope.server.commands.table import EVENTS, ROUTES, Route
 from ringscope.server.runs.pacer import MAX_PACE, USUAL_QUIET_TICKS
 from ringscope.server.web.openapi import action_schema
 from ringscope.server.wire.common import GradingState, Problem

@@ -19,7 +19,7 @@ from pyodide.ffi import to_js
 from werkzeug.test import create_environ
 
 from ringscope.server.access import Caller
-from ringscope.server.commands import EVENTS, Command, execute
+from ringscope.server.commands.table import EVENTS, Command, execute
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError
 from ringscope.server.runtime import Runtime
