@@ -305,7 +305,7 @@ def cancel_grading(server: Services, job: GradingId) -> None:
 @rest("POST /api/grade-proposal", upload=SUBMISSIONS, open_to="guests")
 def propose_grading(server: Services, file: Mapping[str, Any]) -> Proposal:
     """Propose the settings for grading uploaded programs or logs. Nothing is run or stored."""
-    return server.log_gradings.propose(file, server.caller.owner, server.caller)
+    return server.log_gradings.propose(file, server.caller)
 
 
 @rest("POST /api/grade-log", location="/api/grade-log/{0.id}", upload=LOGS, open_to="guests")
@@ -329,9 +329,8 @@ def grade_logs(
     tables = {"roster": roster, "corrections": corrections}
     kinds = [assignment for assignment in TESTS if kind in (assignment, "both")]
     choices = StaffChoices(kinds, [column] if column else [])
-    owner = server.caller.owner
     return server.log_gradings.grade(
-        log, conf or None, rubric, owner, edition, tables, choices, attempt, server.caller, class_
+        log, conf or None, rubric, edition, tables, choices, attempt, server.caller, class_
     )
 
 

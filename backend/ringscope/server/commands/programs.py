@@ -88,7 +88,7 @@ def grade_programs(
     jobs = server.program_gradings
     caller = server.caller
     rules = ProgramRules(kind, runs, count, edition, student, language, logs, column, attempt)
-    grading = jobs.start(file, rules, caller.owner, caller, class_)
+    grading = jobs.start(file, rules, caller, class_)
     return jobs.wait(grading.job, wait or 0, caller.is_connected)
 
 

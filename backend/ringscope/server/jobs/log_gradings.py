@@ -82,13 +82,12 @@ class LogGradings:
         files: Sequence[UploadedFile],
         conf: str | None,
         rubric: Rubric | None,
-        owner: str = "",
-        edition: EditionName | None = None,
-        tables: Mapping[str, Sequence[UploadedFile]] | None = None,
-        choices: StaffChoices | None = None,
-        attempt: CountedAttempt | None = None,
-        caller: Caller | None = None,
-        class_id: str | None = None,
+        edition: EditionName | None,
+        tables: Mapping[str, Sequence[UploadedFile]],
+        choices: StaffChoices,
+        attempt: CountedAttempt | None,
+        caller: Caller,
+        class_id: str | None,
     ) -> GzippedGrading:
         """Grade uploaded logs in a worker process, then store and return the grades.
 
@@ -96,7 +95,6 @@ class LogGradings:
 
         Args:
             conf: The name of the scenario, for logs whose file names do not identify it.
-            owner: The uploader's guest key, or an empty string for a client with the token.
             tables: The files of the form fields `roster` and `corrections`.
             caller: The uploader, whose earlier classes may have corrections for this one.
             class_id: The class to continue. It supplies the options that are None.
@@ -107,10 +105,10 @@ class LogGradings:
             stored = self._library.find(conf.removesuffix(".conf"))
             scenario = stored.name, stored.text
             is_replaced = self._library.is_hidden_by_upload(stored.name)
-        can_add_class = self._storage.classes.has_capacity(owner, self._limits)
+        can_add_class = self._storage.classes.has_capacity(caller.owner, self._limits)
         with self.open_class(class_id, caller, has_programs=False) as continued:
             stored_options = _LogOptions.read(continued)
-            with self._receive({"log": files, **(tables or {})}, owner) as (worker, saved):
+            with self._receive({"log": files, **tables}, caller.owner) as (worker, saved):
                 logs = saved.pop("log")
                 upload = LogUpload(
                     id=continued.id if continued else new_id(),
@@ -120,7 +118,7 @@ class LogGradings:
                     rubric=rubric or stored_options.rubric,
                     edition=edition or stored_options.edition,
                     tables=saved,
-                    choices=choices or StaffChoices(),
+                    choices=choices,
                     attempt=attempt or stored_options.attempt,
                     can_add_class=can_add_class,
                     is_conf_replaced=is_replaced,
@@ -129,11 +127,11 @@ class LogGradings:
                 results = list(worker.results(grade_logs(upload, self._limits)))
             if continued:
                 return self.store_continued(results, new_id())
-            return self.store(results, owner, list(logs), caller)
+            return self.store(results, list(logs), caller)
 
     @contextmanager
     def open_class(
-        self, class_id: str | None, caller: Caller | None, *, has_programs: bool
+        self, class_id: str | None, caller: Caller, *, has_programs: bool
     ) -> Iterator[ContinuedClass | None]:
         """Yield the class that an upload continues, and keep other uploads out during the block."""
         if class_id is None:
@@ -143,7 +141,7 @@ class LogGradings:
         owner = self._storage.owner(grading)
         if owner is None:
             raise _no_grading(grading)
-        if caller and not caller.trusted and owner != caller.key:
+        if not caller.trusted and owner != caller.key:
             raise unauthorized("you need the server's token to continue somebody else's class")
         content = self.find(grading).content
         if StaffDecisions.read(content).sheet is None:
@@ -175,15 +173,13 @@ class LogGradings:
                 self._storage.renew(joined, logs, kept)
                 return GzippedGrading(joined.id, joined.content)
 
-    def propose(
-        self, files: Mapping[str, Sequence[UploadedFile]], owner: str, caller: Caller | None = None
-    ) -> Proposal:
+    def propose(self, files: Mapping[str, Sequence[UploadedFile]], caller: Caller) -> Proposal:
         """Return the settings that an upload suggests. `files` holds the files of each form field.
 
         Nothing is stored. Raises `ProblemError` if the upload cannot be read.
         """
-        classes, _ = self.read_classes(caller) if caller else ([], [])
-        with self._receive(files, owner) as (worker, saved):
+        classes, _ = self.read_classes(caller)
+        with self._receive(files, caller.owner) as (worker, saved):
             [proposal] = worker.results(propose(saved, self._limits, classes))
         return proposal
 
@@ -207,26 +203,19 @@ class LogGradings:
             worker.close()
             shutil.rmtree(folder, ignore_errors=True)
 
-    def store(
-        self,
-        results: Sequence[ArchivedLog | KeptBook | GradedUpload],
-        owner: str,
-        names: Sequence[str] = (),
-        caller: Caller | None = None,
-    ) -> GzippedGrading:
+    def store(self, results: _Results, names: Sequence[str], caller: Caller) -> GzippedGrading:
         """Store the logs and grades that a grading task has yielded, and return the grades.
 
         `names` are the files that `caller` uploaded. Raises `ProblemError` if the grades are of a
         class, and there is no space for another class.
         """
         graded, logs, kept = _split_results(results)
-        caller = caller or Caller()
         graded = self._mark_omitted(graded, caller)
         origin = ClassOrigin.of(names, caller.key)
         limits = self._limits.log_gradings, self._limits.log_capacity
-        can_add_class = self._storage.classes.has_capacity(owner, self._limits)
+        can_add_class = self._storage.classes.has_capacity(caller.owner, self._limits)
         self._storage.save(
-            graded, logs, *limits, owner, origin, can_add_class=can_add_class, kept=kept
+            graded, logs, *limits, caller.owner, origin, can_add_class=can_add_class, kept=kept
         )
         return GzippedGrading(graded.id, graded.content)
 
@@ -276,9 +265,9 @@ class LogGradings:
         self,
         grading: str,
         choices: StaffChoices,
-        caller: Caller | None = None,
-        previous: StaffChoices | None = None,
-        uploads: int | None = None,
+        caller: Caller,
+        previous: StaffChoices | None,
+        uploads: int | None,
     ) -> GzippedGrading:
         """Replace the staff's choices, such as corrections, and return the updated grades.
 
@@ -289,7 +278,7 @@ class LogGradings:
         content = self.find(grading).content
         book = self._storage.book(grading)
         updated = self._update(apply_choices(content, book, choices, previous, uploads), content)
-        classes = [stored.id for stored in self._storage.classes.list_for(caller or Caller())]
+        classes = [stored.id for stored in self._storage.classes.list_for(caller)]
         if grading not in classes:
             return updated
         for later in classes[: classes.index(grading)]:

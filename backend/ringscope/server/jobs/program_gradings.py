@@ -28,11 +28,7 @@ from ringscope.server.jobs.program_grader import (
 )
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import (
-    conflict,
-    not_found,
-    unauthorized,
-)
+from ringscope.server.problems import conflict, not_found, unauthorized
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.class_books import KeptBook
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, LogStorage
@@ -73,19 +69,17 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         self,
         files: Mapping[str, Sequence[UploadedFile]],
         rules: ProgramRules,
-        owner: str,
-        caller: Caller | None = None,
-        class_id: str | None = None,
+        caller: Caller,
+        class_id: str | None,
     ) -> ProgramGrading:
         """Save the uploaded files, start grading them, and return the job's initial state.
 
-        `files` holds the files of each form field. `owner` is the uploader's guest key, or empty
-        for a client with the token. `caller` is the uploader in both cases. `class_id` is the
-        class to continue, or None.
+        `files` holds the files of each form field. `class_id` is the class to continue, or None.
 
         Raises `ProblemError` if the upload is invalid or not allowed.
         """
         limits = self._limits
+        owner = caller.owner
         if owner and not limits.grades_guests:
             raise unauthorized(
                 "you need the server's token to grade a program, because the server executes its "
@@ -113,7 +107,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             classes: list[bytes] = []
             if not continued:
                 # `LogGradings.store` adds the warning about damaged classes.
-                classes, _ = self._logs.read_classes(caller or Caller())
+                classes, _ = self._logs.read_classes(caller)
             upload = ProgramUpload(
                 target, now(), str(folder), saved, rules, max_programs, self._secrets,
                 can_add_class, classes, continued,
@@ -127,7 +121,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                 assert isinstance(first, GradedSoFar)
                 grading = replace(grading, total=first.total)
             release = cleanup.pop_all().close
-        states = self._states(grading, results, owner, list(saved["file"]), caller)
+        states = self._states(grading, results, list(saved["file"]), caller)
         return self._launch(grading, states, release)
 
     def book(self, job: str) -> bytes:
@@ -158,16 +152,11 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         return StaffDecisions.read(self.find_content(job))
 
     def _states(
-        self,
-        grading: ProgramGrading,
-        results: _Results,
-        owner: str,
-        names: Sequence[str],
-        caller: Caller | None,
+        self, grading: ProgramGrading, results: _Results, names: Sequence[str], caller: Caller
     ) -> Iterator[ProgramGrading]:
         """Yield `grading` with updated progress, and at the end store the worker's `results`.
 
-        `owner` identifies the uploader. A full disk makes the job fail.
+        `caller` is the uploader. A full disk makes the job fail.
         """
         graded = []
         for result in results:
@@ -176,7 +165,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             else:
                 graded.append(result)
         if grading.grading == grading.job:
-            self._logs.store(graded, owner, names, caller)
+            self._logs.store(graded, names, caller)
         else:
             self._logs.store_continued(graded, grading.job)
 
