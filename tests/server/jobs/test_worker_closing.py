@@ -10,13 +10,13 @@ from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 
 def test_worker_closed_during_startup_reports_the_reason_for_closing(monkeypatch):
     task = grade_node("gossip", None)
-    worker, limits = Worker(TaskKind("checked it", 1, "")), worker_process.encode_limits
+    worker, limits = Worker(TaskKind("checked it", 1, "")), worker_process.encode
 
     def closed_meanwhile(*given):
         worker.close("the server stops")
         return limits(*given)
 
-    monkeypatch.setattr(worker_process, "encode_limits", closed_meanwhile)
+    monkeypatch.setattr(worker_process, "encode", closed_meanwhile)
     monkeypatch.setattr(worker_process.Channel, "send", lambda *_: None)
     with pytest.raises(WorkerDiedError, match="The server stops"):
         worker.run(task)

@@ -192,7 +192,7 @@ def test_unsaved_progress_is_stored_even_if_another_write_has_succeeded_since(
 
 def test_changes_are_written_with_full_sync_but_progress_is_not(storage: Storage) -> None:
     seen: list[int] = []
-    database = storage._database
+    database = storage.database
     storage.add_run(stored())
     seen.append(database.value("PRAGMA synchronous"))
     storage.update_run(stored(tick=3))

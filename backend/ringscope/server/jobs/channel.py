@@ -16,6 +16,7 @@ import msgspec
 from ringscope.server.arguments import arguments_of, return_type_of
 from ringscope.server.jobs.task import Task
 
+#: Its payload is the processor time in seconds and the memory in bytes, where 0 is unlimited.
 LIMITS = b"#"
 TASK = b"?"
 RESULT = b"+"
@@ -73,16 +74,6 @@ class Channel:
                 raise EOFError
             missing = missing[received:]
         return content
-
-
-def encode_limits(seconds: int, memory: int) -> bytes:
-    """Encode a worker's limits: processor time in seconds and memory in bytes (0 is unlimited)."""
-    return encode((seconds, memory))
-
-
-def decode_limits(content: bytes | bytearray) -> tuple[int, int]:
-    """Decode a worker's limits: processor time in seconds and memory in bytes (0 is unlimited)."""
-    return msgspec.msgpack.decode(content, type=tuple[int, int])
 
 
 def encode_task(task: Task[Any]) -> bytes:

@@ -30,7 +30,7 @@ from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.grading.submissions.logs.log_sets import LogClass
 from ringscope.grading.submissions.programs.submission import FoundClass
 from ringscope.server.jobs.staff_choices import load_class, uploaded_tables
-from ringscope.server.storage.class_books import ContinuedClass, KeptBook
+from ringscope.server.storage.log_storage import ContinuedClass, KeptBook
 from ringscope.server.wire.submissions import LogGrading
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.phrasing import blank_unprintable, join_words

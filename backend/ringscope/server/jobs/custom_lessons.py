@@ -1,6 +1,6 @@
 """Compute user-written lessons, and cache them because a whole class may open one at once."""
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache
 from threading import Lock
@@ -70,10 +70,6 @@ class _Entry:
     lesson: bytes = b""
 
 
-def _new_entry(*key: Hashable) -> _Entry:
-    return _Entry()
-
-
 class CustomLessons:
     """Computes user-written lessons in worker processes, and caches the most recently used."""
 
@@ -81,7 +77,7 @@ class CustomLessons:
         self._workers = workers
         self._files = files
         self._limits = limits
-        self._entry = lru_cache(_MAX_CACHED)(_new_entry)
+        self._entry = lru_cache(_MAX_CACHED)(lambda *key: _Entry())
 
     def run(
         self,

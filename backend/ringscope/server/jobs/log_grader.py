@@ -34,11 +34,12 @@ from ringscope.server.jobs.staff_choices import to_store
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import as_invalid, invalid
-from ringscope.server.storage.class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import (
     ArchivedLog,
+    ContinuedClass,
     GradedUpload,
+    KeptBook,
     LogChunk,
     StoredReplay,
     log_id,

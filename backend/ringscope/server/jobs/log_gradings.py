@@ -35,14 +35,15 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, unauthorized
-from ringscope.server.storage.class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.database import DamagedDataError
 from ringscope.server.storage.library import ScenarioLibrary
 from ringscope.server.storage.log_storage import (
     ArchivedLog,
+    ContinuedClass,
     GradedUpload,
     GzippedGrading,
+    KeptBook,
     LogStorage,
 )
 from ringscope.server.wire.submissions import LogLines, StoredClass

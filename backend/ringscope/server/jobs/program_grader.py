@@ -35,9 +35,8 @@ from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, invalid
-from ringscope.server.storage.class_books import ContinuedClass, KeptBook
 from ringscope.server.storage.class_storage import no_class_capacity
-from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload
+from ringscope.server.storage.log_storage import ArchivedLog, ContinuedClass, GradedUpload, KeptBook
 from ringscope.support.intake.files import DiskFile, IntakeError, is_of_the_machine
 from ringscope.support.intake.recognition import clean_name
 from ringscope.support.intake.trees import FileTree, uploaded_tree

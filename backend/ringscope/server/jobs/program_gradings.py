@@ -30,8 +30,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, not_found, unauthorized
 from ringscope.server.runtime import Runtime
-from ringscope.server.storage.class_books import KeptBook
-from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, LogStorage
+from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, KeptBook, LogStorage
 from ringscope.server.wire.submissions import ProgramGrading
 
 _Results = Iterator[GradedSoFar | ArchivedLog | KeptBook | GradedUpload]

@@ -19,12 +19,13 @@ from contextlib import contextmanager, suppress
 from importlib import import_module
 from typing import Any
 
+import msgspec
+
 from ringscope.server.jobs.channel import (
     END,
     PROBLEM,
     RESULT,
     Channel,
-    decode_limits,
     decode_task,
     encode,
     encode_result,
@@ -104,7 +105,7 @@ def main() -> None:
     for module in sys.argv[1:]:
         import_module(module)
     with suppress(EOFError, *_SERVER_GONE):
-        limit_this_process(*decode_limits(channel.receive()[1]))
+        limit_this_process(*msgspec.msgpack.decode(channel.receive()[1], type=tuple[int, int]))
         work(channel)
 
 

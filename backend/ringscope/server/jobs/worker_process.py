@@ -14,12 +14,12 @@ from ringscope.server.jobs.channel import (
     TASK,
     Channel,
     decode_result,
-    encode_limits,
+    encode,
     encode_task,
 )
 from ringscope.server.jobs.task import Task
 from ringscope.server.jobs.task_kinds import TaskKind
-from ringscope.server.problems import ProblemError, conflict, problem_error
+from ringscope.server.problems import ProblemError, problem_error, sentence
 from ringscope.server.runtime import ClientDisconnectedError, always_wanted
 from ringscope.server.wire.common import Problem
 from ringscope.support.parallel.start import python_command
@@ -36,9 +36,7 @@ class WorkerDiedError(ProblemError):
     """
 
     def __init__(self, reason: str) -> None:
-        problem = conflict(reason, "not-computable").problem
-        super().__init__(problem.status, problem.title, problem.detail)
-        self.problem = problem
+        super().__init__(409, "Not now", sentence(reason), "not-computable")
         self.reason = reason
 
 
@@ -159,7 +157,7 @@ class Worker:
             except OSError as error:
                 self._end_reason = f"the worker process could not be started: {error}"
                 raise
-            self._channel.send(LIMITS, encode_limits(int(self.kind.seconds), self.kind.memory))
+            self._channel.send(LIMITS, encode((int(self.kind.seconds), self.kind.memory)))
             if self._end_reason is not None:  # another thread closed it while the process started
                 reason = self._end_reason
                 self._end_reason = None

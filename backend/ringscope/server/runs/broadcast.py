@@ -143,13 +143,9 @@ class Broadcaster:
         """Return the ids of all clients that watch at least one run."""
         return {client for viewers in self._viewers.values() for client in viewers.behind}
 
-    def unread(self, client: str) -> int:
-        """Return the number of messages queued for `client`."""
-        return self._sender.unread(client)
-
     def is_late(self, client: str) -> bool:
         """Return whether `client` has so many unread messages that it should not be sent more."""
-        return self.unread(client) >= _MAX_UNREAD
+        return self._sender.unread(client) >= _MAX_UNREAD
 
     def has_viewers(self, run: str) -> bool:
         """Return whether `run` has viewers."""

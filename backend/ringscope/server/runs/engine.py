@@ -148,14 +148,11 @@ def consistency(context: TaskContext, tick: int, key: str | None) -> Iterator[Ke
 
 
 @task()
-def grade(context: TaskContext, tick: int, injected: bool) -> Iterator[RunGrade]:
-    """Yield the grade after `tick` ticks. `injected` is true if the run has injected actions."""
-    yield _engine(context).grade(tick, injected)
-
-
-@task()
 def grade_so_far(context: TaskContext, tick: int, injected: bool) -> Iterator[RunGrade]:
-    """Yield the grade like `grade`, but with `audit_progress` if `continue_audits` is needed."""
+    """Yield the grade after `tick` ticks, with `audit_progress` if `continue_audits` is needed.
+
+    `injected` is true if the run has injected actions.
+    """
     yield _engine(context).grade_so_far(tick, injected)
 
 

@@ -12,7 +12,6 @@ from contextlib import suppress
 from functools import reduce
 from operator import attrgetter
 from threading import Lock
-from typing import Protocol
 
 from msgspec.structs import replace
 
@@ -24,6 +23,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits, is_large
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
+from ringscope.server.runs.broadcast import Broadcaster
 from ringscope.server.runs.given_grade import is_from_earlier_release
 from ringscope.server.runs.replays import ReplayCache, ReplayedLog
 from ringscope.server.runs.session import Session
@@ -35,23 +35,9 @@ from ringscope.server.storage.log_storage import is_replay
 from ringscope.server.storage.run_index import size_of
 from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import RunEntry, StoredRun, check_label, family
-from ringscope.server.wire.common import Problem
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.support.yielding import yielding
-
-
-class RunPublisher(Protocol):
-    """The interface through which `RunManager` notifies the clients that watch a run."""
-
-    def run_changed(self, session: Session) -> None:
-        """Send the current `RunInfo` of a run to its viewers."""
-
-    def has_viewers(self, run: str) -> bool:
-        """Return whether a run has viewers."""
-
-    def run_ended(self, run: str, reason: Problem) -> None:
-        """Notify the viewers of a run that it can no longer be watched, and why."""
 
 
 class RunManager:
@@ -74,7 +60,7 @@ class RunManager:
         # For each run id, the client that started the run. This is lost at a restart.
         self._clients: dict[str, str] = {}
         self._replays = ReplayCache(storage.logs, limits, runtime)
-        self.publisher: RunPublisher | None = None
+        self.publisher: Broadcaster | None = None
 
     def _has_viewers(self, run: str) -> bool:
         return self.publisher is not None and self.publisher.has_viewers(run)
@@ -452,13 +438,30 @@ class RunManager:
     def _choose_evicted(
         self, runs: list[RunEntry], limit: int, weight_of: Callable[[RunEntry], int], new: StoredRun
     ) -> list[RunEntry]:
-        return choose_evicted(
-            runs,
-            limit,
-            weight_of,
-            client_of=lambda run: run.owner or self._clients.get(run.id, ""),
-            can_delete=lambda run: run.id != new.parent and self._sessions.is_idle(run.id),
-        )
+        """Return the runs to delete, so that the total weight of the others is at most `limit`.
+
+        The client with the most weight loses its oldest idle run first. `runs` must be sorted
+        oldest first. The parent of `new` is kept. If too few runs can be deleted, the others still
+        exceed the limit.
+        """
+        if (excess := sum(map(weight_of, runs)) - limit) <= 0:
+            return []
+        weights = Counter[str]()
+        candidates = defaultdict[str, deque[int]](deque)  # Indexes in `runs`, by client.
+        for index, run in enumerate(runs):
+            client = run.owner or self._clients.get(run.id, "")
+            weights[client] += weight_of(run)
+            if run.id != new.parent and self._sessions.is_idle(run.id):
+                candidates[client].append(index)
+        evicted = []
+        while excess > 0 and candidates:
+            client = max(candidates, key=lambda name: (weights[name], -candidates[name][0]))
+            evicted.append(run := runs[candidates[client].popleft()])
+            weights[client] -= weight_of(run)
+            excess -= weight_of(run)
+            if not candidates[client]:
+                del candidates[client]
+        return evicted
 
     def _check_reached(self, run: StoredRun, tick: int | None) -> None:
         session = self._sessions.get(run.id)
@@ -472,34 +475,3 @@ class RunManager:
 
 def _unknown(run: str) -> ProblemError:
     return not_found(f"there is no run {run[:64]!r}; it may have been deleted", "unknown-run")
-
-
-def choose_evicted(
-    runs: Sequence[RunEntry],
-    limit: int,
-    weight_of: Callable[[RunEntry], int],
-    client_of: Callable[[RunEntry], str],
-    can_delete: Callable[[RunEntry], bool],
-) -> list[RunEntry]:
-    """Return the runs to delete, so that the total weight of the others is at most `limit`.
-
-    The client with the most weight loses its oldest run first. `runs` must be sorted oldest first.
-    If too few runs can be deleted, the others still exceed the limit.
-    """
-    if (excess := sum(map(weight_of, runs)) - limit) <= 0:
-        return []
-    weights = Counter[str]()
-    candidates = defaultdict[str, deque[int]](deque)  # Indexes in `runs`, by client.
-    for index, run in enumerate(runs):
-        weights[client_of(run)] += weight_of(run)
-        if can_delete(run):
-            candidates[client_of(run)].append(index)
-    evicted = []
-    while excess > 0 and candidates:
-        client = max(candidates, key=lambda name: (weights[name], -candidates[name][0]))
-        evicted.append(run := runs[candidates[client].popleft()])
-        weights[client] -= weight_of(run)
-        excess -= weight_of(run)
-        if not candidates[client]:
-            del candidates[client]
-    return evicted

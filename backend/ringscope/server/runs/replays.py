@@ -24,7 +24,6 @@ from ringscope.simulation.snapshot import Snapshot
 class ReplayedLog:
     """An uploaded log, presented as a finished run. The dashboard can view it like a `Session`."""
 
-    large = False
     state: RunState = "finished"
 
     def __init__(self, run: str, stored: StoredReplay, runtime: Runtime) -> None:
@@ -125,13 +124,7 @@ class ReplayCache:
         )
 
     def _load(self, run: str) -> ReplayedLog:
-        try:
-            stored = self._storage.replay(run)
-        except msgspec.DecodeError:  # An older release stored it in a different format.
-            raise conflict(
-                f"the replay {run} was stored in an older format; grade its log again",
-                "not-computable",
-            ) from None
+        stored = self._storage.replay(run)
         if stored is None:
             raise not_found(f"there is no replay {run[:64]!r}", "unknown-run")
         return ReplayedLog(run, stored, self._runtime)

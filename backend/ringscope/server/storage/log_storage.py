@@ -14,7 +14,6 @@ import msgspec
 from ringscope.analysis.runs.engine import RunGrade
 from ringscope.grading.books.corrections import Correction
 from ringscope.grading.submissions.logs.logged_run import LoggedRun
-from ringscope.server.storage.class_books import KeptBook
 from ringscope.server.storage.class_storage import ClassOrigin, ClassStorage, no_class_capacity
 from ringscope.server.storage.class_summary import ClassSummary
 from ringscope.server.storage.damage_check import check_gzipped_json
@@ -85,6 +84,33 @@ class GradedUpload(msgspec.Struct, frozen=True, tag=True):
     book: bytes = b""
     summary: ClassSummary | None = None
     entered: Sequence[Correction] = ()
+
+
+class KeptBook(msgspec.Struct, frozen=True, tag=True):
+    """What a class keeps besides its grades and its new logs.
+
+    Attributes:
+        files: A zip of the book's folder, or empty bytes if that is too large to store.
+        logs: The ids of the class's earlier logs that still belong to a grade.
+    """
+
+    files: bytes = b""
+    logs: Sequence[str] = ()
+
+
+class ContinuedClass(msgspec.Struct, frozen=True):
+    """A stored class that an upload continues.
+
+    Attributes:
+        content: Its `LogGrading`, as gzipped JSON.
+        files: Those of its `KeptBook`. Releases up to 0.14 stored none.
+        book: Its `GradeBook` as gzipped JSON, or empty bytes for a class of logs.
+    """
+
+    id: str
+    content: bytes
+    files: bytes
+    book: bytes
 
 
 class GzippedGrading(NamedTuple):

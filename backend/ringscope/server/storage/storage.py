@@ -66,16 +66,16 @@ class Storage:
     """
 
     def __init__(self, folder: Path) -> None:
-        self._database = open_database(folder)
+        self.database = open_database(folder)
         self._progress: dict[str, StoredRun] = {}  # Unsaved progress, by run id.
-        self.index = RunIndex(self._database)
-        self.logs = LogStorage(self._database)
-        self.lessons = SharedLessons(self._database)
-        self.lectures = LectureStorage(self._database)
+        self.index = RunIndex(self.database)
+        self.logs = LogStorage(self.database)
+        self.lessons = SharedLessons(self.database)
+        self.lectures = LectureStorage(self.database)
         self.closed = False
         self._folder = folder
         self._damaged_parts: set[str] = set()
-        self._database.on_damage = self._report_damage
+        self.database.on_damage = self._report_damage
         self._set_aside = list_set_aside(folder)
         for file in self._set_aside:
             _log.warning(
@@ -84,18 +84,13 @@ class Storage:
                 file,
                 REPAIR_ADVICE,
             )
-        self._check = check_database(self._database)
+        self._check = check_database(self.database)
         self.continue_check(_CHECKED_AT_START_BYTES)
-
-    @property
-    def database(self) -> Database:
-        """The underlying database connection."""
-        return self._database
 
     @property
     def write_error(self) -> str | None:
         """Why the last write failed, such as a full disk, or None if it succeeded."""
-        return self._database.write_error
+        return self.database.write_error
 
     @property
     def damage(self) -> str | None:
@@ -130,9 +125,9 @@ class Storage:
 
     def retry_writes(self) -> None:
         """After a failed write, test the disk again and store the runs' unsaved progress."""
-        if self._database.write_error or self._progress:
+        if self.database.write_error or self._progress:
             with suppress(StorageFullError, DamagedDataError):
-                self._database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
+                self.database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
                 self._store_progress()
 
     def close(self) -> None:
@@ -143,21 +138,21 @@ class Storage:
             reason = self.write_error or "the database is damaged"
             _log.warning("%s, so %d runs will resume from an earlier tick", reason, lost)
         self.closed = True
-        self._database.close()
+        self.database.close()
 
     # --- scenarios -------------------------------------------------------------------------------
 
     def scenarios(self) -> dict[str, str]:
         """Return the texts of all uploaded scenarios, by name."""
-        return dict(self._database.rows("SELECT name, text FROM scenarios ORDER BY name"))
+        return dict(self.database.rows("SELECT name, text FROM scenarios ORDER BY name"))
 
     def scenario_names(self) -> list[str]:
         """Return the names of all uploaded scenarios."""
-        return [name for (name,) in self._database.rows("SELECT name FROM scenarios ORDER BY name")]
+        return [name for (name,) in self.database.rows("SELECT name FROM scenarios ORDER BY name")]
 
     def scenario(self, name: str) -> str | None:
         """Return the text of an uploaded scenario, or None if it does not exist."""
-        text: str | None = self._database.value("SELECT text FROM scenarios WHERE name = ?", name)
+        text: str | None = self.database.value("SELECT text FROM scenarios WHERE name = ?", name)
         return text
 
     def save_scenario(self, name: str, text: str, file: str | None = None) -> None:
@@ -165,8 +160,8 @@ class Storage:
 
         `file` is the name of the uploaded file, if that could not be used as `name`.
         """
-        write = self._database.write
-        with self._database.transaction():
+        write = self.database.write
+        with self.database.transaction():
             write(
                 "INSERT OR REPLACE INTO origins VALUES (?, ?)", name, name if file is None else file
             )
@@ -174,32 +169,32 @@ class Storage:
 
     def find_origin(self, name: str) -> str | None:
         """Return the name under which a scenario was sent. Releases up to 0.12 did not store it."""
-        file: str | None = self._database.value("SELECT file FROM origins WHERE name = ?", name)
+        file: str | None = self.database.value("SELECT file FROM origins WHERE name = ?", name)
         return file
 
     def delete_scenario(self, name: str) -> None:
         """Delete a scenario."""
-        with self._database.transaction():
-            self._database.write("DELETE FROM scenarios WHERE name = ?", name)
-            self._database.write("DELETE FROM origins WHERE name = ?", name)
+        with self.database.transaction():
+            self.database.write("DELETE FROM scenarios WHERE name = ?", name)
+            self.database.write("DELETE FROM origins WHERE name = ?", name)
 
     # --- runs ------------------------------------------------------------------------------------
 
     def runs(self) -> list[StoredRun]:
         """Return all runs, newest first. This reads every scenario, so requests use `index`."""
-        rows = self._database.rows(_SELECT_RUNS + "ORDER BY number DESC")
+        rows = self.database.rows(_SELECT_RUNS + "ORDER BY number DESC")
         return list(self._readable(self._run, rows, "run"))
 
     def run(self, run: str) -> StoredRun | None:
         """Return the run with this id, or None if it does not exist."""
-        rows = self._database.rows(_SELECT_RUNS + "WHERE id = ?", run)
+        rows = self.database.rows(_SELECT_RUNS + "WHERE id = ?", run)
         return next(self._readable(self._run, rows, "run"), None)
 
     def add_run(self, run: StoredRun) -> None:
         """Store a new run and its injected actions in one transaction."""
         inputs = run.inputs
-        with self._database.transaction():
-            self._database.write(
+        with self.database.transaction():
+            self.database.write(
                 "INSERT INTO runs (id, name, scenario, seed, rules, tick, state, speed, created, "
                 "error, parent, forked_at, label, owner, of_lesson) "
                 "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
@@ -208,7 +203,7 @@ class Storage:
                 run.speed, run.created, run.error, run.parent, run.forked_at, run.label, run.owner,
                 run.of_lesson,
             )  # fmt: skip
-            self._database.write("INSERT INTO run_texts VALUES (?, ?)", run.id, inputs.text)
+            self.database.write("INSERT INTO run_texts VALUES (?, ?)", run.id, inputs.text)
             for number, line in enumerate(inputs.lines):
                 self.add_action(run.id, number, line)
             self.index.summarize(run)
@@ -223,7 +218,7 @@ class Storage:
         if self.write_error is None and not self.index.has_summary(run.id):
             with (
                 suppress(StorageFullError, DamagedDataError),
-                self._database.transaction(durable=False),
+                self.database.transaction(durable=False),
             ):
                 self.index.summarize(run)
 
@@ -238,9 +233,9 @@ class Storage:
                 self._store_progress()
 
     def _store_progress(self) -> None:
-        with self._database.transaction(durable=False):
+        with self.database.transaction(durable=False):
             for run in self._progress.values():
-                self._database.write(
+                self.database.write(
                     "UPDATE runs SET tick = ?, state = ?, speed = ?, error = ? WHERE id = ?",
                     run.tick, run.state, run.speed, run.error, run.id,
                 )  # fmt: skip
@@ -248,15 +243,15 @@ class Storage:
 
     def add_action(self, run: str, number: int, line: str) -> None:
         """Store an injected action of a run. `number` is its index in the run, from 0."""
-        self._database.write("INSERT INTO actions VALUES (?, ?, ?)", run, number, line)
+        self.database.write("INSERT INTO actions VALUES (?, ?, ?)", run, number, line)
 
     def delete_action(self, run: str, number: int) -> None:
         """Delete the injected action with the index `number` from a run."""
-        self._database.write("DELETE FROM actions WHERE run = ? AND number = ?", run, number)
+        self.database.write("DELETE FROM actions WHERE run = ? AND number = ?", run, number)
 
     def label_run(self, run: str, label: str) -> None:
         """Store a user's label for a run. The run then no longer counts as part of a lesson."""
-        self._database.write("UPDATE runs SET label = ?, of_lesson = 0 WHERE id = ?", label, run)
+        self.database.write("UPDATE runs SET label = ?, of_lesson = 0 WHERE id = ?", label, run)
 
     def delete_run(self, run: str) -> None:
         """Delete a run with its actions and its grade.
@@ -265,23 +260,23 @@ class Storage:
         independent runs if it had none. Their `forked_at` is lowered to the deleted run's if that
         is earlier.
         """
-        rows = self._database.rows("SELECT parent, forked_at FROM runs WHERE id = ?", run)
+        rows = self.database.rows("SELECT parent, forked_at FROM runs WHERE id = ?", run)
         if not rows:
             return
-        with self._database.transaction():
-            self._database.write(  # in SQL, the minimum of NULL and anything is NULL
+        with self.database.transaction():
+            self.database.write(  # in SQL, the minimum of NULL and anything is NULL
                 "UPDATE runs SET parent = ?, forked_at = min(forked_at, ?) WHERE parent = ?",
                 *rows[0], run,
             )  # fmt: skip
-            self._database.write("DELETE FROM runs WHERE id = ?", run)
+            self.database.write("DELETE FROM runs WHERE id = ?", run)
         self._progress.pop(run, None)
 
     def _run(self, row: tuple[Any, ...]) -> StoredRun:
         run, name, scenario, seed, rules, *others, of_lesson = row
         actions = "SELECT line FROM actions WHERE run = ? ORDER BY number"
-        lines = tuple(line for (line,) in self._database.rows(actions, run))
+        lines = tuple(line for (line,) in self.database.rows(actions, run))
         # On the static site, a tab with an older release may still write the text into `runs`.
-        text = scenario or self._database.value("SELECT text FROM run_texts WHERE run = ?", run)
+        text = scenario or self.database.value("SELECT text FROM run_texts WHERE run = ?", run)
         inputs = _run_inputs(name, text or "", int(seed), lines, rules)
         stored = replace(StoredRun(run, inputs, *others), of_lesson=bool(of_lesson))
         return self._with_progress(stored)
@@ -302,11 +297,11 @@ class Storage:
     def save_grade(self, grade: RunGrade) -> None:
         """Store the grade of a run, replacing any earlier grade."""
         encoded = msgspec.json.encode(grade)
-        self._database.write("INSERT OR REPLACE INTO grades VALUES (?, ?)", grade.run, encoded)
+        self.database.write("INSERT OR REPLACE INTO grades VALUES (?, ?)", grade.run, encoded)
 
     def grade(self, run: str) -> RunGrade | None:
         """Return the stored grade of a run, or None if there is none."""
-        grade = self._database.value("SELECT grade FROM grades WHERE run = ?", run)
+        grade = self.database.value("SELECT grade FROM grades WHERE run = ?", run)
         try:
             return msgspec.json.decode(grade, type=RunGrade) if grade else None
         except (ValueError, TypeError) as error:  # It may have the format of an older release.
@@ -315,26 +310,26 @@ class Storage:
 
     def save_grading(self, grading: Grading) -> None:
         """Insert or update a grading, and delete the oldest gradings if there are too many."""
-        with self._database.transaction():
-            self._database.write(
+        with self.database.transaction():
+            self.database.write(
                 "INSERT INTO gradings (job, grading) VALUES (?, ?) "
                 "ON CONFLICT (job) DO UPDATE SET grading = excluded.grading",
                 grading.job,
                 msgspec.json.encode(grading),
             )
-            self._database.write(
+            self.database.write(
                 "DELETE FROM gradings WHERE number <= (SELECT max(number) FROM gradings) - ?",
                 _MAX_GRADINGS,
             )
 
     def grading(self, job: str) -> Grading | None:
         """Return the stored grading with the id `job`, or None if there is none."""
-        grading = self._database.value("SELECT grading FROM gradings WHERE job = ?", job)
+        grading = self.database.value("SELECT grading FROM gradings WHERE job = ?", job)
         return next(self._gradings([(job, grading)] if grading else []), None)
 
     def gradings(self) -> list[Grading]:
         """Return all stored gradings, oldest first."""
-        rows = self._database.rows("SELECT job, grading FROM gradings ORDER BY number")
+        rows = self.database.rows("SELECT job, grading FROM gradings ORDER BY number")
         return list(self._gradings(rows))
 
     def _gradings(self, rows: Iterable[DatabaseRow]) -> Iterator[Grading]:
@@ -350,7 +345,7 @@ class Storage:
         """
         for row in rows:
             try:
-                with self._database.decoding(f"the {what} {row[0]}"):
+                with self.database.decoding(f"the {what} {row[0]}"):
                     item = read(row)
             except DamagedDataError:
                 continue

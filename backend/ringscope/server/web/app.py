@@ -246,7 +246,7 @@ def _warn(message: str) -> None:
 
 
 def _exit(reason: str) -> NoReturn:
-    print(f"ringscope: {reason}", file=sys.stderr)
+    _warn(reason)
     sys.exit(2)
 
 
@@ -261,10 +261,7 @@ def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
         else:
             break
     if port != ports[0]:
-        print(
-            f"ringscope: port {ports[0]} is in use, so this server uses port {port}",
-            file=sys.stderr,
-        )
+        _warn(f"port {ports[0]} is in use, so this server uses port {port}")
     return bound_port
 
 

@@ -67,9 +67,8 @@ class Metrics(Collector):
         server = self._server
         clients = self._clients
         runs = server.runs
-        broadcast = server.broadcast
-        viewers = broadcast.viewers()
-        unread = sum(map(broadcast.unread, viewers))
+        viewers = server.broadcast.viewers()
+        unread = sum(map(server.sender.unread, viewers))
         yield _gauge("runs", "Runs in memory.", Counter(runs.states()), "state")
         yield _counter("ticks", "Ticks computed.", runs.ticks)
         yield _gauge("viewers", "Clients that watch a run.", len(viewers))

@@ -173,7 +173,7 @@ class SocketApi:
             try:
                 with self._clients.pending_command(_client()):
                     caller = self._caller()
-                    if self._server.broadcast.unread(caller.client) >= _MAX_UNREAD:
+                    if self._server.sender.unread(caller.client) >= _MAX_UNREAD:
                         raise too_many(
                             "your client has not read the server's earlier messages; read them, "
                             "then try again"
