@@ -1,6 +1,7 @@
 """The commands `ringscope grade`, which applies the course's rules, and `ringscope lesson`."""
 
 __lazy_modules__ = [
+    "concurrent.futures",
     "ringscope.analysis.lessons.conditions",
     "ringscope.analysis.lessons.lesson_file",
     "ringscope.analysis.lessons.old_rules",
@@ -24,6 +25,7 @@ __lazy_modules__ = [
 
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -210,8 +212,6 @@ def _confirm_with_official_runs(
     scenarios = [run.scenario for run in runs]
     if not any(scenario.code for scenario in scenarios):
         return reports, []
-    from concurrent.futures import ThreadPoolExecutor
-
     unexamined = _pick_one_per_code(list(filter(needs_confirmation, scenarios)))
     shown = confirmation_progress(advice.print_provisional) if advice else confirmation_progress()
     with shown as show, ThreadPoolExecutor(1) as examiner:

@@ -1,6 +1,8 @@
 """Print the result of `ringscope grade`: the verdict, advice, and one line per scenario."""
 
 __lazy_modules__ = [
+    "rich.markup",
+    "rich.table",
     "ringscope.checking.result.campaign",
     "ringscope.grading.submissions.current_grade",
     "ringscope.simulation.scenario",
@@ -11,9 +13,11 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 import click
+from rich.markup import escape
+from rich.table import Table
 
 from ringscope.checking.course.report import Check, Report, Section, wilson_interval
 from ringscope.checking.result.campaign import sections_by_scenario, split_report
@@ -26,9 +30,6 @@ from ringscope.grading.submissions.current_grade import Standing
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.run_id import run_id
 from ringscope.support.phrasing import escape_unprintable, join_words
-
-if TYPE_CHECKING:
-    from rich.table import Table
 
 #: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more
 #: reasons would be repetitive.
@@ -233,10 +234,7 @@ def print_report(report: Report) -> None:
         console.print(_properties_table(report))
 
 
-def _properties_table(report: Report) -> "Table":
-    from rich.markup import escape
-    from rich.table import Table
-
+def _properties_table(report: Report) -> Table:
     words = {True: "[green]holds[/]", False: "[red]violated[/]", None: "[yellow]undecided[/]"}
     table = Table("Property", "Verdict", "Reason", title="Properties", title_justify="left")
     for check in report.properties:
@@ -247,14 +245,11 @@ def _properties_table(report: Report) -> "Table":
     return table
 
 
-def checks_table(title: str, section: Section, safe: Callable[[str], str] | None = None) -> "Table":
+def checks_table(title: str, section: Section, safe: Callable[[str], str] | None = None) -> Table:
     """Return a table of the checks in `section`, with their points and reasons.
 
     `safe` escapes each reason for the terminal. By default, only Rich markup is escaped.
     """
-    from rich.markup import escape
-    from rich.table import Table
-
     safe = safe or escape
     table = Table(title=title, title_justify="left", show_footer=True)
     table.add_column("Check", footer="Total", no_wrap=True)
@@ -272,9 +267,6 @@ def checks_table(title: str, section: Section, safe: Callable[[str], str] | None
 
 def print_summary(reports: Sequence[Report]) -> None:
     """Print a table of how often each check passed across the seeds."""
-    from rich.markup import escape
-    from rich.table import Table
-
     console = console_on(sys.stdout)
     table = Table(title=f"{len(reports)} seeds", title_justify="left")
     table.add_column("Check", no_wrap=True)

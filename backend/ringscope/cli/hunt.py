@@ -12,11 +12,10 @@ __lazy_modules__ = [
 ]
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 import msgspec
@@ -55,9 +54,6 @@ from ringscope.simulation.scenario.run_id import run_link
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import verb
 from ringscope.support.testcases import look_up
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
 
 #: The default URL of a local server, which is used for links to findings.
 SERVER = "http://127.0.0.1:5000"
@@ -311,7 +307,7 @@ def _finding_path(folder: Path, name: str, conf: str) -> Path:
 
 
 @contextmanager
-def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
+def _progress() -> Iterator[Callable[[SearchProgress], None]]:
     """Provide a callback that shows the progress of the search, if stderr is a terminal."""
     console = console_on(sys.stderr)
     if not console.is_terminal:

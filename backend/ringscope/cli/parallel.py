@@ -1,22 +1,21 @@
 """Executors (`--jobs`, `--dask`) and progress bars for commands that take a long time."""
 
-__lazy_modules__ = ["ringscope.support.parallel.pool"]
+__lazy_modules__ = ["concurrent.futures", "rich.progress", "ringscope.support.parallel.pool"]
 
 import sys
 from collections.abc import Callable, Iterator
+from concurrent.futures import Executor
 from contextlib import ExitStack, contextmanager
 from time import monotonic
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
+from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
 from ringscope import __version__
 from ringscope.cli.group import BadInput, console_on
 from ringscope.support.parallel.map import same_release
 from ringscope.support.parallel.pool import ProcessPool
-
-if TYPE_CHECKING:
-    from concurrent.futures import Executor
 
 #: Seconds until `late_progress` shows its bar.
 _BAR_DELAY_SECONDS = 0.4
@@ -32,7 +31,7 @@ dask_option = click.option(
 
 
 @contextmanager
-def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor | None]":
+def open_executor(processes: int, dask: str | None = None) -> Iterator[Executor | None]:
     """Provide an executor for a `with` block, or None if the work should stay in this process.
 
     - If `dask` is an address, the executor uses that Dask cluster.
@@ -53,7 +52,7 @@ def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor
 
 
 @contextmanager
-def _cluster(address: str) -> "Iterator[Executor]":
+def _cluster(address: str) -> Iterator[Executor]:
     try:
         from distributed import Client
     except ImportError:
@@ -86,14 +85,6 @@ def progress(
     if not shown or sys.stderr is None or not sys.stderr.isatty():
         yield lambda: None
         return
-    from rich.progress import (
-        BarColumn,
-        MofNCompleteColumn,
-        Progress,
-        TextColumn,
-        TimeRemainingColumn,
-    )
-
     columns = (
         TextColumn("{task.description}"), BarColumn(), MofNCompleteColumn(), TimeRemainingColumn(),
     )  # fmt: skip

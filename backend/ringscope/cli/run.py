@@ -1,6 +1,8 @@
 """The commands `ringscope run`, which writes a run's logs, and `ringscope verify`."""
 
 __lazy_modules__ = [
+    "rich.markup",
+    "rich.table",
     "ringscope.analysis.exports.run_folder",
     "ringscope.analysis.search.profiles",
     "ringscope.checking.history.node_errors",
@@ -17,6 +19,7 @@ __lazy_modules__ = [
     "ringscope.simulation.scenario.course_driver",
     "ringscope.simulation.scenario.settings",
     "ringscope.support.phrasing",
+    "tempfile",
 ]
 
 import os
@@ -27,10 +30,12 @@ from dataclasses import replace
 from functools import partial
 from itertools import zip_longest
 from pathlib import Path
-from typing import TYPE_CHECKING
+from tempfile import TemporaryDirectory
 
 import click
 import msgspec
+from rich.markup import escape
+from rich.table import Table
 
 from ringscope.analysis.exports.run_folder import write_run
 from ringscope.analysis.search.profiles import profile_of
@@ -79,9 +84,6 @@ from ringscope.simulation.scenario.settings import ScenarioSettings
 from ringscope.support.parallel.map import map_parallel
 from ringscope.support.parallel.start import python_command
 from ringscope.support.phrasing import capitalize, name_peers, quoted, with_seconds
-
-if TYPE_CHECKING:
-    from rich.table import Table
 
 #: The number of ticks that a peer needs to join after it starts, in a fault-free run.
 _JOIN_TICKS = 3
@@ -367,9 +369,6 @@ def _check_and_report(scenario: Scenario, seed: int) -> tuple[CheckedRun, Report
 
 def _print_summary(name: str, runs: Sequence[CheckedRun]) -> None:
     """Print a table of how many runs satisfied each property."""
-    from rich.markup import escape
-    from rich.table import Table
-
     console = console_on(sys.stdout)
     table = Table(title=f"{name}, {len(runs)} seeds", title_justify="left")
     table.add_column("Property", no_wrap=True)
@@ -446,10 +445,7 @@ class TickCounter:
         self._advance()
 
 
-def _properties_table(checked: CheckedRun) -> "Table":
-    from rich.markup import escape
-    from rich.table import Table
-
+def _properties_table(checked: CheckedRun) -> Table:
     table = Table(title=f"{checked.name}, seed {checked.seed}", title_justify="left", expand=False)
     table.add_column("Property", no_wrap=True)
     table.add_column("At the end", no_wrap=True)
@@ -486,8 +482,6 @@ def verify(context: click.Context, name: RunName) -> None:
     if difference is None:
         # If the peers cannot run the scenario, fail once here instead of in both child processes.
         name.inputs.cluster().close()
-        from tempfile import TemporaryDirectory
-
         with TemporaryDirectory(prefix="ringscope-") as scratch:
             folders = run_twice(name, Path(scratch))
             difference = first_difference(*(folder / scenario.name for folder in folders))

@@ -1,5 +1,7 @@
 """`ringscope serve`: parse the server's options and start it."""
 
+__lazy_modules__ = ["ringscope.support.intake.decoding", "ringscope.support.intake.files"]
+
 import os
 from pathlib import Path
 from typing import BinaryIO, Literal
@@ -8,6 +10,8 @@ import click
 
 from ringscope.cli.group import BadInput, main, membership_option
 from ringscope.cli.scenarios import each_assignment, print_chosen_files
+from ringscope.support.intake.decoding import decode
+from ringscope.support.intake.files import IntakeError
 from ringscope.support.testcases import shipped
 
 
@@ -185,9 +189,6 @@ def serve(
 
 
 def _token_in(file: BinaryIO) -> str:
-    from ringscope.support.intake.decoding import decode
-    from ringscope.support.intake.files import IntakeError
-
     try:
         if token := decode(file.read()).text.strip():
             return token
