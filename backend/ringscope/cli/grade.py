@@ -178,13 +178,12 @@ def _point_to_other_solutions(names: Sequence[RunName]) -> Iterator[None]:
     """If the `with` block fails to build one of several solutions, say how to grade the others."""
     try:
         yield
-    except Exception as error:
-        if isinstance(error, BuildError):
-            for name in names:
-                if name.is_node and name._code.name != error.name:
-                    word = name.words()[0]
-                    hint = f"{word} was not graded. To grade it alone, run: {name.command('grade')}"
-                    click.secho(escape_unprintable(hint), fg="yellow", err=True)
+    except BuildError as error:
+        for name in names:
+            if name.is_node and name._code.name != error.name:
+                word = name.words()[0]
+                hint = f"{word} was not graded. To grade it alone, run: {name.command('grade')}"
+                click.secho(escape_unprintable(hint), fg="yellow", err=True)
         raise
 
 
@@ -488,8 +487,8 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
     """
     try:
         yield
-    except Exception as error:
-        if is_shown and isinstance(error, BuildError) and error.errors:
+    except BuildError as error:
+        if is_shown and error.errors:
             location = f"{error.errors[0].file}:{error.errors[0].line}"
             click.secho(f"{error.name}/ does not build, so it has no points yet.", bold=True)
             click.echo(escape_unprintable(f"Fix next: The first error below ({location})") + "\n")

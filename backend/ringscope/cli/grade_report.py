@@ -189,15 +189,10 @@ def print_verdict(reports: Sequence[Report], current_grades: Sequence[Standing])
 def print_result(text: str) -> None:
     """Print the `text` of a result, with its first line in bold."""
     first, _, rest = text.partition("\n")
-    print_lines(first, is_bold=True)
+    # The text may quote a user's keys and values.
+    click.secho(escape_unprintable(first), bold=True)
     if rest:
-        print_lines(rest)
-
-
-def print_lines(text: str, *, is_bold: bool = False) -> None:
-    """Print the lines of `text`, which may quote a user's keys and values."""
-    for line in text.split("\n"):
-        click.secho(escape_unprintable(line), bold=is_bold or None)
+        click.echo("\n".join(map(escape_unprintable, rest.split("\n"))))
 
 
 # --- the full tables ------------------------------------------------------------------------------

@@ -127,11 +127,6 @@ def console_on(stream: TextIO, **options: Any) -> Console:
     return Console(file=stream, legacy_windows=legacy_windows, emoji=False, **options)
 
 
-def exit_code_of(outcome: str) -> int:
-    """Return exit code 0 if a verdict's outcome is "passed", and 1 if it is failed or undecided."""
-    return PASSED if outcome == "passed" else FAILED
-
-
 def exit_with_result(context: click.Context, outcome: str) -> NoReturn:
     """Exit with the code for a verdict's outcome.
 
@@ -139,7 +134,7 @@ def exit_with_result(context: click.Context, outcome: str) -> NoReturn:
     """
     if outcome == "undecided":
         click.echo("To learn what Not decided means: ringscope manual fault-tolerance", err=True)
-    context.exit(exit_code_of(outcome))
+    context.exit(PASSED if outcome == "passed" else FAILED)
 
 
 def refuse_options(reason: str, *names: str) -> None:

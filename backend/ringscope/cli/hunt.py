@@ -49,7 +49,7 @@ from ringscope.cli.option_types import ignore_empty
 from ringscope.cli.parallel import open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.simulation.run_name import RunName
-from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario import ScenarioError
 from ringscope.simulation.scenario.run_id import run_link
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import verb
@@ -64,12 +64,8 @@ NO_PROOF = (
 _DEFAULT_OPERATIONS = 50
 
 
-def _quiet_scenario() -> list[Scenario]:
-    return [quiet_scenario()]
-
-
 @main.command()
-@takes_runs(default=_quiet_scenario, has_seed=False, gives_verdict=True)
+@takes_runs(default=lambda: [quiet_scenario()], has_seed=False, gives_verdict=True)
 @click.option(
     "--faults",
     callback=ignore_empty,

@@ -46,17 +46,6 @@ class ReadingCommand(click.Command):
         return super().parse_args(ctx, args)
 
 
-class _NotEmpty(click.types.StringParamType):
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        if value == "":
-            self.fail("the value is empty; give a value, or leave out this argument", param, ctx)
-        return super().convert(value, param, ctx)
-
-
-#: A string that must not be empty, so that an unset shell variable cannot select the default.
-NOT_EMPTY = _NotEmpty()
-
-
 def ignore_empty(_: click.Context, option: click.Parameter, value: Any) -> Any:
     """A Click callback that treats an empty value as if the option were left out, with a note."""
     if "" not in (value if option.multiple else [value]):
@@ -70,7 +59,9 @@ class NotEmptyPath(click.Path):
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         """Return `value` as a `Path`, or fail with a usage error if it is empty."""
-        return Path(NOT_EMPTY.convert(value, param, ctx))
+        if value == "":
+            self.fail("the value is empty; give a value, or leave out this argument", param, ctx)
+        return Path(click.STRING.convert(value, param, ctx))
 
 
 class _Reading(click.ParamType):  # type: ignore[type-arg]

@@ -9,9 +9,8 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from ringscope.cli.formats import print_fixes
+from ringscope.cli.formats import print_fixes, report_console
 from ringscope.cli.grade_report import Rate
-from ringscope.cli.group import console_on
 from ringscope.grading.advice.summary import list_defects_to_fix
 from ringscope.support.phrasing import escape_unprintable, pluralize
 
@@ -29,17 +28,13 @@ COLOURS = {"pass": "green", "fail": "red", "lucky": "yellow"}
 _MAX_SIMILAR_PAIRS = 10
 
 
-def _console(file: TextIO) -> Console:
-    return console_on(file, width=None if file.isatty() else 120, highlight=False)
-
-
 def print_summary(book: "GradeBook", file: TextIO) -> None:
     """Print the closing part of `ringscope grade-program` to `file`.
 
     It has a table of the class, the pairs of similar submissions, the rules for counting points,
     and how the students' programs were sandboxed.
     """
-    console = _console(file)
+    console = report_console(file)
     if len(book.grades) > 1:
         _show_class(console, book)
     for pair in book.similar[:_MAX_SIMILAR_PAIRS]:
@@ -63,7 +58,7 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
 
     With `in_detail`, also print what to fix and the tables of scenarios and checks.
     """
-    console = _console(file)
+    console = report_console(file)
     kind = f" ({grade.kind.upper()})" if grade.kind else ""
     console.print(f"[bold]{escape(grade.name)}[/bold]{kind}: {_verdict(grade)}")
     if not in_detail:

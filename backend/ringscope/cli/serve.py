@@ -4,7 +4,7 @@ __lazy_modules__ = ["ringscope.support.intake.decoding", "ringscope.support.inta
 
 import os
 from pathlib import Path
-from typing import BinaryIO, Literal
+from typing import Any, BinaryIO
 
 import click
 
@@ -129,19 +129,9 @@ def serve(
     files: tuple[str, ...],
     nodes: tuple[Path, ...],
     membership: str | None,
-    host: str,
-    port: int | None,
     token_file: BinaryIO | None,
-    guests: bool,
-    grade_programs: bool,
-    guest_programs: bool,
-    public_url: str | None,
-    trusted_proxies: tuple[str, ...],
-    embed_from: tuple[str, ...],
-    instance: Path | None,
     demo: str | None,
-    log_format: Literal["text", "json"],
-    log_level: Literal["warning", "info"],
+    **options: Any,
 ) -> None:
     """Start the server for the dashboard, its REST API and its live updates.
 
@@ -157,7 +147,7 @@ def serve(
         raise BadInput(
             "--membership only applies to your own files; also pass a C++ folder or a scenario"
         )
-    if guest_programs and not guests:
+    if options["guest_programs"] and not options["guests"]:
         raise BadInput("--guest-programs and --no-guests contradict each other; give only one")
     named = each_assignment(files, membership)
     print_chosen_files(named)
@@ -168,23 +158,13 @@ def serve(
     else:
         token = os.environ.get("RINGSCOPE_TOKEN") or None
     app.serve(
-        host=host,
-        port=port,
         token=token,
-        guests=guests,
-        grade_programs=grade_programs,
-        guest_programs=guest_programs,
         secrets=[Path(str(token_file.name))] if token_file else [],
-        public_url=public_url,
-        trusted_proxies=trusted_proxies,
-        embed_from=embed_from,
-        instance=instance,
         demo=demo,
         files=[file.path for file in named],
         membership=membership,
         node_folders=nodes,
-        log_format=log_format,
-        log_level=log_level,
+        **options,
     )
 
 

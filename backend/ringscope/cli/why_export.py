@@ -163,7 +163,7 @@ def why(name: RunName, full: bool, as_json: bool, **options: Any) -> None:
     # Each answer is computed only when it is printed.
     checks = [asked.check] if asked.check else []
     answers: Iterable[object] = chain(
-        (_explain_check(inputs, check) for check in checks),
+        (explain_check(inputs, check, inputs.ticks, advise=causes_of_check) for check in checks),
         (query.answer(rerun) for query in queries),
         explain_each(rerun, unsuccessful),
     )
@@ -228,11 +228,10 @@ class _Questions(NamedTuple):
                 "ask about; add for example --by 7"
             )
         queries: list[Query] = []
-        if self.suspect or self.removed:
-            if self.suspect:
-                queries.append(WhyDetection("suspect", self.by, self.suspect, self.before))
-            if self.removed:
-                queries.append(WhyDetection("remove", self.by, self.removed, self.before))
+        if self.suspect:
+            queries.append(WhyDetection("suspect", self.by, self.suspect, self.before))
+        if self.removed:
+            queries.append(WhyDetection("remove", self.by, self.removed, self.before))
         if self.listed:
             queries.append(WhyListed(self.by, self.listed, self.before))
         return queries
@@ -258,10 +257,6 @@ def _list_unsuccessful(rerun: Rerun) -> list[int]:
         for event in span.events
         if isinstance(event, OperationEnded) and event.outcome != "success"
     ]
-
-
-def _explain_check(inputs: RunInputs, check: str) -> Explanation:
-    return explain_check(inputs, check, inputs.ticks, advise=causes_of_check)
 
 
 def _print_answers(
