@@ -210,7 +210,7 @@ def test_an_interrupt_pauses_the_run_and_keeps_the_server():
 def test_without_its_server_a_dashboard_keeps_its_url_and_refuses_commands():
     live = rs.serve("read", paused=True)
     url = live.url = f"{live.url}?tab=messages"
-    assert pickle.loads(pickle.dumps(live)).url == dashboard.Dashboard(url).url == url
+    assert pickle.loads(pickle.dumps(live)).url == url
     process._server.stop()
     assert url in live._repr_html_()
     with pytest.raises(ConnectionError, match=r"rs\.serve"):

@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 import ringscope as rs
-from ringscope.notebook.dashboard import Dashboard
 from ringscope.peers.python.loading.files import stored_text_of
 from ringscope.simulation.scenario.rules import NEWEST_RULES
 
@@ -344,13 +343,6 @@ def test_without_its_server_a_dashboard_has_only_its_url(live, fake_server):
     assert live.url == "http://server.example/runs/r1"
     with pytest.raises(ConnectionError):
         live.step()
-
-
-def test_a_dashboard_that_was_made_from_a_url_cannot_control_a_run():
-    made = Dashboard("http://server.example/runs/r1")
-    assert made.url == "http://server.example/runs/r1"
-    with pytest.raises(rs.ScenarioError, match=r"rs\.serve has returned"):
-        made.pause()
 
 
 def test_only_an_attribute_of_a_run_gets_the_advice_to_use_live_run(live):

@@ -7,7 +7,6 @@ import pytest
 
 import ringscope as rs
 from ringscope.notebook import dashboard, live_output
-from ringscope.notebook.dashboard import Dashboard
 from ringscope.notebook.iframe import iframe_html
 
 SMALL = "MAX_NNB: 3\nTICKS: 40\n"
@@ -68,15 +67,6 @@ def test_the_frame_fits_the_window_unless_it_has_a_height(fake_server, fake_kern
     live._ipython_display_()
     for html in live._repr_html_(), fake_kernel.outputs[-1]["text/html"]:
         assert style in attributes_of("iframe", html)["style"]
-
-
-def test_the_frame_of_a_dashboard_without_a_cell_is_always_visible(fake_kernel):
-    Dashboard("http://server.example/")._ipython_display_()
-    [output] = fake_kernel.outputs
-    frame = attributes_of("iframe", output["text/html"])
-    assert frame["src"] == "http://server.example/"
-    assert "name" not in frame
-    assert "hidden" not in frame["style"]
 
 
 def test_a_frame_is_one_line_and_keeps_the_text_of_its_attributes():

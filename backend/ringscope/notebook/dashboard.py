@@ -95,11 +95,7 @@ def serve(
     plays = not options.get("paused")
     waits = plays and is_in_notebook()
     run = _start_run(server, loaded, paused=waits or not plays) if loaded else None
-    cell = _Cell(server, run, plays_when_seen=waits)
-    dashboard = Dashboard(cell.url_of(run))
-    dashboard._cell = cell
-    dashboard._height = height
-    return dashboard
+    return Dashboard(_Cell(server, run, plays_when_seen=waits), height)
 
 
 def _pop_constants(options: dict[str, Any], scenario: Scenario) -> dict[str, Any]:
@@ -232,12 +228,11 @@ class Dashboard:
     As on the page, `inject`, `step` and `resume` continue a finished run, in a longer branch.
     """
 
-    _cell: _Cell | None = None
-    _height: int | None = None
-    _last_run: Run | None = None
-
-    def __init__(self, url: str) -> None:
-        self._url = url
+    def __init__(self, cell: _Cell, height: int | None) -> None:
+        self._cell = cell
+        self._height = height
+        self._url = cell.url_of(cell.first_run)
+        self._last_run: Run | None = None
 
     def __repr__(self) -> str:
         """Return a sentence with the dashboard's URL."""
@@ -248,8 +243,6 @@ class Dashboard:
         raise brief(AttributeError(f"a live dashboard has no attribute {name}{advice}"))
 
     def _repr_html_(self) -> str:
-        if self._cell is None:
-            return live_iframe_html(self.url, None, self._height)
         name = name_still()
         still = mark_as_still(self._cell.output.get_still()["text/html"], name)
         return still + live_iframe_html(self.url, self._cell.id, self._height, name)
@@ -257,7 +250,7 @@ class Dashboard:
     def _ipython_display_(self) -> None:
         """Display the same as `_repr_html_`, but with a still that follows the run."""
         bundle = {"text/plain": repr(self)}
-        if self._cell and is_in_notebook():
+        if is_in_notebook():
             name = self._cell.output.display()
             bundle["text/html"] = live_iframe_html(self.url, self._cell.id, self._height, name)
         else:
@@ -267,11 +260,10 @@ class Dashboard:
     @property
     def url(self) -> str:
         """The address of the run's page."""
-        if self._cell:
-            with suppress(ConnectionError, RefusedError):
-                run = self._cell.find_run()
-                if run != self._cell.first_run:
-                    return self._cell.url_of(run)
+        with suppress(ConnectionError, RefusedError):
+            run = self._cell.find_run()
+            if run != self._cell.first_run:
+                return self._cell.url_of(run)
         return self._url
 
     @url.setter
@@ -281,7 +273,7 @@ class Dashboard:
     @property
     def tick(self) -> int:
         """The number of ticks that have run. `inject` adds its actions at this tick."""
-        return int(self._get_cell().get_info()["tick"])
+        return int(self._cell.get_info()["tick"])
 
     @property
     def run(self) -> Run:
@@ -290,7 +282,7 @@ class Dashboard:
         If the live run has not finished, this is how it will end without further actions. The
         result does not change afterwards, and it needs no server.
         """
-        info = self._get_cell().get_info()
+        info = self._cell.get_info()
         if info["origin"] == "log":
             raise ScenarioError(
                 "the page shows the replay of a log, which cannot be simulated; open a run there"
@@ -304,11 +296,11 @@ class Dashboard:
 
     def pause(self) -> None:
         """Stop playing the run."""
-        self._get_cell().send("pause")
+        self._cell.send("pause")
 
     def resume(self) -> None:
         """Let the run play in the background, and return at once."""
-        self._get_cell().send_or_continue("resume")
+        self._cell.send_or_continue("resume")
 
     def step(self, ticks: int = 1) -> None:
         """Advance the run, and leave it paused.
@@ -317,17 +309,15 @@ class Dashboard:
             ticks: The number of ticks to compute. The run stops earlier if it reaches its end.
         """
         ticks = _check_positive("ticks", ticks)
-        cell = self._get_cell()
-        info = cell.send("pause")
+        info = self._cell.send("pause")
         if info["state"] == "finished":
-            info = cell.continue_run(info)
-        cell.advance(info, min(info["tick"] + ticks, info["ticks"]))
+            info = self._cell.continue_run(info)
+        self._cell.advance(info, min(info["tick"] + ticks, info["ticks"]))
 
     def finish(self) -> None:
         """Compute the rest of the run as fast as possible."""
-        cell = self._get_cell()
-        info = cell.send("pause")
-        cell.advance(info, info["ticks"])
+        info = self._cell.send("pause")
+        self._cell.advance(info, info["ticks"])
 
     def inject(self, *actions: str) -> None:
         """Add faults or client operations to the next tick of the run.
@@ -341,9 +331,4 @@ class Dashboard:
         if not all(isinstance(action, str) for action in actions) or not "".join(actions).strip():
             raise brief(TypeError('pass each action as a string, as in inject("FAIL 3")'))
         lines = [line for action in actions for line in action.split("\n") if line.strip()]
-        self._get_cell().send_or_continue("actions", line=lines)
-
-    def _get_cell(self) -> _Cell:
-        if self._cell is None:
-            raise ScenarioError("only a dashboard that rs.serve has returned can control its run")
-        return self._cell
+        self._cell.send_or_continue("actions", line=lines)

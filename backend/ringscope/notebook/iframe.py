@@ -52,7 +52,7 @@ _NOT_CONNECTED = (
 )
 
 
-def iframe_html(still: str = "", /, **attributes: str) -> str:
+def iframe_html(still: str, /, **attributes: str) -> str:
     """Return the HTML of a full-width iframe with the given HTML attributes.
 
     The HTML `still` is shown if the iframe is removed.
@@ -70,18 +70,15 @@ def mark_as_still(html: str, name: str) -> str:
     return f'<div class="{name}">{html}</div>'
 
 
-def live_iframe_html(url: str, cell: str | None, height: int | None, still: str = "") -> str:
+def live_iframe_html(url: str, cell: str, height: int | None, still: str) -> str:
     """Return the HTML of the dashboard at `url`, which gives way to advice without its server.
 
     Args:
-        cell: The id of the cell that the page joins (see `serving.cells`). Without a cell, the page
-            does not report its connection, so it is always shown.
+        cell: The id of the cell that the page joins (see `serving.cells`).
         height: The height in pixels, or None to fit the window.
         still: The name of the still to hide while the page is connected. See `mark_as_still`.
     """
     attributes = {"title": "Ringscope", "src": url, "allow": "clipboard-write; fullscreen"}
-    if cell is None:
-        return iframe_html(**attributes)
     # Unlike a part of the URL, the name of a frame stays when the user opens another page in it.
     attributes["name"] = f"ringscope-cell-{cell}"
     attributes["data-still"] = still
