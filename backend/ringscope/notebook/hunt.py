@@ -96,28 +96,8 @@ def hunt(
             scenario = allowing(load(default_source if plan is None else plan, **given), allow)
         plan = RandomSchedules(scenario, seed, faults, operations)
         seconds = seconds_left()
-    elif node is not None:
-        raise brief(
-            ValueError(
-                "the argument node= cannot be used with a plan; set the node in the plan's "
-                "scenario, or pass a scenario instead of a plan"
-            )
-        )
-    elif allow is not None:
-        raise brief(
-            ValueError(
-                "the argument allow= cannot be used with a plan; set ALLOW in the plan's "
-                "scenario, or pass a scenario instead of a plan"
-            )
-        )
-    elif rules is not None:
-        raise brief(
-            ValueError(
-                "the argument rules= cannot be used with a plan; set the rules in the plan's "
-                "scenario, or pass a scenario instead of a plan"
-            )
-        )
     else:
+        _refuse_scenario_arguments(node=node, allow=allow, rules=rules)
         plan = cast(SchedulePlan, plan)
         _check_ignored_arguments(plan, faults, operations, seed)
     with briefly(KeyboardInterrupt):
@@ -145,6 +125,18 @@ def _describe_progress(progress: SearchProgress) -> str:
     if progress.shrinking:
         return f"{tried}; simplifying a finding: {pluralize(progress.lines, 'line')} left"
     return f"{tried}, {pluralize(len(progress.findings), 'finding')}"
+
+
+def _refuse_scenario_arguments(**arguments: object) -> None:
+    """Raise `ValueError` for the first argument that is given, as a plan has its own scenario."""
+    for name, setting in ("node", "the node"), ("allow", "ALLOW"), ("rules", "the rules"):
+        if arguments[name] is not None:
+            raise brief(
+                ValueError(
+                    f"the argument {name}= cannot be used with a plan; set {setting} in the plan's "
+                    "scenario, or pass a scenario instead of a plan"
+                )
+            )
 
 
 def _check_ignored_arguments(

@@ -214,7 +214,7 @@ def sweep_rows(
     plan = _Plan(scenario, seeds, values)
     with briefly(OSError):
         results = SweepResults(measures, resume)
-    with results:
+    with closing(results):
         missing = {run.run_id: run for run in plan.runs if run.run_id not in results}
         if missing:
             unused = results.keys() - {run.run_id for run in plan.runs}
@@ -463,7 +463,7 @@ class SweepResults(dict[str, Numbers]):
         self._file: BinaryIO | None = None
         if path is not None:
             check_output(path, "sweep")
-            self._file = open(path, "a+b")  # noqa: SIM115  see __exit__
+            self._file = open(path, "a+b")  # noqa: SIM115  see close
             for line in _read_finished_lines(self._file):
                 self._load_line(line)
 
@@ -475,10 +475,8 @@ class SweepResults(dict[str, Numbers]):
         if names == self._names and isinstance(run, str) and isinstance(numbers, dict):
             self[run] = numbers
 
-    def __enter__(self) -> SweepResults:
-        return self
-
-    def __exit__(self, *_: object) -> None:
+    def close(self) -> None:
+        """Close the file, if any."""
         if self._file is not None:
             self._file.close()
 
