@@ -54,7 +54,7 @@ while not cluster.finished:
     if cluster.tick == 40:
         cluster.fail(3)
 assert [peer.known_by for peer in cluster.snapshot().peers] == [4, 4, 0, 4, 4, 4]
-assert "membership._chain.turn" in translate(all_kernels())
+assert "membership.chain.turn" in translate(all_kernels())
 """,
     "a property": """
 from ringscope.analysis.search.guarantees import first_violation
