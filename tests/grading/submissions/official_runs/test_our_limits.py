@@ -87,7 +87,7 @@ def confirmed(folder: Path, test: str = "delete"):
     live = current_grade_of(code)
     live = replace(live, scenarios=[points for points in live.scenarios if points.name == test])
     *_, last = confirm.Confirmer(live, scenarios, [live.seed]).run(folder)
-    return last.standing
+    return last.current_grade
 
 
 @pytest.mark.parametrize(
