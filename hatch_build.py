@@ -86,7 +86,7 @@ class PackageHook(BuildHookInterface[Any]):
         if subprocess.call(command, cwd=Path(self.root, "backend")):
             self.app.display_warning("The package has no machine code; its first run will compile.")
             return None
-        return next(Path(self._scratch.name).iterdir())
+        return next(Path(self._scratch.name).glob("_built_*"))
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         """Delete the machine code, which the wheel has now."""
