@@ -35,7 +35,7 @@ from ringscope.events import FaultEnded, NodeFailed, OperationStarted
 from ringscope.notebook.run import load_quietly
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.observed_run import EventDispatcher
-from ringscope.simulation.silence import Silence
+from ringscope.simulation.silence import NoReplyReason
 
 CREATE = "AT 20 CREATE tea green VIA 1\n"
 
@@ -235,7 +235,7 @@ def test_a_key_without_an_answer_is_a_bug_if_its_quorum_was_reachable(
     ],
 )
 def test_the_silence_of_a_replica_names_the_limit_of_a_timeout(why, limit):
-    found = _find_limit({2: Silence(why, (3,))})
+    found = _find_limit({2: NoReplyReason(why, (3,))})
     assert (found and found.name) == limit
 
 

@@ -28,7 +28,7 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.scenario import Scenario
-from ringscope.simulation.silence import Silence, explain_silence
+from ringscope.simulation.silence import NoReplyReason, explain_silence
 from ringscope.support.phrasing import peer_set
 
 #: Each control keeps the events of a whole run, so only the latest ones stay in memory.
@@ -184,7 +184,7 @@ def measure_limit(timeout: Unanswered, new_copy: Callable[[], Cluster]) -> Steps
         return _find_limit({p: explain_silence(copy, p, operation.key, asked) for p in running})
 
 
-def _find_limit(silences: dict[int, Silence]) -> Limit | None:
+def _find_limit(silences: dict[int, NoReplyReason]) -> Limit | None:
     for peer, silence in silences.items():
         if silence.why == "outage":
             awaited = peer_set(silence.named)

@@ -3,11 +3,10 @@
 from collections.abc import Sequence
 from typing import Literal
 
-import msgspec
-
 from ringscope.analysis.why.facts.clients import KeyState
 from ringscope.analysis.why.facts.fact import Fact, Fates, name_copy
 from ringscope.events import Outcome
+from ringscope.simulation.silence import NoReplyReason
 from ringscope.support.phrasing import capitalize, join_words, peer_list, peer_set, verb
 
 type RoundKind = Literal["query", "write", "repair"]
@@ -133,26 +132,6 @@ class RoundHindered(Fact, frozen=True):
             return f"{self.who} got {got}: {self.fates.clause}."
         reached = f"reached {replicas} {late}" if self.is_late else f"did not reach {replicas}"
         return f"The {self.what} {reached}: {self.fates.clause}."
-
-
-class NoReplyReason(msgspec.Struct, frozen=True):
-    """Why a replica did not reply to a request that it had received.
-
-    Attributes:
-        why: A code for the reason. It determines the meaning of the other fields.
-        named: For "not-replica", the key's replicas according to this replica's own member list.
-            Otherwise the peers that it awaited, to get keys ("hand-over") or after crashes
-            ("outage").
-        writer: For "lease", the operation for which the replica had reserved the key.
-        asked: For "not-replica", the key's replicas according to the request.
-    """
-
-    why: Literal[
-        "leaving", "outside", "lease", "not-replica", "incomplete", "hand-over", "outage", "group"
-    ]
-    named: tuple[int, ...] = ()
-    writer: int = 0
-    asked: tuple[int, ...] = ()
 
 
 def describe_no_replies(reasons: Sequence[NoReplyReason], was: str) -> str:

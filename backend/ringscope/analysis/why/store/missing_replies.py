@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from ringscope.analysis.why.causes import last_memory_loss
 from ringscope.analysis.why.explanation import ExplanationStep, new_step
 from ringscope.analysis.why.facts.store import (
-    NoReplyReason,
     Rejection,
     ReplicasDown,
     ReplicasSilent,
@@ -25,6 +24,7 @@ from ringscope.analysis.why.traced_operation import TracedOperation
 from ringscope.checking.history.incidents import Incident
 from ringscope.checking.history.message_tracker import TracedMessage
 from ringscope.peers.store.messages import Reply, WriteRequest
+from ringscope.simulation.silence import NoReplyReason
 
 type _MessageKind = Literal["query", "copy", "reply"]
 

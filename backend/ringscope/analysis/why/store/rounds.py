@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.analysis.why.facts.store import NoReplyReason
 from ringscope.checking.history.message_tracker import (
     EventPosition,
     MessageTracker,
@@ -23,7 +22,7 @@ from ringscope.peers.store.messages import QueryRequest, Reply, WriteRequest, de
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick
 from ringscope.simulation.scenario.rules import COUNTED_DECLINES, ROSTER
-from ringscope.simulation.silence import explain_silence
+from ringscope.simulation.silence import NoReplyReason, explain_silence
 
 #: The request that a coordinator sends to all replicas, and repeats until a quorum has replied.
 type RoundMessage = QueryRequest | WriteRequest
@@ -247,7 +246,7 @@ class RoundTracker:
 def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> NoReplyReason:
     """Return why `replica` did not reply to `request`, which it received in `tick`."""
     asked = request.replicas if isinstance(request, QueryRequest) else (replica,)
-    return NoReplyReason(*explain_silence(tick.cluster, replica, request.key, asked))
+    return explain_silence(tick.cluster, replica, request.key, asked)
 
 
 def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait | None:
