@@ -25,8 +25,9 @@ from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.lines import CodeLocation
 from ringscope.peers.cpp.messages import CppMessage, named_parts
 from ringscope.peers.cpp.process import Launch
+from ringscope.peers.cpp.reply import CppCall
 from ringscope.peers.python.values import shorten
-from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
+from ringscope.simulation.hosts.cpp_host import CppHost
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import deferred_gc
 from ringscope.simulation.scenario import Scenario, ScenarioError

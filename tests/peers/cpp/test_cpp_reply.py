@@ -22,7 +22,7 @@ def test_a_report_has_the_message_that_was_sent_to_the_driver_at_its_place():
     assert payloads_of(inbox) == [b"b", b"a"]
     calls = [(wire.CHECK_MESSAGES, 2, 60, ())]
     records = [[wire.CALL, 0, 0], PRINTED, CRASHED, [wire.CALL, 0, 1]]
-    first, second = split_reply(records, calls, {2: inbox}, operations={})
+    first, second = split_reply(0, records, calls, {2: inbox}, operations={})
     assert (first.handled, first.transaction, first.records) == (inbox[1], 8, [PRINTED, CRASHED])
     assert (second.handled, second.transaction, second.records) == (inbox[0], 7, [])
 
@@ -30,7 +30,7 @@ def test_a_report_has_the_message_that_was_sent_to_the_driver_at_its_place():
 def test_a_call_without_a_message_belongs_only_to_the_operation_that_it_starts():
     calls = [(wire.CHECK_MESSAGES, 2, 60, ()), (wire.CLIENT_READ, 3, 60, ())]
     records = [[wire.CALL, 0, NO_MESSAGE], [wire.CALL, 1, NO_MESSAGE]]
-    loop, read = split_reply(records, calls, {}, operations={1: 9})
+    loop, read = split_reply(0, records, calls, {}, operations={1: 9})
     assert (loop.step, loop.peer, loop.transaction) == (wire.CHECK_MESSAGES, 2, 0)
     assert (read.step, read.peer, read.transaction) == (wire.CLIENT_READ, 3, 9)
 

@@ -10,8 +10,9 @@ from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.debugger import Replay, Stop
 from ringscope.peers.cpp.messages import CppMessage
 from ringscope.peers.cpp.process import Launch
+from ringscope.peers.cpp.reply import CppCall
 from ringscope.peers.cpp.text import without_comments
-from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
+from ringscope.simulation.hosts.cpp_host import CppHost
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import ComputedTick, QueryError
 

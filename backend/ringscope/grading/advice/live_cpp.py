@@ -31,10 +31,11 @@ from ringscope.grading.dbg_log.records import OperationRecord, Record, ResultRec
 from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.messages import CppMessage, named_parts
+from ringscope.peers.cpp.reply import CppCall
 from ringscope.peers.cpp.statements import parse_functions
 from ringscope.peers.cpp.text import without_comments
 from ringscope.simulation.cluster import Cluster
-from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
+from ringscope.simulation.hosts.cpp_host import CppHost
 from ringscope.simulation.inputs import RunInputs
 
 _LOGGING_RECORDS = wire.TEXT, wire.MEMBER, wire.RESULT

@@ -8,13 +8,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from ringscope.emulnet.message import Envelope
+from ringscope.events import AnyEvent
 from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.messages import CppMessage
 
 
 @dataclass(slots=True)
-class CallReport:
-    """What happened in one call, or in the part of a call that handled one message.
+class CppCall:
+    """One call of a student's function, or the part of a call that handled one message.
 
     Attributes:
         step: The function that was called, such as `wire.NODE_LOOP`.
@@ -23,14 +24,24 @@ class CallReport:
             message.
         transaction: The client operation that caused the call or the message, or 0 for none.
         records: The records that follow the `CALL` record.
+        sent: The messages that the call sent. The host fills this in only for a watched call.
+        events: The events that the call caused, also only for a watched call.
     """
 
+    tick: int
     step: int
     peer: int
     handled: Envelope[CppMessage] | None
     receive_index: int
     transaction: int
     records: list[wire.Record]
+    sent: list[Envelope[CppMessage]]
+    events: list[AnyEvent]
+
+    @property
+    def name(self) -> str:
+        """The name of the function that was called."""
+        return wire.FUNCTIONS[self.step]
 
 
 def payloads_of(inbox: Sequence[Envelope[CppMessage]]) -> list[bytes]:
@@ -41,12 +52,13 @@ def payloads_of(inbox: Sequence[Envelope[CppMessage]]) -> list[bytes]:
 
 
 def split_reply(
+    tick: int,
     records: Sequence[wire.Record],
     calls: Sequence[wire.Call],
     inboxes: Mapping[int, Sequence[Envelope[CppMessage]]],
     operations: Mapping[int, int],
-) -> list[CallReport]:
-    """Return a report for each `CALL` record in a reply.
+) -> list[CppCall]:
+    """Return a `CppCall` for each `CALL` record in the reply to a request of `tick`.
 
     Args:
         records: The reply.
@@ -70,7 +82,9 @@ def split_reply(
             handled = None
             transaction = operations.get(call_index, 0)
         call_records = []
-        reports.append(CallReport(step, peer, handled, receive_index, transaction, call_records))
+        reports.append(
+            CppCall(tick, step, peer, handled, receive_index, transaction, call_records, [], [])
+        )
     return reports
 
 

@@ -88,20 +88,20 @@ class RunawayWatch:
         """Yield the records whose kind is in `counted`, each with the call that produced it."""
         code = self._code
         locations = cache(lambda stack: _callers(code.lines.of(stack)))
-        for report in split_reply(records, calls, inboxes, {}):
-            call_id = now, report.step, report.receive_index
+        for call in split_reply(now, records, calls, inboxes, {}):
+            call_id = now, call.step, call.receive_index
             handled = ""
-            if report.handled:
-                _, _, message = report.handled
+            if call.handled:
+                _, _, message = call.handled
                 handled = _named(message) or "messages"
-            for record in report.records:
+            for record in call.records:
                 if record[0] not in counted:
                     continue
                 kind = ""
                 if record[0] == wire.SENT:
                     channel, payload = record[2:4]
                     kind = _named(CppMessage(code, channel, payload, b"", 0))
-                yield ExcessOutput(report.peer, kind, locations(record[-1]), call_id, handled)
+                yield ExcessOutput(call.peer, kind, locations(record[-1]), call_id, handled)
 
     def _exhausted(
         self, now: int, call: wire.Call, exceeded: int, megabytes: int, stacks: Sequence[bytes]

@@ -33,13 +33,7 @@ from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.messages import CppMessage
 from ringscope.peers.cpp.peer import CppPeer
 from ringscope.peers.cpp.process import Launch, Process, ProcessEndedError
-from ringscope.peers.cpp.reply import (
-    CallReport,
-    find_answer,
-    only_crashes,
-    payloads_of,
-    split_reply,
-)
+from ringscope.peers.cpp.reply import CppCall, find_answer, only_crashes, payloads_of, split_reply
 from ringscope.peers.cpp.results import LoggedClients
 from ringscope.peers.cpp.runaway import RunawayWatch
 from ringscope.peers.cpp.variables import PeerVariables
@@ -57,30 +51,6 @@ from ringscope.simulation.scenario.with_node import limit_scale
 
 #: The course's tests accept a coordinator's "fail" up to this many ticks after the request.
 _COURSE_ANSWER_TICKS = course_driver.TEST_TICKS[3] - course_driver.TEST_TICKS[2]
-
-
-class CppCall(NamedTuple):
-    """One call of the student's function `name`, or the part of a call that handled one message.
-
-    Attributes:
-        transaction: The number of the client operation that the call belongs to, or 0 for none.
-        handled: The message that was handled, if any.
-        records: The raw records that the C++ driver reported for the call.
-        sent: The messages that the call sent.
-        events: The events that the call caused.
-        receive_index: The index of `handled` in the order of receiving, or -1 if there is no
-            message.
-    """
-
-    tick: int
-    peer: int
-    name: str
-    transaction: int
-    handled: Envelope[CppMessage] | None
-    records: list[wire.Record]
-    sent: list[Envelope[CppMessage]]
-    events: list[AnyEvent]
-    receive_index: int = -1
 
 
 class _Settings(NamedTuple):
@@ -405,14 +375,14 @@ class CppHost(Host[CppPeer]):
             records = only_crashes(records)
 
         watched_calls = []
-        for report in split_reply(records, calls, inboxes, operations):
+        for call in split_reply(now, records, calls, inboxes, operations):
             # Otherwise an endless exchange of messages would belong to the operation forever.
-            if report.transaction not in self.clients.recent:
-                report.transaction = 0
+            if call.transaction not in self.clients.recent:
+                call.transaction = 0
             if is_watched:
-                self._watched_call = _new_watched_call(now, report)
-                watched_calls.append(self._watched_call)
-            self._apply_report(now, report)
+                self._watched_call = call
+                watched_calls.append(call)
+            self._apply_call(call)
         self._watched_call = None
 
         # A crash in these records may have stopped the run already. Its message is then kept.
@@ -423,27 +393,27 @@ class CppHost(Host[CppPeer]):
             self.watcher(call)
         return records
 
-    def _apply_report(self, now: int, report: CallReport) -> None:
+    def _apply_call(self, call: CppCall) -> None:
         """Send the messages of one call, and pass its other records to the peer."""
-        for record in report.records:
+        for record in call.records:
             if record[0] == wire.SENT:
                 _, target, channel, payload, stack = record
-                message = CppMessage(self.code, channel, payload, stack, report.transaction)
-                envelope = report.peer, target, message
+                message = CppMessage(self.code, channel, payload, stack, call.transaction)
+                envelope = call.peer, target, message
                 if channel == wire.MP1:
                     self._gossip.append(envelope)
                 else:
                     self._ports.post(envelope)
-                if report.step >= wire.CLIENT_CREATE:  # A client call shows the student's transID.
-                    self.clients.record_student_id(report.transaction, message.own_transaction)
+                if call.step >= wire.CLIENT_CREATE:  # A client call shows the student's transID.
+                    self.clients.record_student_id(call.transaction, message.own_transaction)
                 if self._watched_call:
                     self._watched_call.sent.append(envelope)
             else:
-                node = self.nodes[report.peer - 1]
-                node.now = now
-                node.step = report.step
-                node.transaction = report.transaction
-                node.handled = report.handled
+                node = self.nodes[call.peer - 1]
+                node.now = call.tick
+                node.step = call.step
+                node.transaction = call.transaction
+                node.handled = call.handled
                 node.on_record(record)
 
     def _exchange(
@@ -563,17 +533,3 @@ class CppStoreHost(CppHost):
 def _peer_of(call: wire.Call) -> int:
     _, peer, _, _ = call
     return peer
-
-
-def _new_watched_call(now: int, report: CallReport) -> CppCall:
-    return CppCall(
-        tick=now,
-        peer=report.peer,
-        name=wire.FUNCTIONS[report.step],
-        transaction=report.transaction,
-        handled=report.handled,
-        records=report.records,
-        sent=[],
-        events=[],
-        receive_index=report.receive_index,
-    )

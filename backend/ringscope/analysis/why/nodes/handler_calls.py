@@ -183,7 +183,7 @@ class HandlerTracker:
     def _watch_cpp(self, cluster: Cluster) -> None:
         """Set up recording for a student's C++. Of its variables, we see only the member list."""
         from ringscope.peers.cpp.peer import logged_members
-        from ringscope.simulation.hosts.cpp_host import CppCall
+        from ringscope.peers.cpp.reply import CppCall
 
         host: Any = cluster.hosting
 
@@ -198,9 +198,8 @@ class HandlerTracker:
                     ]
             logged = logged_members(call.records) if call.peer in self.detailed else ()
             locations = {member: host.code.lines.origin(stack) for member, _, stack in logged}
-            self.record(
-                HandlerCall(*call[:5], changes, call.events, locations=locations), call.sent
-            )
+            head = call.tick, call.peer, call.name, call.transaction, call.handled
+            self.record(HandlerCall(*head, changes, call.events, locations=locations), call.sent)
 
         host.watched = self.watched
         host.watcher = watch

@@ -50,9 +50,10 @@ from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.code import UNNAMED, CppCode
 from ringscope.peers.cpp.hand_in import SUBMITTED_FILES
+from ringscope.peers.cpp.reply import CppCall
 from ringscope.peers.cpp.text import without_comments
 from ringscope.peers.python.loading.sources import NodeSources
-from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
+from ringscope.simulation.hosts.cpp_host import CppHost
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import deferred_gc
 from ringscope.simulation.scenario import Scenario
