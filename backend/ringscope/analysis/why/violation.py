@@ -54,13 +54,12 @@ from ringscope.peers.store.messages import NO_VERSION, TRANSACTION, Version
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 
 #: The properties that a node's author defines: invariants and liveness conditions.
 CONDITION_PROPERTIES = ("invariant", "eventually")
 #: The most crashes and leaves that are shown when no root cause was found.
 _MAX_STOPS = 6
-#: The peer to which all other peers send their join requests.
-_INTRODUCER = 1
 #: The most steps about the write's copies, not counting the first step.
 _CHANGES = 6
 
@@ -275,8 +274,8 @@ class ExplainedViolation:
         if kind in ("unlisted", "still-listed"):
             return peers[0], peers[1]
         if kind in ("outsider", "no-group"):
-            outsider = peers[0] if peers else _INTRODUCER + 1
-            member = _INTRODUCER + 1 if outsider == _INTRODUCER else _INTRODUCER
+            outsider = peers[0] if peers else INTRODUCER + 1
+            member = INTRODUCER + 1 if outsider == INTRODUCER else INTRODUCER
             return outsider, member
         if kind == "different-lists":
             return self._find_lone_mistake(peers)

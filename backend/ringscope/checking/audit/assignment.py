@@ -18,9 +18,9 @@ from ringscope.checking.audit.violation import Violation
 from ringscope.checking.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.checking.properties import PropertySummary
 from ringscope.checking.properties.fault_free import find_fault_free_start, recovery_ticks
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import peer_set, pluralize
 
-INTRODUCER = 1
 #: The ticks that a join request needs to reach the introducer.
 _REQUEST_TICKS = 1
 

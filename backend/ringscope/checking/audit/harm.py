@@ -4,7 +4,6 @@ from collections.abc import Container, Iterator, Sequence
 from functools import cached_property
 
 from ringscope.checking.audit.assignment import (
-    INTRODUCER,
     find_required_replicas,
     find_start_without_introducer,
     follows_assignment,
@@ -31,6 +30,7 @@ from ringscope.checking.audit.wording import as_clause, describe_damage
 from ringscope.checking.history.damage import list_damaged_keys
 from ringscope.checking.properties import PropertySummary, assumptions
 from ringscope.simulation.faults.fault import Fault
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import capitalize, peer_set, pluralize, verb
 
 #: These exemptions only postpone the recovery: a fault can still end, and a group can form again.

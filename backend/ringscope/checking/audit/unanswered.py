@@ -14,10 +14,8 @@ from ringscope.checking.properties.fault_free import recovery_ticks
 from ringscope.checking.properties.obstacles import Obstacle
 from ringscope.checking.properties.property import Disturbances, recovery_limits
 from ringscope.events import OperationEnded, OperationStarted
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import peer_set, verb
-
-#: Without this peer, the others may not find each other.
-_INTRODUCER = 1
 
 
 class Limit(NamedTuple):
@@ -106,7 +104,8 @@ class _Causes(NamedTuple):
     def _find_missing_quorum(self, obstacles: Sequence[Obstacle]) -> Limit | None:
         started = self.started
         total = len(started.replicas)
-        if 0 < total < started.quorum and (obstacles or self._was_down(_INTRODUCER)):
+        # Without the introducer, the other peers may not find each other.
+        if 0 < total < started.quorum and (obstacles or self._was_down(INTRODUCER)):
             clause = (
                 f"a quorum is {started.quorum} replicas, but the coordinator found only {total}"
             )

@@ -27,9 +27,8 @@ from ringscope.peers.ring import Ring
 from ringscope.simulation.faults.fault import LastingFault
 from ringscope.simulation.faults.peers import Join
 from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.simulation.scenario.scenario import INSERT_TICK
-
-_INTRODUCER = 1
 
 
 @dataclass
@@ -221,7 +220,7 @@ class _StoreTest:
         formed_at = scenario.peers // scenario.starts_per_tick + scenario.t_fail
         if added.kind in ("crash", "leave") and added.action.tick <= formed_at:
             return True  # The group may never have formed.
-        if added.kind == "restart" and _INTRODUCER in added.peers and scenario.membership == "NODE":
+        if added.kind == "restart" and INTRODUCER in added.peers and scenario.membership == "NODE":
             return True  # In the course's design, a restarted introducer begins a new group.
         if not _is_felt_at(scenario, added, self._since):
             return False

@@ -4,9 +4,9 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.report import Check, Section
 from ringscope.events import OperationStarted
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 
 #: The checks that use a nonexistent key. Maps each check id to the kind of operation.
 _OF_INVALID_KEY = {"delete.2": "delete", "read.5": "read", "update.5": "update"}

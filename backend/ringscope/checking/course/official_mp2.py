@@ -26,13 +26,13 @@ from ringscope.checking.course.shell import (
     split_words,
     without_brackets,
 )
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import pluralize
 
 #: The scenarios of this assignment, in the order of its grader.
 STORE_TESTS: tuple[OperationKind, ...] = ("create", "delete", "read", "update")
 #: The number of result lines per operation: one from each of three replicas and the coordinator.
 RESULT_LINES = 4
-INVALID_KEY = "invalidKey"
 #: The default time after which a coordinator gives up an operation, in ticks.
 OPERATION_TIMEOUT = 10
 

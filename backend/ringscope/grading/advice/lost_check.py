@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence, Sized
 from typing import NamedTuple
 
 from ringscope.checking.course.debug_log import LogLine
-from ringscope.checking.course.official_mp2 import INVALID_KEY, RESULT_LINES
+from ringscope.checking.course.official_mp2 import RESULT_LINES
 from ringscope.checking.course.report import CauseKind, Check
 from ringscope.checking.course.shell import containing
 from ringscope.grading.advice import defects
@@ -24,6 +24,7 @@ from ringscope.grading.dbg_log.records import (
     parse_line,
     quote_line,
 )
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import pluralize, verb
 
 #: If this many server lines of one request have the coordinator's address, then the replicas

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from ringscope.actions.operations import OperationKind
 from ringscope.checking.course.debug_log import TIME_KEEPER, TIME_LINE_INTERVAL, LogLine
 from ringscope.checking.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.checking.course.official_mp2 import INVALID_KEY, STORE_TESTS
+from ringscope.checking.course.official_mp2 import STORE_TESTS
 from ringscope.grading.dbg_log.records import (
     UNNAMED,
     CreatedRecord,
@@ -32,7 +32,7 @@ from ringscope.grading.dbg_log.records import (
     TimeRecord,
 )
 from ringscope.simulation.scenario import Scenario
-from ringscope.simulation.scenario.course_driver import CRASH_TICK, TEST_TICKS
+from ringscope.simulation.scenario.course_driver import CRASH_TICK, INVALID_KEY, TEST_TICKS
 
 #: The ticks within which a failed peer must be removed. The assignment gives no number, so this is
 #: five times the 20-tick timeout of the course's template. The slowest of the usual protocols needs

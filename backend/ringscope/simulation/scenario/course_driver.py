@@ -15,6 +15,8 @@ from ringscope.simulation.scenario.rules import UNCOUNTED_OPERATIONS
 from ringscope.simulation.scenario.scenario import INSERT_TICK, Scenario
 from ringscope.support.randomness import draw_many, stream_key
 
+#: The peer to which all other peers send their join requests.
+INTRODUCER = 1
 #: The first tick in which `DROP_MSG` loses messages, and the first in which it no longer does.
 LOSS_TICKS = (51, 301)
 CRASH_TICK = 100

@@ -5,7 +5,6 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.report import Cause
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.branches import conditions
@@ -18,6 +17,7 @@ from ringscope.grading.advice.live_run import LiveRun
 from ringscope.grading.dbg_log.records import Record, ResultRecord
 from ringscope.peers.cpp.statements import Span, Statement
 from ringscope.peers.cpp.tracing import Instrumented
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 
 _FLAG = r"!?\s*(\w+(?:(?:\.|->)\w+)*(?:\([^()]*\))?)(?:\s*[=!]=\s*(?:true|false))?"
 _COMPARES = re.compile(r"[=!]=|(?<![<>-])[<>](?![<>])|^!|\bempty\(")

@@ -5,12 +5,12 @@
 
 from collections.abc import Collection, Iterator, Sequence
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.grading.advice import defects, wording
 from ringscope.grading.advice.lost_check import LossCause, LostCheck, has_one_address, request_cause
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
 from ringscope.grading.dbg_log.records import ResultRecord, at_lines, quote_line
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import capitalize, peer_set, pluralize, verb
 
 _NEEDS_ALL = (

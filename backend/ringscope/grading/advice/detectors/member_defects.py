@@ -5,11 +5,7 @@ from collections.abc import Iterable, Iterator
 from statistics import median_low
 
 from ringscope.grading.advice import defects, wording
-from ringscope.grading.advice.detectors.members import (
-    INTRODUCER,
-    counts_false_removals,
-    counts_repetitions,
-)
+from ringscope.grading.advice.detectors.members import counts_false_removals, counts_repetitions
 from ringscope.grading.advice.lost_check import (
     LossCause,
     LostCheck,
@@ -24,6 +20,7 @@ from ringscope.grading.dbg_log.records import (
     at_lines,
     quote_line,
 )
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import capitalize, peer_set
 
 #: The number of silent ticks after which the course's template removes a member.

@@ -22,10 +22,9 @@ from ringscope.grading.dbg_log.records import (
     at_lines,
     quote_line,
 )
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import capitalize, join_words, peer_set, pluralize, pronoun, verb
 
-#: The peer to which all other peers send their join requests.
-INTRODUCER = 1
 #: The maximum number of failed peers for which missing removals are reported.
 MAX_UNNOTICED = 3
 #: The maximum number of peers whose missing joins are listed.

@@ -6,7 +6,6 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.report import MAX_EVIDENCE
 from ringscope.grading.advice import defects, wording
 from ringscope.grading.advice.detectors.store_targets import ring_defects
@@ -20,6 +19,7 @@ from ringscope.grading.dbg_log.records import (
     RemovedRecord,
     at_lines,
 )
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import capitalize, peer_set, verb
 
 _WHY_SILENT = (

@@ -9,10 +9,11 @@ failed. In step 3.1 two have, so that request must fail. Step 5 uses a key that 
 official grader counts the lines in a step's *window*, which lasts until the next step.
 """
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY, RESULT_LINES
+from ringscope.checking.course.official_mp2 import RESULT_LINES
 from ringscope.grading.advice.lost_check import LostCheck
 from ringscope.grading.dbg_log.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
 from ringscope.grading.dbg_log.strict.mp2 import coordinator_mistake
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 
 
 def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:

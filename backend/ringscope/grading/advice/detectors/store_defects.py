@@ -8,7 +8,6 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.report import MAX_EVIDENCE
 from ringscope.grading.advice import defects, wording
 from ringscope.grading.advice.lost_check import (
@@ -34,6 +33,7 @@ from ringscope.grading.dbg_log.records import (
     at_lines,
     quote_line,
 )
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import peer_set
 
 _RING_EMPTY = OfCpp("updateRing does not fill the ring (the template's version does not fill it)")

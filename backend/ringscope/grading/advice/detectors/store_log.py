@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.checking.course.shell import cut, without_brackets
 from ringscope.grading.advice import defects, wording
 from ringscope.grading.advice.detectors.store_defects import logged_copies
@@ -10,6 +9,7 @@ from ringscope.grading.advice.lost_check import LossCause, LostCheck, has_one_ad
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.course_log import STEPS
 from ringscope.grading.dbg_log.records import OperationRecord, ResultRecord, at_lines, quote_line
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import capitalize, join_words, peer_set, pluralize, verb
 
 

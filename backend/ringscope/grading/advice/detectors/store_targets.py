@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.lost_check import (
     LossCause,
@@ -16,6 +15,7 @@ from ringscope.grading.advice.lost_check import (
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.course_log import CourseLog
 from ringscope.grading.dbg_log.records import at_lines
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import peer_set, pluralize, verb
 
 #: In about 30 of the course's creates, the coordinator is also a replica. If at least this many

@@ -4,7 +4,6 @@ import re
 from collections.abc import Sequence
 
 from ringscope.grading.advice import defects
-from ringscope.grading.advice.detectors.members import INTRODUCER
 from ringscope.grading.advice.live_run import LiveRun, Sent
 from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.messages import (
@@ -14,6 +13,7 @@ from ringscope.grading.advice.steps.messages import (
     is_readable,
     sent_to_others,
 )
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import peer_set
 
 #: A protocol that detects failures is never silent for this many ticks.

@@ -3,11 +3,11 @@
 from collections.abc import Sequence
 from functools import cached_property
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.events import OperationStarted
 from ringscope.grading.advice.live_run import Copy, LiveRun, Sent
 from ringscope.grading.dbg_log.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedRequest
 from ringscope.grading.dbg_log.records import ResultRecord
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 
 
 class OperationTrace:

@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 
 from ringscope.grading.advice import defects
-from ringscope.grading.advice.detectors.members import INTRODUCER
 from ringscope.grading.advice.live_run import LiveRun, Sent, Turn
 from ringscope.grading.advice.lost_check import LossCause, nearly_all, peer_cause
 from ringscope.grading.advice.steps.joining import JOIN_END_TICK
@@ -15,6 +14,7 @@ from ringscope.grading.advice.steps.messages import (
     sent_to_others,
 )
 from ringscope.grading.advice.steps.sending import find_silence
+from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import peer_set
 
 

@@ -2,12 +2,13 @@
 
 from collections.abc import Iterator
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY, RESULT_LINES
+from ringscope.checking.course.official_mp2 import RESULT_LINES
 from ringscope.grading.advice.live_run import LiveRun
 from ringscope.grading.advice.lost_check import LossCause, LostCheck
 from ringscope.grading.advice.steps import coordinator, placement, replicas
 from ringscope.grading.advice.steps.journey import OperationTrace
 from ringscope.grading.dbg_log.course_log import LoggedRequest
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 
 #: The maximum number of operations to follow before falling back to the log detectors.
 _MAX_FOLLOWED = 5

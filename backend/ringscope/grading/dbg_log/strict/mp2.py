@@ -2,10 +2,10 @@
 
 from collections.abc import Callable, Iterable, Sequence
 
-from ringscope.checking.course.official_mp2 import INVALID_KEY
 from ringscope.grading.dbg_log.course_log import ANSWER_DUE, CourseLog, LoggedRequest, is_copy
 from ringscope.grading.dbg_log.records import Record, ResultRecord
 from ringscope.grading.dbg_log.strict.rule import RuleResult, end, silence, strict_rule
+from ringscope.simulation.scenario.course_driver import INVALID_KEY
 from ringscope.support.phrasing import join_words, peer_set, pluralize
 
 #: The steps of the read and update tests that must succeed: those before stabilisation has to
