@@ -11,7 +11,7 @@ from ringscope.checking.history.plots import AMBER, BLUE, GREY, RED, TEAL
 from ringscope.emulnet.effect import CUT, LOST
 from ringscope.notebook.damaged_keys import NO_DAMAGE, Damage
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
-from ringscope.support.phrasing import blank_unprintable, pluralize, verb
+from ringscope.support.phrasing import blank_unprintable, clip, pluralize, verb
 
 #: The picture's width, and the radii of the circles that the peers and keys lie on, in pixels.
 SIDE = 360
@@ -262,7 +262,7 @@ def _reply_line(state: str, source: float, target: float) -> str:
 
 def _cut(text: str, letters: int) -> str:
     """Shorten `text` to at most `letters` characters, and make it safe to use in XML."""
-    return escape(blank_unprintable(text if len(text) <= letters else f"{text[: letters - 1]}…"))
+    return escape(blank_unprintable(clip(text, letters)))
 
 
 def _keys(snapshot: Snapshot, damage: Damage, only_key: str | None) -> Iterator[str]:

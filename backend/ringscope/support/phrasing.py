@@ -171,6 +171,11 @@ def clip(text: str, width: int) -> str:
     return text if len(text) <= width else text[: width - 1] + "…"
 
 
+def first_paragraph(text: str) -> str:
+    """Return the text before the first empty line, on one line."""
+    return " ".join(text.strip().partition("\n\n")[0].split())
+
+
 def escape_undecoded(text: str) -> str:
     r"""Replace undecodable bytes in `text` with escapes like `\x9d`, and shorten a long result.
 

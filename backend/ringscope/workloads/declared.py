@@ -15,7 +15,7 @@ from ringscope.actions.line_parser import LineParser, ScenarioError
 from ringscope.actions.request import Request
 from ringscope.support.intake.values import shown, suggest
 from ringscope.support.lazy import lazy_pattern
-from ringscope.support.phrasing import join_words
+from ringscope.support.phrasing import first_paragraph, join_words
 from ringscope.support.user_classes import own_copies, own_members
 from ringscope.workloads.always_true import ClassSource
 from ringscope.workloads.shipped import SUBJECTS, WORKLOADS, Natural, UniqueIds
@@ -226,7 +226,7 @@ class DeclaredWorkload:
         self._check_operation(kind, parameters)
         reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
         has_answer = found.return_annotation not in (None, "None")
-        meaning = _first_paragraph(getdoc(method) or "")
+        meaning = first_paragraph(getdoc(method) or "")
         helpers = {name for name, member in self.members.items() if isfunction(member)}
         may_refuse = not {"refuse", *helpers}.isdisjoint(method.__code__.co_names)
         arguments = [Argument.of(parameter, method.__globals__) for parameter in parameters]
@@ -411,7 +411,7 @@ def _subject_of(cls: type[Workload]) -> str:
 def _rule_of(name: str, bases: Sequence[type]) -> str:
     """Return the first paragraph of the last docstring among `bases`, as a sentence."""
     stated = next((base.__doc__ for base in reversed(bases) if base.__doc__), None)
-    rule = _first_paragraph(stated or f"The model {name} allows all answers.")
+    rule = first_paragraph(stated or f"The model {name} allows all answers.")
     return rule if rule.endswith((".", "!", "?")) else f"{rule}."
 
 
@@ -520,7 +520,3 @@ def _other_client_handlers(methods: Mapping[str, Callable[..., object]]) -> list
         if name not in of_store and parameters[1:2] == ["client"]:
             names.append(name)
     return names
-
-
-def _first_paragraph(text: str) -> str:
-    return " ".join(text.strip().partition("\n\n")[0].split())

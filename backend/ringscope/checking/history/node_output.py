@@ -7,7 +7,7 @@ import msgspec
 
 from ringscope.checking.history.marks import Mark, new_mark
 from ringscope.events import AnyEvent, NodePrinted, NodeSaid, TickEnded
-from ringscope.support.phrasing import blank_unprintable, capitalize, name_peers
+from ringscope.support.phrasing import blank_unprintable, capitalize, clip, name_peers
 
 #: The maximum numbers of `say` marks and printed lines per run. A final note reports the cut-off.
 MAX_SENTENCES = 2_000
@@ -51,7 +51,7 @@ class OutputTracker:
                 self._peers_by_sentence[event.text][event.peer] = None
             case NodePrinted() if len(self.lines) < MAX_LINES:
                 text = blank_unprintable(event.text[: MAX_WIDTH + 1].expandtabs(4))
-                text = text if len(text) <= MAX_WIDTH else text[: MAX_WIDTH - 1] + "…"
+                text = clip(text, MAX_WIDTH)
                 self.lines.append(PrintedLine(event.tick, event.peer, text))
             case NodePrinted() if len(self.lines) == MAX_LINES:
                 note = f"The peers have printed {MAX_LINES:,} lines. Later lines are not shown."

@@ -54,7 +54,7 @@ from ringscope.simulation.observed_run import EventDispatcher, EventObserver, de
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.scenario.rules import rules_of
 from ringscope.simulation.scenario.scenario import check_is_scenario
-from ringscope.support.phrasing import were_checked, with_seconds
+from ringscope.support.phrasing import first_paragraph, were_checked, with_seconds
 
 __all__ = [
     "PROPERTIES", "Property", "PropertyChange", "PropertyMonitor", "PropertyStatus",
@@ -276,7 +276,7 @@ class PropertyMonitor:
     def rule_of(self, name: str) -> str:
         """Return a sentence that states what the property called `name` requires."""
         doc = next(prop.__doc__ or "" for prop in self._properties if prop.name == name)
-        return " ".join(doc.partition("\n\n")[0].split())
+        return first_paragraph(doc)
 
     def status(self, name: str) -> PropertyStatus | None:
         """Return the latest status of the property `name`, or None if it has no verdict yet.

@@ -21,7 +21,7 @@ import msgspec
 from ringscope.actions.operations import OperationKind
 from ringscope.checking.course.debug_log import MAGIC, LogLine
 from ringscope.support.lazy import lazy_pattern
-from ringscope.support.phrasing import join_words, verb
+from ringscope.support.phrasing import clip, join_words, verb
 
 #: The peer number for a line without an address, such as the first record of a log.
 UNNAMED = 0
@@ -343,4 +343,4 @@ def at_lines(evidence: Iterable[Record | LogLine]) -> str:
 def quote_line(line: LogLine) -> str:
     """Return a line's message in quotes, without the address and tick, cut to 80 characters."""
     text = line.text.strip().partition("] ")[2] or line.text.strip()
-    return repr(text if len(text) <= 80 else text[:79] + "…")
+    return repr(clip(text, 80))

@@ -37,7 +37,7 @@ from ringscope.simulation.scenario.run_id import run_id
 from ringscope.simulation.scenario.scenario import Scenario, find_errors, parse_scenario
 from ringscope.simulation.scenario.stored_text import as_stored
 from ringscope.support.intake.recognition import clean_name
-from ringscope.support.phrasing import pluralize
+from ringscope.support.phrasing import first_paragraph, pluralize
 from ringscope.support.testcases import COURSE_SCENARIOS, is_node_file, is_node_name, shipped
 from ringscope.support.yielding import yielding
 
@@ -347,7 +347,7 @@ def _name_in_0_11(name: str) -> str:
 def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> ScenarioInfo:
     """Return the library entry for a file. A node's summary is taken from its module docstring."""
     source = scenario.code.source if is_node and scenario.code else None
-    summary = _first_paragraph(ast.parse(source or ""))
+    summary = _summary_of(ast.parse(source or ""))
     name = scenario.name
     text = scenario.text
     return ScenarioInfo(name, text, True, summary or _summary(name, text), group)
@@ -366,12 +366,11 @@ def _example_info(path: Path) -> ScenarioInfo:
     assert isinstance(assignment, ast.Assign)
     text = dedent(ast.literal_eval(assignment.value)).strip()
     text += f"\nNODE: {reference_of(path.stem, source)}\n"
-    return ScenarioInfo(path.stem, text, True, _first_paragraph(head), "node")
+    return ScenarioInfo(path.stem, text, True, _summary_of(head), "node")
 
 
-def _first_paragraph(module: ast.Module) -> str:
-    docstring = ast.get_docstring(module) or ""
-    return " ".join(docstring.partition("\n\n")[0].split())
+def _summary_of(module: ast.Module) -> str:
+    return first_paragraph(ast.get_docstring(module) or "")
 
 
 def _group(name: str, path: Path) -> ScenarioGroup:
