@@ -4,14 +4,7 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.legible import expect_legible
 from tests.browser.main_job import READ_CONF
-from tests.browser.workbench import (
-    expect_tick,
-    fetch_grade,
-    part,
-    sentences,
-    status,
-    visit,
-)
+from tests.browser.workbench import expect_tick, fetch_grade, part, sentences, status, visit
 
 pytestmark = pytest.mark.slow
 

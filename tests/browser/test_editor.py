@@ -6,12 +6,7 @@ from typing import Any
 
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
-from tests.browser.workbench import (
-    action,
-    expect_text,
-    open_scenario,
-    visit,
-)
+from tests.browser.workbench import action, expect_text, open_scenario, visit
 
 from ringscope.simulation.scenario.rules import NEWEST_RULES
 

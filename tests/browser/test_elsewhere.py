@@ -10,10 +10,7 @@ from threading import Thread
 import pytest
 from playwright.sync_api import Browser, Page, expect
 from tests.browser.diagnostics import serving
-from tests.browser.workbench import (
-    action,
-    expect_text,
-)
+from tests.browser.workbench import action, expect_text
 
 import ringscope as rs
 

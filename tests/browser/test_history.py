@@ -6,11 +6,7 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Locator, Page, expect
 from tests.browser.test_access import serious, serious_in_both_themes
-from tests.browser.workbench import (
-    expect_text,
-    option,
-    visit,
-)
+from tests.browser.workbench import expect_text, option, visit
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]

@@ -5,10 +5,7 @@ from collections.abc import Callable
 
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import tab_to
-from tests.browser.workbench import (
-    action,
-    expect_tick,
-)
+from tests.browser.workbench import action, expect_tick
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]

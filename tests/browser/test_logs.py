@@ -11,12 +11,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, expect
 from tests.browser.diagnostics import serving
-from tests.browser.workbench import (
-    action,
-    expect_text,
-    selected,
-    visit,
-)
+from tests.browser.workbench import action, expect_text, selected, visit
 from tests.cli.test_grade_program import BROKEN
 from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 from tests.waiting import PATIENCE

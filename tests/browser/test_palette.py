@@ -7,13 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import Locator, Page, expect
-from tests.browser.workbench import (
-    injected,
-    open_scenario,
-    option,
-    status,
-    visit,
-)
+from tests.browser.workbench import injected, open_scenario, option, status, visit
 
 from .conftest import LONG
 from .test_access import serious_in_both_themes, tab_to

@@ -10,13 +10,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, expect
 from tests.browser.test_access import serious
-from tests.browser.workbench import (
-    expect_state,
-    expect_text,
-    expect_tick,
-    selected,
-    visit,
-)
+from tests.browser.workbench import expect_state, expect_text, expect_tick, selected, visit
 
 from ringscope.analysis.runs.saved_page import whole_page
 from ringscope.simulation.inputs import RunInputs

@@ -4,12 +4,7 @@ import re
 from collections.abc import Callable
 
 from playwright.sync_api import Page, expect
-from tests.browser.workbench import (
-    expect_text,
-    expect_tick,
-    part,
-    visit,
-)
+from tests.browser.workbench import expect_text, expect_tick, part, visit
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]

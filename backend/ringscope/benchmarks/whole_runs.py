@@ -22,13 +22,7 @@ import ringscope
 from ringscope.actions.operations import ClientOperation, Create, Read, Update
 from ringscope.analysis.exports.run_folder import write_run
 from ringscope.benchmarks.measure import Bench, frozen_gc
-from ringscope.benchmarks.reference import (
-    INSERTS,
-    Reference,
-    ReferenceFailedError,
-    conf,
-    rebuild,
-)
+from ringscope.benchmarks.reference import INSERTS, Reference, ReferenceFailedError, conf, rebuild
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import combine, grade_run, read_log
 from ringscope.checking.result.campaign import grade_seed

@@ -34,12 +34,7 @@ import msgspec
 from click.core import ParameterSource
 
 from ringscope.checking.course.editions import NEWEST_EDITION
-from ringscope.cli.group import (
-    BadInput,
-    edition_option,
-    jobs_option,
-    main,
-)
+from ringscope.cli.group import BadInput, edition_option, jobs_option, main
 from ringscope.cli.option_types import TYPED_ARGUMENTS
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary

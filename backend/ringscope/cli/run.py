@@ -54,12 +54,7 @@ from ringscope.checking.result import run_verdict
 from ringscope.checking.result.run_verdict import RunChecker, RunVerdict
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import GradingVerdict, verdict_of, worst_of, worst_outcome
-from ringscope.cli.grade import (
-    advice_if_unbuilt,
-    join_seeds,
-    print_current_grades,
-    processes_for,
-)
+from ringscope.cli.grade import advice_if_unbuilt, join_seeds, print_current_grades, processes_for
 from ringscope.cli.grade_report import Rate, print_result
 from ringscope.cli.group import (
     FAILED,

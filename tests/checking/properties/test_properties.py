@@ -21,12 +21,7 @@ from ringscope.checking.properties import (
     summarize_properties,
 )
 from ringscope.checking.properties.property import recovery_limits
-from ringscope.events import (
-    AnyEvent,
-    PeerFailed,
-    RunStarted,
-    TickEnded,
-)
+from ringscope.events import AnyEvent, PeerFailed, RunStarted, TickEnded
 from ringscope.peers.membership.lists import MEMBER
 from ringscope.peers.ring import Ring
 from ringscope.simulation.cluster import Cluster

@@ -5,12 +5,7 @@ from ringscope.grading.advice.explain import hint_for
 from ringscope.grading.advice.lost_check import LostCheck
 from ringscope.grading.dbg_log.course_log import CourseLog
 
-from .conftest import (
-    Explain,
-    Lines,
-    causes,
-    without,
-)
+from .conftest import Explain, Lines, causes, without
 
 CHECK = Check("read.2", "Read it", 0, 9, False, "Expected much, saw little.")
 

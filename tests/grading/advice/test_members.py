@@ -4,15 +4,7 @@ import re
 
 import pytest
 
-from .conftest import (
-    Explain,
-    Lines,
-    causes,
-    failed,
-    member_line,
-    survivors,
-    without,
-)
+from .conftest import Explain, Lines, causes, failed, member_line, survivors, without
 
 
 def test_log_without_its_first_lines_is_diagnosed(

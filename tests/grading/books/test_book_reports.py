@@ -9,16 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
-from tests.grading.books.examples import (
-    ANN,
-    BOB,
-    CY,
-    TEAM,
-    check_of,
-    graded,
-    program_of,
-    roster_of,
-)
+from tests.grading.books.examples import ANN, BOB, CY, TEAM, check_of, graded, program_of, roster_of
 
 from ringscope.checking.course.report import Section
 from ringscope.grading.books import grade_book

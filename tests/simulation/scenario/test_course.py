@@ -9,9 +9,7 @@ from models.scenarios import scenario_of
 from ringscope.actions.operations import Create
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.course_driver import course_timeline
-from ringscope.simulation.scenario.course_driver import (
-    test_pairs as pairs_of,
-)
+from ringscope.simulation.scenario.course_driver import test_pairs as pairs_of
 
 GOLDEN = Path(__file__).parents[2] / "golden"
 

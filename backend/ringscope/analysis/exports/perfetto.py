@@ -16,11 +16,7 @@ from typing import Any
 import msgspec
 
 from ringscope.analysis.exports.traces import ExportTooLargeError, peer_facts
-from ringscope.checking.history.message_tracker import (
-    MessageTracker,
-    TickMessages,
-    TracedMessage,
-)
+from ringscope.checking.history.message_tracker import MessageTracker, TickMessages, TracedMessage
 from ringscope.events import (
     ActionApplied,
     ActionRejected,

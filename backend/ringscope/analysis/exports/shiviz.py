@@ -13,11 +13,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from ringscope.analysis.exports.traces import ExportTooLargeError, peer_facts
-from ringscope.checking.history.message_tracker import (
-    EventPosition,
-    MessageTracker,
-    TracedMessage,
-)
+from ringscope.checking.history.message_tracker import EventPosition, MessageTracker, TracedMessage
 from ringscope.emulnet.effect import CUT, LOST
 from ringscope.simulation.rerun import ComputedTick, Rerun
 

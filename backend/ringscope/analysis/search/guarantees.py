@@ -9,11 +9,7 @@ from ringscope.analysis.search.coverage import Reached
 from ringscope.analysis.search.profiles import profile_of
 from ringscope.checking.audit.blame import ALWAYS_COUNTED, find_late_lists, sort_violations
 from ringscope.checking.audit.exemptions.evidence import Evidence
-from ringscope.checking.audit.exemptions.table import (
-    LOST_STATE,
-    OUTSIDE,
-    STORE_PROPERTIES,
-)
+from ringscope.checking.audit.exemptions.table import LOST_STATE, OUTSIDE, STORE_PROPERTIES
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties import (
     PropertyMonitor,

@@ -19,13 +19,7 @@ from ringscope.analysis.why.nodes import has_handlers
 from ringscope.analysis.why.store.rounds import Round, RoundTracker
 from ringscope.checking.properties import properties_of
 from ringscope.checking.properties.store import Consistency
-from ringscope.events import (
-    CopyDropped,
-    CopyStored,
-    OperationEnded,
-    OperationStarted,
-    PeerFailed,
-)
+from ringscope.events import CopyDropped, CopyStored, OperationEnded, OperationStarted, PeerFailed
 from ringscope.peers.store.messages import TRANSACTION, Copy, Version
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun

@@ -16,10 +16,7 @@ from contextlib import closing
 
 from msgspec.structs import replace
 
-from ringscope.checking.audit.answers import (
-    report_harm,
-    report_untested,
-)
+from ringscope.checking.audit.answers import report_harm, report_untested
 from ringscope.checking.audit.attribution import Harm, attribute, rank_harm
 from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.ending import Ending, FinalDoubt, FinalHarm, HarmKind

@@ -6,10 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import asdict, replace
 
 from ringscope.actions.operations import OPERATIONS
-from ringscope.checking.audit.answers import (
-    report_harm,
-    report_untested,
-)
+from ringscope.checking.audit.answers import report_harm, report_untested
 from ringscope.checking.audit.attribution import Harm, attribute
 from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.episodes import Episode, list_incidents

@@ -28,11 +28,7 @@ from ringscope.checking.audit.recovery import (
     list_unsettled,
 )
 from ringscope.checking.audit.report import ToleranceReport
-from ringscope.checking.audit.wording import (
-    as_clause,
-    name_faults,
-    survival_headline,
-)
+from ringscope.checking.audit.wording import as_clause, name_faults, survival_headline
 from ringscope.checking.history.incidents import Incident
 from ringscope.checking.properties import PropertySummary, assumptions
 from ringscope.checking.properties.fault_free import find_fault_free_start

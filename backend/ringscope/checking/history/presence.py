@@ -4,13 +4,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from ringscope.checking.history import Tracker
-from ringscope.events import (
-    ActionApplied,
-    PeerFailed,
-    PeerLeaving,
-    PeerLeft,
-    PeerStarted,
-)
+from ringscope.events import ActionApplied, PeerFailed, PeerLeaving, PeerLeft, PeerStarted
 from ringscope.simulation.faults.peers import Forget
 from ringscope.simulation.scenario import Scenario
 

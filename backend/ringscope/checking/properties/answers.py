@@ -20,11 +20,7 @@ from ringscope.checking.properties.property import (
 )
 from ringscope.checking.properties.single_copy import Call
 from ringscope.checking.properties.wrong_answers import MAX_WRONG_ANSWERS, KeyAnswers, WrongAnswer
-from ringscope.events import (
-    AnyEvent,
-    OperationEnded,
-    OperationStarted,
-)
+from ringscope.events import AnyEvent, OperationEnded, OperationStarted
 from ringscope.simulation.scenario import Scenario
 from ringscope.support.phrasing import capitalize, join_words, verb, were_checked
 from ringscope.workloads.checker import (

@@ -22,12 +22,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from ringscope.grading.books.corrections import (
-    SEEN_CELL,
-    Correction,
-    parse_table,
-    read_corrections,
-)
+from ringscope.grading.books.corrections import SEEN_CELL, Correction, parse_table, read_corrections
 from ringscope.grading.books.mark_sheet import MarkSheet
 from ringscope.grading.books.stored_book import StoredBook, name_row
 from ringscope.grading.students.tables import MAX_TABLE, decode_table

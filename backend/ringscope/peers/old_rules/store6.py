@@ -41,11 +41,7 @@ from ringscope.peers.store.messages import (
 from ringscope.peers.store.node import Emit, LateStart, Post
 from ringscope.peers.store.replica import LEASE_TICKS, Lease, Replica
 from ringscope.peers.store.roster import PeerRoster
-from ringscope.peers.store.stabilisation import (
-    OFFER_RETRY_TICKS,
-    UNDECIDED_TICKS,
-    without,
-)
+from ringscope.peers.store.stabilisation import OFFER_RETRY_TICKS, UNDECIDED_TICKS, without
 
 
 def owned_ranges(ring: Ring, peer: int) -> tuple[int, ...]:

@@ -10,12 +10,7 @@ from typing import NamedTuple
 
 from ringscope.peers.ring import Ring
 from ringscope.peers.store.coordinator import NEVER
-from ringscope.peers.store.messages import (
-    TRANSACTION,
-    QueryRequest,
-    Version,
-    make_repair_version,
-)
+from ringscope.peers.store.messages import TRANSACTION, QueryRequest, Version, make_repair_version
 from ringscope.peers.store.replica import Replica
 
 #: The primary waits `SETTLE_TICKS` for a writer before it repairs a contested copy. Each further

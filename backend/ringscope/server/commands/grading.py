@@ -34,12 +34,7 @@ from ringscope.server.commands.scenario_choice import (
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
 from ringscope.server.jobs.omitted_corrections import Decision, StaffDecisions
-from ringscope.server.jobs.reports import (
-    BOOK_REPORTS,
-    SMALL_REPORT_BYTES,
-    BookFormat,
-    logs_report,
-)
+from ringscope.server.jobs.reports import BOOK_REPORTS, SMALL_REPORT_BYTES, BookFormat, logs_report
 from ringscope.server.problems import as_invalid, conflict, invalid
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading

@@ -5,12 +5,7 @@ from functools import lru_cache
 
 from ringscope.emulnet.codes import Codes
 from ringscope.peers.membership.registry import PROTOCOLS
-from ringscope.peers.old_rules.membership11 import (
-    SEEKS_NEVER,
-    SEEKS_ONCE,
-    get_old_turn,
-    seek_group,
-)
+from ringscope.peers.old_rules.membership11 import SEEKS_NEVER, SEEKS_ONCE, get_old_turn, seek_group
 from ringscope.simulation.member_lists import MemberLists, run_ticks
 from ringscope.support.kernel import kernel_with
 

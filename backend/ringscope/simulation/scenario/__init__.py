@@ -7,12 +7,7 @@ of the simulation's behaviour.
 """
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.simulation.scenario.scenario import (
-    MAX_FILE,
-    Scenario,
-    load_scenario,
-    parse_scenario,
-)
+from ringscope.simulation.scenario.scenario import MAX_FILE, Scenario, load_scenario, parse_scenario
 from ringscope.support.testcases import COURSE_SCENARIOS, shipped
 
 __all__ = [

@@ -3,13 +3,7 @@
 import json
 import re
 
-from tests.analysis.why.fact_checks.common import (
-    LISTS,
-    arrived,
-    has_ended,
-    of,
-    shows,
-)
+from tests.analysis.why.fact_checks.common import LISTS, arrived, has_ended, of, shows
 
 from ringscope import events as e
 from ringscope.analysis.why.facts import code

@@ -2,12 +2,7 @@
 
 import re
 
-from tests.analysis.why.fact_checks.common import (
-    applied,
-    of,
-    shows,
-    were_done,
-)
+from tests.analysis.why.fact_checks.common import applied, of, shows, were_done
 
 from ringscope import events as e
 from ringscope.analysis.why.facts import counterfactuals

@@ -16,10 +16,7 @@ from ringscope.analysis.why.scenario_comments import ViolationNotes
 from ringscope.checking.audit.exemptions.course import CourseLimits
 from ringscope.checking.audit.exemptions.table import CPP_EXEMPTIONS
 from ringscope.checking.audit.violation import Violation
-from ringscope.events import (
-    CopyStored,
-    OperationEnded,
-)
+from ringscope.events import CopyStored, OperationEnded
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.faults.messages import (
     DropMessage,

@@ -13,11 +13,7 @@ from ringscope.analysis.why.nodes.handler_calls import (
     SentMessage,
     changed_members,
 )
-from ringscope.analysis.why.nodes.handler_steps import (
-    call_steps,
-    trigger_of,
-    unhandled,
-)
+from ringscope.analysis.why.nodes.handler_steps import call_steps, trigger_of, unhandled
 from ringscope.analysis.why.nodes.state import show
 from ringscope.checking.history.incidents import ABSENCES
 from ringscope.events import MembersRemoved

@@ -15,11 +15,7 @@ from ringscope.analysis.why.facts.store import (
     RepliesUseless,
     RoundHindered,
 )
-from ringscope.analysis.why.store.rounds import (
-    ROUND_TICKS,
-    ReplicaExchange,
-    Round,
-)
+from ringscope.analysis.why.store.rounds import ROUND_TICKS, ReplicaExchange, Round
 from ringscope.analysis.why.traced_operation import TracedOperation
 from ringscope.checking.history.incidents import Incident
 from ringscope.checking.history.message_tracker import TracedMessage

@@ -10,11 +10,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.checking.history.message_tracker import (
-    EventPosition,
-    MessageTracker,
-    TracedMessage,
-)
+from ringscope.checking.history.message_tracker import EventPosition, MessageTracker, TracedMessage
 from ringscope.checking.history.waits import Wait
 from ringscope.events import MessagesSent, OperationStarted
 from ringscope.peers.store.coordinator import PendingOperation

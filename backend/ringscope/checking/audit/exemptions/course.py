@@ -8,13 +8,7 @@ neither case.
 from typing import Any
 
 from ringscope.checking.properties.property import DISTURBANCES, Disturbances
-from ringscope.events import (
-    AnyEvent,
-    CopyStored,
-    MembersJoined,
-    MembersRemoved,
-    OperationStarted,
-)
+from ringscope.events import AnyEvent, CopyStored, MembersJoined, MembersRemoved, OperationStarted
 from ringscope.simulation.scenario import Scenario
 
 #: An operation coincides with a removal, a restored copy or a fault if it is within this many

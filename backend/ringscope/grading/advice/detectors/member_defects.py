@@ -6,11 +6,7 @@ from statistics import median_low
 
 from ringscope.grading.advice import defects, wording
 from ringscope.grading.advice.detectors.members import counts_false_removals, counts_repetitions
-from ringscope.grading.advice.lost_check import (
-    LossCause,
-    LostCheck,
-    nearly_all,
-)
+from ringscope.grading.advice.lost_check import LossCause, LostCheck, nearly_all
 from ringscope.grading.advice.wording import OfCpp
 from ringscope.grading.dbg_log.records import (
     JoinedRecord,

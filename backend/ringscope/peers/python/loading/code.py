@@ -23,11 +23,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.operations import OperationKind
 from ringscope.events import Caller
 from ringscope.peers.python.assumptions import assumptions_of
-from ringscope.peers.python.conditions import (
-    NodeConditions,
-    find_ignored_conditions,
-    recovery_of,
-)
+from ringscope.peers.python.conditions import NodeConditions, find_ignored_conditions, recovery_of
 from ringscope.peers.python.constants import NodeConstants
 from ringscope.peers.python.inspection.feature_use import FeatureUse, features_of
 from ringscope.peers.python.inspection.mentions import Mentions
