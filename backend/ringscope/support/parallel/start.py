@@ -29,7 +29,7 @@ def package_folders() -> list[str]:
     Other folders, such as that of a script or a node, may have modules with any name. So may the
     working folder, which is only included if Ringscope itself is there.
     """
-    home = str(_CHILD_SCRIPT.parents[2])
+    home = str(_CHILD_SCRIPT.parents[3])
     folders = []
     for entry in sys.path:
         # The finder of a relative entry keeps its folder if the working folder changes.
