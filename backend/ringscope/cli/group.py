@@ -4,36 +4,26 @@ Errors are reported as a short message and an exit code. Set RINGSCOPE_TRACEBACK
 traceback of an unexpected error.
 """
 
-__lazy_modules__ = [
-    "concurrent.futures",
-    "rich.console",
-    "ringscope.checking.course.editions",
-    "ringscope.simulation.scenario",
-    "ringscope.support.parallel.map",
-]
-
 import errno
 import os
 import sys
 from collections.abc import Callable
-from concurrent.futures import BrokenExecutor
 from contextlib import redirect_stdout
 from io import TextIOWrapper
 from pathlib import Path
 from types import FrameType
-from typing import Any, NoReturn, TextIO
+from typing import TYPE_CHECKING, Any, NoReturn, TextIO
 
 import click
-from rich.console import Console
 
 from ringscope import __version__
-from ringscope.checking.course.editions import EDITIONS
 from ringscope.cli.option_types import ReadingCommand, ignore_empty
 from ringscope.peers.python.inspection.own_code import is_of_file
-from ringscope.simulation.scenario import ScenarioError
-from ringscope.support.parallel.map import ReleaseError
 from ringscope.support.parallel.start import MAX_JOBS, import_and_freeze
 from ringscope.support.system.files import describe_os_error, is_closed_pipe
+
+if TYPE_CHECKING:
+    from rich.console import Console
 
 #: The module and the short help of each command. A module is imported only when one of its commands
 #: is called, which keeps `--help` fast.
@@ -120,8 +110,10 @@ roster_option = click.option(
 )
 
 
-def console_on(stream: TextIO, **options: Any) -> Console:
+def console_on(stream: TextIO, **options: Any) -> "Console":
     """Return a Rich console for `stream`. Its output to files and pipes is the same on every OS."""
+    from rich.console import Console
+
     legacy_windows = None if stream.isatty() else False
     # Emoji codes are off, so that a user's key such as :smile: is printed as it is.
     return Console(file=stream, legacy_windows=legacy_windows, emoji=False, **options)
@@ -160,6 +152,8 @@ def warn_of_ignored_options(reason: str, *names: str) -> None:
 
 def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[..., None]]:
     """Return a decorator that adds `--edition`, the version of the course's grading scripts."""
+    from ringscope.checking.course.editions import EDITIONS
+
     editions = click.Choice(list(EDITIONS))
     words = "Grade by this edition of the course's grading scripts."
     return click.option("--edition", type=editions, default=default, help=words)
@@ -258,6 +252,11 @@ class LazyGroup(click.Group):
                 "the group is too large for this machine's memory; lower MAX_NNB"
             ) from None
         except Exception as error:
+            from concurrent.futures import BrokenExecutor
+
+            from ringscope.simulation.scenario import ScenarioError
+            from ringscope.support.parallel.map import ReleaseError
+
             if isinstance(error, ScenarioError | ReleaseError | BrokenExecutor):
                 raise BadInput(str(error)) from None
             if os.environ.get("RINGSCOPE_TRACEBACK"):
