@@ -185,7 +185,7 @@ def read_messages(package):
     """Yield every text that the package may show: its strings, public help and page."""
     for file in package.rglob("*.py"):
         is_example = file.relative_to(package).parts[0] in ("manual", "testcases")
-        if is_example or file.name.startswith("_manual"):  # Their paths are within the manual.
+        if is_example or file.name.startswith("manual"):  # Their paths are within the manual.
             continue
         nodes = list(ast.walk(ast.parse(file.read_text("utf-8"))))
         docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}

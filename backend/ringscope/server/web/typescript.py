@@ -55,7 +55,7 @@ _ALIASES = {
     "FaultImpact": FaultImpact,
     "FieldKind": FieldKind,
 }
-_JSON2TS = Path(__file__).parents[4] / "frontend/node_modules/json-schema-to-typescript"
+_JSON2TS = Path(__file__).parents[4] / "frontend" / "node_modules" / "json-schema-to-typescript"
 _JSON2TS_OPTIONS = (
     "--bannerComment=",
     "--ignoreMinAndMaxItems",
