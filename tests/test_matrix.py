@@ -445,7 +445,8 @@ def test_every_host_has_a_row_in_the_feature_matrix(tmp_path, monkeypatch):
     scenarios = (
         rs.load(f"MAX_NNB: 5\n{host.settings}", **Doors(host, "").values) for host in HOSTS.values()
     )
-    assert {*map(hosts.host_class, scenarios)} == {h for h in defined if not inspect.isabstract(h)}
+    covered = {cls for cls in map(hosts.host_class, scenarios) if "old_rules" not in cls.__module__}
+    assert covered == {cls for cls in defined if not inspect.isabstract(cls)}
 
 
 def test_every_command_that_takes_a_run_has_a_column_in_the_feature_matrix():

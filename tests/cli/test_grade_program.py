@@ -18,6 +18,7 @@ from tests.grading.submissions.programs.conftest import MAKEFILE, NEEDS_MAKE, PE
 from tests.support.intake.forms import zipped
 
 from ringscope.cli import main
+from ringscope.grading.submissions.programs.batch import Batch
 from ringscope.simulation.scenario import COURSE_SCENARIOS
 from ringscope.support.testcases import NODES_DIR
 
@@ -75,7 +76,7 @@ def test_grading_that_stops_early_keeps_the_earlier_report_and_results(invoke, m
     assert invoke(*command, "--regrade", "--out", "notes.csv").exit_code == 2
     assert sorted(Path("book/.ringscope-book").iterdir()) == state
 
-    monkeypatch.setattr("ringscope.grading.Batch.grades", Mock(side_effect=KeyboardInterrupt))
+    monkeypatch.setattr(Batch, "grades", Mock(side_effect=KeyboardInterrupt))
     assert invoke(*command, "--out", "report.csv").exit_code != 0
     assert Path("report.csv").read_text() == report
 

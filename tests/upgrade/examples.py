@@ -17,8 +17,8 @@ ROOT = Path(__file__).parents[2]
 #: The results that the last release got from its own examples.
 RECORD = Path(__file__).with_name("examples.json")
 PAGE_SUFFIXES = (".md", ".ipynb")
-#: The pages copy some folders of C++ from the tests.
-_PARTS = ("README.md", "docs/", "testcases/", "tests/peers/cpp/")
+#: These are paths in the release. Its pages copy some folders of C++ from its tests.
+_PARTS = ("README.md", "docs/", "testcases/", "tests/cpp/")
 
 
 def extract_release(release: Release, folder: Path) -> Path:

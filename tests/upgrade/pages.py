@@ -48,7 +48,7 @@ _SHORTENINGS = {
 #: For each page, the files that it expects its reader to have, and their paths in the release.
 _READERS_FILES = {
     "docs/reference/cli.md": {"node.py": "testcases/nodes/store.py"},
-    "docs/reference/cpp.md": {"my-mp2": "tests/peers/cpp/solution"},
+    "docs/reference/cpp.md": {"my-mp2": "tests/cpp/solution"},
     "docs/reference/nodes.md": {"store.py": "testcases/nodes/store.py"},
 }
 #: These functions record what a pipe or a redirection would hide.

@@ -77,8 +77,8 @@ SPELLINGS = {
 }
 #: The beginning of a program that can play a scenario, for the limit of its first peer.
 WORKER = """import pickle, sys
-from shortcuts import run
-def value(scenario): return run(scenario).nodes[0].node.limit
+from ringscope.simulation.inputs import RunInputs
+def value(scenario): return RunInputs.of(scenario).run().nodes[0].node.limit
 """
 
 

@@ -82,7 +82,7 @@ def test_a_worker_process_computes_the_same_as_the_server(time: VirtualTime) -> 
         there, here = (tick.run(engine.draw("running", whole=True)) for tick in (far, near))
         assert (there.changes, there.whole) == (here.changes, here.whole)
         assert far.run(engine.draw("running")).changes == b"", "nothing has changed since"
-        grade = engine.grade(tick, injected=tick > 25)
+        grade = engine.grade_so_far(tick, injected=tick > 25)
         for question in (engine.snapshot(), engine.current_state_hash(), engine.history(), grade):
             assert encode(far.run(question)) == encode(near.run(question))
     far.close()
