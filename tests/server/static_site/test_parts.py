@@ -51,6 +51,25 @@ def test_every_kernel_can_be_translated_to_javascript() -> None:
         assert f"run_ticks-ringscope.peers.membership.{protocol}" in script
 
 
+#: Looks up each protocol's loops as a browser does, in the translation that is read from stdin.
+FIND_LOOPS = """
+script = sys.stdin.read()
+sys.modules["bridge"].findKernel = lambda name: f'"{name}":' in script
+from ringscope.peers.membership.registry import PROTOCOLS
+from ringscope.simulation.member_lists import _ticks
+from ringscope.simulation.old_rules.member_lists import get_old_loop
+for name in PROTOCOLS:
+    _ticks(name)
+    get_old_loop(name)
+"""
+
+
+@pytest.mark.slow
+def test_the_browser_finds_the_translated_loop_of_each_protocol() -> None:
+    command = [sys.executable, "-c", LOAD_ENGINE + FIND_LOOPS]
+    subprocess.run(command, input=translate(all_kernels()), text=True, check=True)
+
+
 def halve(row):
     return row[0] / 2
 

@@ -24,7 +24,8 @@ def kernel_with(loop: Callable[..., Any], **functions: Callable[..., Any]) -> Ca
 
     `functions` select the version. With `turn=f`, it calls `f` wherever `loop` calls `turn`.
     """
-    name = "-".join([loop.__name__, *(function.__module__ for function in functions.values())])
+    names = [f"{function.__module__}.{function.__name__}" for function in functions.values()]
+    name = "-".join([loop.__name__, *names])
     found = _translated(loop, name)
     assert found, f"{name} has not been translated"
     return found
@@ -42,6 +43,7 @@ def _translated(function: Callable[..., Any], name: str) -> Callable[..., Any] |
         return _result(msgspec.json.decode(call(_encode(arguments).decode())), arguments)
 
     translated.__module__ = function.__module__
+    translated.__name__ = function.__name__
     return translated if call else None
 
 
