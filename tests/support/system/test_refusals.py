@@ -58,7 +58,7 @@ def test_grader_library_on_windows_points_to_wsl():
 
 
 #: These run only behind a refusal, or only in a browser.
-NOT_ON_WINDOWS = ("benchmarks.", "nodes.programs.guest.", "site.browser.")
+NOT_ON_WINDOWS = ("benchmarks.", "peers.programs.guest.", "server.static_site.browser.")
 IMPORT_ALL = f"""
 import importlib, pathlib, ringscope
 top = pathlib.Path(ringscope.__file__).parent
