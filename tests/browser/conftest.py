@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 import requests
+from filelock import FileLock
 from playwright.sync_api import (
     Browser,
     BrowserContext,
@@ -107,7 +108,10 @@ def browser() -> Iterator[Browser]:
 @pytest.fixture(scope="session")
 def static_site(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The static site, in a sub-folder of a host."""
-    build_site(folder := tmp_path_factory.mktemp("host") / "course", demos=["read"])
+    folder = tmp_path_factory.mktemp("host") / "course"
+    # Vite refuses to build while another worker of pytest is building.
+    with FileLock(ROOT / "build/locks/site"):
+        build_site(folder, demos=["read"])
     return folder
 
 
