@@ -4,7 +4,7 @@ Compiling them at import would slow down every command, although each needs only
 """
 
 import re
-from typing import Any, AnyStr, cast
+from typing import Any, cast
 
 
 class _LazyPattern:
