@@ -302,6 +302,9 @@ def _as_harm(period: Period, finding: Finding) -> FinalHarm:
         is_bug=finding.result == "broken",
         limit=limit.clause if limit else "",
         guarantee=finding.guarantee,
+        key=finding.key,
+        tick=finding.tick,
+        transaction=finding.transaction,
     )
 
 

@@ -38,6 +38,10 @@ class FinalHarm(msgspec.Struct, frozen=True):
         limit: A clause on how the faults have exceeded the limits, or "". If there is none and
             `is_bug` is false, the reason for the harm is not known.
         guarantee: The name of the violated property, or "".
+        key: An example of a harmed key, if the harm is about keys.
+        tick: The tick of that example. For the keys that an audit has read, it is the last tick
+            before the audit.
+        transaction: The client's operation in that example, if there is one.
     """
 
     kind: HarmKind
@@ -45,6 +49,9 @@ class FinalHarm(msgspec.Struct, frozen=True):
     is_bug: bool = False
     limit: str = ""
     guarantee: str = ""
+    key: str | None = None
+    tick: int | None = None
+    transaction: int | None = None
 
 
 class FinalDoubt(msgspec.Struct, frozen=True):
