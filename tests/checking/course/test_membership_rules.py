@@ -1,13 +1,18 @@
 """The MP1 rules on made-up events. Counting must give the same points as reading the log."""
 
+import random
+
 import pytest
 
+import ringscope as rs
+from ringscope.analysis.runs.engine import RunEngine
 from ringscope.checking.course.counted_mp1 import CountedLog
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.editions import EDITIONS
 from ringscope.checking.course.official import read_log
 from ringscope.checking.course.official_mp1 import grade_membership
 from ringscope.events import MembersJoined, MembersRemoved, PeerFailed, PeerStarted
+from ringscope.simulation.inputs import RunInputs
 
 
 def make_events(peers, failed, removals, started=None):
@@ -52,8 +57,8 @@ ONE, TWO = removed_by_all(5, 1), removed_by_all(5, 1, 2)
         ("multi", ([1, 2], TWO), [10, 10, 10]),
         ("multi", ([1, 2], TWO[1:]), [10, 5, 5]),
         ("multi", ([1, 2], [*TWO, (3, 4)]), [10, 10, 0]),
-        # The script examines one failed peer too many for completeness, but not for accuracy.
-        ("multi", ([1, 2, 3, 4], removed_by_all(5, 1, 2, 3, 4) * 3), [10, 15, 0]),
+        # The script examines one failed peer too many, and would pay 15 for completeness.
+        ("multi", ([1, 2, 3, 4], removed_by_all(5, 1, 2, 3, 4) * 3), [10, 10, 0]),
         ("multi", ([1, 2, 3, 4], removed_by_all(5, 1, 2, 3, 4)), [10, 0, 10]),
     ],
 )
@@ -65,8 +70,8 @@ def test_five_peers_get_the_same_points_from_their_log_and_from_counting(test, s
         assert [result.check.points for result in results] == points
 
 
-@pytest.mark.parametrize(("repeats", "points"), [(3, [10, 20, 0]), (1, [10, 0, 20])])
-def test_the_script_of_2014_gives_points_for_every_failed_peer(repeats, points):
+@pytest.mark.parametrize(("repeats", "points"), [(3, [10, 10, 0]), (1, [10, 0, 10])])
+def test_a_check_has_at_most_its_maximum_although_the_script_of_2014_pays_20(repeats, points):
     results = grade(
         "multi", 5, [1, 2, 3, 4], removed_by_all(5, 1, 2, 3, 4) * repeats, edition="2014"
     )
@@ -122,3 +127,40 @@ def test_counting_accepts_the_right_total_of_joins_as_the_script_does():
     for event in *(PeerStarted(0, peer, False) for peer in (1, 2, 3)), MembersJoined(5, [1], [2]):
         counted.on_event(event)
     assert counted.results("single")[0].check.passed
+
+
+@pytest.mark.parametrize("peers", [4, 5, 10, 13])
+def test_no_check_exceeds_its_maximum_whichever_peers_fail(peers):
+    generator = random.Random(peers)
+    for _ in range(25):
+        failed = generator.sample(range(1, peers + 1), generator.randrange(peers))
+        removals = removed_by_all(peers, *failed) * generator.randint(1, 3)
+        story = failed, removals[generator.choice([0, 0, 1, peers]) :]
+        counted = CountedLog(peers)
+        for event in make_events(peers, *story):
+            counted.on_event(event)
+        for test in "single", "multi", "drop":
+            results = counted.results(test)
+            for edition in EDITIONS:
+                results += grade(test, peers, *story, edition=edition)
+            for check, *_ in results:
+                assert 0 <= check.points <= check.max, (story, check)
+                assert check.passed == (check.points == check.max)
+
+
+@pytest.mark.parametrize(
+    ("lines", "points"),
+    [
+        ("AT 234 FAIL 4\nAT 237 RESTART 4", [10, 10, 10]),
+        ("AT 151 FAIL 10", [10, 10, 2]),
+    ],
+)
+def test_a_sixth_crash_earns_no_extra_points_at_any_tick_of_a_run(lines, points):
+    engine = RunEngine(RunInputs.of(rs.load("multifailure", timeline=lines)), "run")
+    engine.finish()
+    for tick in range(100, 701, 30):
+        section = engine.grade(tick, injected=False).mp1
+        assert section.total == sum(check.points for check in section.checks)
+        for check in section.checks:
+            assert max(check.points, check.provisional_points) <= check.max
+    assert [check.points for check in section.checks] == points

@@ -195,7 +195,7 @@ def test_multifailure_gives_partial_points_for_missing_or_extra_removals(
     assert points["multi.accuracy"] == accuracy
 
 
-def test_six_failed_peers_give_twelve_of_ten_points(
+def test_six_failed_peers_give_no_more_than_ten_points(
     perfect: dict[str, Lines], grade: Grade
 ) -> None:
     lines = perfect["multifailure"]
@@ -203,7 +203,7 @@ def test_six_failed_peers_give_twelve_of_ten_points(
     extra = [f" {sixth} [100] Node failed at time = 100"]
     extra += [f" {survivor(lines, n)} [122] Node {sixth} removed at time 122" for n in range(1, 5)]
     extra += [f" {survivor(lines, 1)} [130] Node {sixth} removed at time 130"]
-    assert grade("multifailure", lines + extra)["multi.completeness"] == 12
+    assert grade("multifailure", lines + extra)["multi.completeness"] == 10
 
 
 def test_two_spellings_of_one_failure_count_as_two_failed_peers(

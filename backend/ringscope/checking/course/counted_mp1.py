@@ -95,7 +95,7 @@ class CountedLog(Tracker):
         named = self._named[sorted(self._failed, key=address)]
         wanted = survivors * (expected - 1)
         noticed = int(np.count_nonzero(named[: expected + 1] >= survivors))
-        exact = min(expected, int(np.count_nonzero(self._removals - named == wanted)))
+        exact = int(np.count_nonzero(self._removals - named == wanted))
 
         def result(rule: str, good: int, wants: str) -> OfficialResult:
             reason = (

@@ -180,14 +180,18 @@ def official_result(
     """Build the result of the grading rule `check_id`. The check passes if it has full points.
 
     Args:
-        points: The points earned, or True for full points and False for none.
+        points: The points earned, or True for full points and False for none. The check gets
+            at most its maximum.
         reason: A pair of texts (expected, seen), or one complete sentence.
         evidence: The log lines that support the result. Only the first `MAX_EVIDENCE` are kept, and
             the last of these gives the check its tick.
         decided: The tick from which the result is final. None means only at the end of the run.
     """
     max_points, title, text, wants = _RULES_OF_ALL_EDITIONS[check_id]
-    points = max_points * points if isinstance(points, bool) else points
+    if isinstance(points, bool):
+        points = max_points if points else 0
+    # The MP1 script pays for each failed peer that it examines, even for a sixth one.
+    points = min(points, max_points)
     if isinstance(reason, str):
         expected = wants or text
         seen = reason
@@ -196,7 +200,7 @@ def official_result(
         reason = f"Expected {expected}, saw {seen}."
     shown = tuple(LogEvidence(*line) for line in islice(evidence, MAX_EVIDENCE))
     tick = shown[-1].tick if shown else decided
-    passed = points >= max_points
+    passed = points == max_points
     check = Check(check_id, title, points, max_points, passed, reason, shown, tick)
     return OfficialResult(check, decided, expected, seen)
 

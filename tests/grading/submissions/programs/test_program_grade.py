@@ -126,9 +126,3 @@ def test_stopping_early_gives_the_same_points_as_doing_all_runs(
     early = ProgramResults("mp2", BUILT, {"read": runs[:done]}, skipped=planned - done)
     of_all = grade_of({"read": runs}, planned, count=count)
     assert summarize_submission(ANN, early, planned, count, {}).points == of_all.points
-
-
-def test_nobody_gets_more_than_full_marks() -> None:
-    """The course's script gives 12 of 10 points for a log that names six failed peers."""
-    grade = grade_of({"read": [run(3, 5)]}, 1)
-    assert (grade.points, grade.max, grade.totals) == (6, 6, (8,))

@@ -86,7 +86,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
 
     @property
     def points(self) -> int | float:
-        """The total of `section`, but at most full marks. The oldest scripts can give more."""
+        """The total of `section`, but at most full marks. An older stored grade can have more."""
         return min(self.section.total, self.section.max)
 
     @property

@@ -95,7 +95,7 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         The points of `section` are scaled to the points of the test, and rounded down. Without a
         rubric, `section` has a single check of one point, which stands for all of `demands`.
         """
-        share = min(int(section.total), section.max) * self.points // section.max
+        share = int(section.total) * self.points // section.max
         prefix = HIDDEN if self.hidden else "own."
         name = prefix + self.name
         title = f"Scenario {self.name}"

@@ -229,12 +229,6 @@ def summarize_submission(
     if len(set(totals)) > 1:
         notes.append(_describe_spread(totals, count, counted, checks))
     max_points = Section.of(checks).max or found.max
-    if points > max_points:
-        notes.append(
-            f"The grading scripts of this edition give {points} points, but the maximum is "
-            f"{max_points}."
-        )
-        points = max_points
     if points < max_points:
         notes += built.slips
         doubt = doubt or found.doubt or submission.doubt
