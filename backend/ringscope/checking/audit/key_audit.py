@@ -46,6 +46,7 @@ class Audit(NamedTuple):
         shows_copies: Whether any key was seen in a peer's store.
         differing: The number of keys whose copies are not all equal.
         computes_values: Whether the node combines its writes, so that its values are not checked.
+        by_key: The state of each key, with the read that shows its damage.
     """
 
     tick: int
@@ -58,6 +59,7 @@ class Audit(NamedTuple):
     shows_copies: bool = False
     differing: int = 0
     computes_values: bool = False
+    by_key: Mapping[str, CheckedKey] = {}
 
     @property
     def is_clean(self) -> bool:
@@ -147,6 +149,7 @@ def _evaluate(
         shows_copies=bool(final.copies),
         differing=len(differing),
         computes_values=handling == "computes",
+        by_key={checked.key: checked for checked in keys},
     )
     if handling != "computes" and not computed:
         audit = audit._replace(doubt=_suspect_corrupt_copy(differing, histories) or audit.doubt)
