@@ -102,8 +102,8 @@ EVENTS = {
     "NodeFailed": "callers error file handled handler is_endless limit line peer peer_goes_on",
     "NodePrinted": "peer text",
     "NodeSaid": "observed peer place text",
-    "OperationAnsweredLate": "outcome transaction value",
-    "OperationEnded": "accepted answered coordinator key kind logged outcome transaction value",
+    "OperationAnsweredLate": "logged outcome transaction value",
+    "OperationEnded": "accepted answered coordinator key kind line logged outcome transaction value",
     "OperationForwarded": "source target transaction",
     "OperationStarted": """coordinator is_uncounted key kind operands quorum reads replicas request
         transaction value""",

@@ -29,7 +29,8 @@ class Log:
             self.clients.on_replica(
                 ReplicaAnswered(1, number, kind, "k", "v", peer, agrees), number
             )
-        self.clients.on_coordinator(ReplicaAnswered(2, number, kind, key, "v", 1, ok), number)
+        answer = ReplicaAnswered(2, number, kind, key, "v", 1, ok)
+        self.clients.on_coordinator(answer, number, "the line")
 
     def result(self, number: int) -> tuple[str, str]:
         self.clients.expire(30)

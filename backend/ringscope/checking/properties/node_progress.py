@@ -31,13 +31,7 @@ from ringscope.checking.properties.property import (
     unchecked,
 )
 from ringscope.checking.properties.waiters import Waiters, waiting_kinds
-from ringscope.events import (
-    AnyEvent,
-    LoggedEnd,
-    OperationAnsweredLate,
-    OperationEnded,
-    OperationStarted,
-)
+from ringscope.events import AnyEvent, OperationAnsweredLate, OperationEnded, OperationStarted
 from ringscope.support.phrasing import pluralize
 
 #: A group of operations: those on one key, those through one peer, all writes, or one kind.
@@ -111,7 +105,7 @@ class Progress(FaultFreeProperty):
         self._has_succeeded = False  # Refusing everything does not count as progress.
         # By key, the operations that have timed out since the key's last answer.
         self._unanswered: dict[str, list[OperationStarted]] = {}
-        self._logged: dict[int, LoggedEnd] = {}  # by transaction
+        self._logged: dict[int, OperationEnded] = {}  # The timeouts with a line, by transaction.
         self._silences: dict[_Group, _Silence] = {}
         self._starved: dict[_Group, Verdict] = {}
         self._waiting = context.scenario.capabilities.waiting
@@ -136,7 +130,8 @@ class Progress(FaultFreeProperty):
                     self._waiters[event.key] = Waiters(self.context.scenario, self._may_wait)
                 self._waiters[event.key].begin(event)
         elif isinstance(event, OperationAnsweredLate):
-            self._answered_late(event)
+            if event.transaction in self._late:  # C++ can be late with any kind of operation.
+                self._answered_late(event)
         elif not isinstance(event, OperationEnded):
             super().on_event(event)
             if self._refusals:
@@ -182,8 +177,11 @@ class Progress(FaultFreeProperty):
         """Return an undecided verdict on the first operation that lacks an answer, or None."""
         timed_out = chain.from_iterable(self._unanswered.values())
         if op := next(filterfalse(self._has_to_wait, timed_out), None):
-            if self._logged.get(op.transaction) == "unclear":
+            end = self._logged.get(op.transaction)
+            if end and end.logged == "unclear":
                 text = f"The log does not show whether the {_name(op)} got the right result."
+                if end.line:
+                    text += f" This line could not be matched to it: “{end.line}”."
                 return _verdict_about(op, "open", "timeout", text)
             text = (
                 f"The {self._describe_end(op)}, and no operation on this key has been answered "
@@ -223,7 +221,8 @@ class Progress(FaultFreeProperty):
         return self._answers + self._timeouts
 
     def _describe_end(self, op: OperationStarted) -> str:
-        has_failed = self._logged.get(op.transaction) == "fail"
+        end = self._logged.get(op.transaction)
+        has_failed = end is not None and end.logged == "fail"
         return f"{_name(op)} {'was logged as failed' if has_failed else 'timed out'}"
 
     def _describe_when_due(self) -> str:
@@ -245,7 +244,7 @@ class Progress(FaultFreeProperty):
         now = end.tick
         self._timeouts += 1
         if end.logged:
-            self._logged[op.transaction] = end.logged
+            self._logged[op.transaction] = end
         if self._answered.get(("key", op.key), -1) < op.tick:
             self._unanswered.setdefault(op.key, []).append(op)
         if op.kind in self._waiting:

@@ -127,8 +127,7 @@ class CppPeer(StoreWatcher):
 
     def abort_pending(self, now: int) -> None:
         """End all operations that this peer coordinates with the outcome "lost"."""
-        for transaction in self._clients.waiting_at(self._peer):
-            self._clients.end(now, transaction, "lost")
+        self._host.clients.abort(now, self._peer)
 
     def end_line(self) -> None:
         """Report any printed text that is still waiting for a newline."""
@@ -195,7 +194,7 @@ class CppPeer(StoreWatcher):
         value = clients.value_in(key, logged) if has_value else None
         answer = ReplicaAnswered(self.now, self.transaction, kind, key, value, self._peer, bool(ok))
         if is_coordinator:
-            clients.on_coordinator(answer, student_id)
+            clients.on_coordinator(answer, student_id, text)
         else:
             clients.on_replica(answer, student_id)
 
