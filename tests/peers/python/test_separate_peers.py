@@ -6,6 +6,7 @@ Each case shows the source of its node. The comment `# here` marks the line that
 import logging
 import random
 import re
+import sys
 import time
 from pathlib import Path
 from textwrap import dedent
@@ -29,6 +30,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario.with_node import course_scenarios, parse_with_node, scenario_of
 from shortcuts import run
 
+NEEDS_FROZENDICT = pytest.mark.skipif(sys.version_info < (3, 15), reason="new in Python 3.15")
 GLOBAL_DICT = """import ringscope as rs
 
 last_heard = {}
@@ -456,6 +458,38 @@ def test_shared_state_is_reported_with_the_line_of_the_change(way):
     report = find_nondeterminism(scenario)
     assert report.startswith(f"{marked_location()}: this line changes {case.reported_name}")
     assert not [state for state in scenario.code.shared.changed() if state.can_be_written]
+
+
+@pytest.mark.parametrize(
+    ("container", "access"),
+    [
+        pytest.param("frozendict(a={})", "B['a']", marks=NEEDS_FROZENDICT),
+        pytest.param("types.MappingProxyType(frozendict(a={}))", "B['a']", marks=NEEDS_FROZENDICT),
+        ("types.MappingProxyType({'a': {}})", "B['a']"),
+        ("collections.namedtuple('N', 'a')({})", "B.a"),
+        ("frozenset({functools.partial(lambda a: a, {})})", "[*B][0]()"),
+        ("dataclasses.make_dataclass('D', 'a', frozen=True, slots=True)({})", "B.a"),
+        ("{'a': {}}.values()", "[*B][0]"),
+        ("slice({})", "B.stop"),
+        ("KeyError({})", "B.args[0]"),
+        ("t'{dict()}'", "B.values[0]"),
+        ("contextvars.ContextVar('a', default={})", "B.get()"),
+        ("operator.methodcaller('get', 1, {})", "B({})"),
+        ("numpy.array([{}])", "B[0]"),
+    ],
+)
+def test_shared_state_inside_an_immutable_object_is_reported(container, access):
+    scenario = load(f"""
+        import collections, contextvars, dataclasses, functools, numpy, operator, types
+        B = {container}
+
+        class Mine(rs.Node):
+            def tick(self):
+                t = {access}
+                t[self.id] = self.now  # here
+                self.n = len(t)
+        """)
+    assert find_nondeterminism(scenario).startswith(f"{marked_location()}: this line changes B")
 
 
 def test_a_helper_module_changing_its_own_global_is_reported():

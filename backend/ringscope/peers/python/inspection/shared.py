@@ -5,13 +5,17 @@ of classes and functions, closures, default arguments, or anything inside these.
 are constants that never change.
 """
 
+import builtins
 import gc
 import sys
 from collections import defaultdict, deque
-from collections.abc import Collection, Iterable, Iterator, Sized
+from collections.abc import Collection, Iterable, Iterator, MappingView, Sized
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from dis import get_instructions, opmap
 from functools import partial
+from operator import itemgetter, methodcaller
+from string.templatelib import Interpolation, Template
 from types import (
     BuiltinMethodType,
     CodeType,
@@ -54,7 +58,9 @@ _HARMLESS = {"dataclasses", "io", "logging", "pandas", "pathlib", "re", "threadi
 #: other types must not be touched.
 _TRANSPARENT = (
     tuple, frozenset, defaultdict, partial, property, staticmethod, classmethod, MethodType,
-    BuiltinMethodType, MethodWrapperType, MappingProxyType, GeneratorType,
+    BuiltinMethodType, MethodWrapperType, MappingProxyType, GeneratorType, MappingView, slice,
+    BaseException, ContextVar, Template, Interpolation, itemgetter, methodcaller,
+    getattr(builtins, "frozendict", tuple),  # The static site has Python 3.14, which lacks it.
 )  # fmt: skip
 _OF_THE_INTERPRETER = {"argv", "modules", "path", "stderr", "stdin", "stdout"}
 _IMPORT_NAME = opmap["IMPORT_NAME"]
@@ -203,6 +209,8 @@ class SharedState:
             self._follow(
                 (ref for ref in gc.get_referents(value) if ref is not instance_dict), label
             )
+        elif type(value).__name__ == "ndarray" and value.dtype == object:
+            self._follow(value.flat, label)  # The garbage collector does not see these items.
         self._follow([type(value)], label)
 
     def _is_cached_method(self, value: Any) -> bool:
