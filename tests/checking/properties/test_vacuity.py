@@ -1,4 +1,4 @@
-"""An invariant whose values never changed says so, and fails no run."""
+"""An invariant whose values never changed says so, and leaves the run undecided."""
 
 import io
 from collections import deque
@@ -10,6 +10,8 @@ from tests.checking.history.verdicts import Chatty, verdicts
 
 import ringscope as rs
 from ringscope.analysis.exports.recording import EventRecorder
+from ringscope.checking.result.campaign import grade_seed
+from ringscope.checking.result.verdict import verdict_of
 from ringscope.cli import main
 from ringscope.simulation.inputs import RunInputs
 
@@ -106,11 +108,11 @@ def test_exercised_invariant_does_not_hide_an_unexercised_invariant():
         invariant_a=lambda nodes: nodes[0].moving < 2, invariant_b=lambda nodes: not nodes[0].still
     )
     run = rs.run("MAX_NNB: 3\nTICKS: 45", node=node)
-    assert run.verdict.has_passed
-    assert "“invariant_b” was never exercised" in run.verdict.answers[0].detail
+    assert run.verdict.outcome == "undecided"
+    assert run.verdict.check.reason.startswith("“invariant_b” was never exercised")
     assert "never exercises “invariant_b”" in repr(run)
     found = verdicts("", node, ticks=45)["invariant"]
-    assert (found.standing, found.unchanged) == ("holds", ("invariant_b",))
+    assert (found.standing, found.unchanged) == ("open", ("invariant_b",))
 
 
 ALLOWED = [0, 1]
@@ -182,15 +184,76 @@ class Once(rs.Node):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "command",
-    ["run --properties", "run --properties --seeds 1-2", "grade", "hunt --schedules 8 --jobs 1"],
-)
-def test_unexercised_invariant_is_reported_and_the_command_passes(tmp_path, monkeypatch, command):
+@pytest.mark.parametrize("command", ["run --properties", "run --properties --seeds 1-2", "grade"])
+def test_unexercised_invariant_passes_only_with_the_mark(tmp_path, monkeypatch, command):
+    monkeypatch.chdir(tmp_path)
+    source = NEVER.format(duplication=False)
+    (tmp_path / "once.py").write_text(source)
+    done = CliRunner().invoke(main, f"{command} once.py")
+    assert (done.exit_code, "invariant_never_happens" in done.output) == (1, True), done.output
+    (tmp_path / "marked.py").write_text(source.replace("invariant", "invariant_never_happens"))
+    done = CliRunner().invoke(main, f"{command} marked.py")
+    assert (done.exit_code, "never exercised" in done.output) == (0, False), done.output
+
+
+@pytest.mark.slow
+def test_hunt_reports_an_unexercised_invariant(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "once.py").write_text(NEVER.format(duplication=False))
-    done = CliRunner().invoke(main, f"{command} once.py")
+    done = CliRunner().invoke(main, "hunt --schedules 8 --jobs 1 once.py")
     assert (done.exit_code, "never exercised" in done.output) == (0, True), done.output
+
+
+def test_a_marked_invariant_is_still_checked():
+    node = with_conditions(invariant_never_happens_move=lambda nodes: not nodes[0].moving)
+    assert rs.run("MAX_NNB: 3\nTICKS: 45", node=node).verdict.outcome == "failed"
+
+
+class Detector(rs.Node):
+    """It earns all points of MP1. Its role changes only if the run is longer than the course's."""
+
+    def start(self):
+        self.role = "follower"
+        self.members = {self.id: self.now}
+
+    def tick(self):
+        self.send(self.peers, "ping")
+        self.members = {p: t for p, t in self.members.items() if t > self.now - 20}
+        if self.id == 1 and self.now == 710:
+            self.role = "leader"
+
+    def on_ping(self, sender):
+        self.members[sender] = self.now
+
+    @staticmethod
+    def invariant(nodes):
+        """There is at most one leader."""
+        assert sum(node.role == "leader" for node in nodes) <= 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("scenario", "timeline"),
+    [
+        ("singlefailure", ""),
+        ("singlefailure", "AT 300 PAUSE 2 UNTIL 303"),
+        ("MAX_NNB: 3\nTICKS: 200", ""),
+        ("MAX_NNB: 3\nTICKS: 200", "AT 50 FAIL 2"),
+    ],
+)
+def test_neither_points_nor_survived_faults_are_evidence_for_an_invariant(scenario, timeline):
+    run = rs.run(scenario, timeline, node=Detector)
+    assert run.verdict.outcome == "undecided"
+    assert "“There is at most one leader” was never exercised" in repr(run.verdict)
+    assert verdict_of([grade_seed([run.scenario], 1)]) == "undecided"
+
+
+@pytest.mark.slow
+def test_another_run_can_exercise_an_invariant_for_a_test_of_the_course():
+    scenarios = [
+        rs.load(name, node=Detector) for name in ("singlefailure", "MAX_NNB: 3\nTICKS: 720")
+    ]
+    assert verdict_of([grade_seed(scenarios, 1)]) == "passed"
 
 
 @pytest.mark.slow

@@ -199,13 +199,13 @@ def test_code_that_does_not_repeat_gets_no_points(text, monkeypatch):
 def test_lacking_evidence_counts_against_a_run_unless_it_is_a_course_test(
     text, unchecked, monkeypatch
 ):
-    summary = Mock(is_unchecked=True, passed=None, unchanged=["one leader"])
+    summary = Mock(is_unchecked=True, passed=None, unchanged=[])
     summary.name = "progress"
     monkeypatch.setattr(
         "ringscope.checking.properties.evidence.lacking_evidence", lambda *_: [summary]
     )
     report = run_report(RunInputs("test", text, 1), (EMPTY, EMPTY), [summary], NodeErrors())
-    assert (report.unchecked, report.unchanged) == (unchecked, ["one leader"])
+    assert report.unchecked == unchecked
 
 
 def test_a_large_group_in_a_store_test_is_graded_by_the_rules_of_the_store():

@@ -159,7 +159,7 @@ CLIENTS = """
     def cas(self, key, old, new): self.refuse()
     def view(self): return {"keys": len(self.main.data)}
     @staticmethod
-    def invariant(nodes): return all(one.keys == 0 for one in nodes if one.id > 1)
+    def invariant_never_happens(nodes): return all(one.keys == 0 for one in nodes if one.id > 1)
 """
 
 
@@ -169,7 +169,6 @@ def test_client_operations_of_a_program_are_run_and_checked_for_consistency(writ
     ends = [(op.outcome, op.value) for op in run.history.operations]
     assert ends == [("success", None), ("success", "1"), ("failure", None), ("success", "1")]
     assert run.verdict.has_passed
-    assert "“invariant” was never exercised." in run.verdict.summary
     assert "tcp-ack" not in repr(run.why(2))
     lost = rs.run(file, f"{lines}\nAT 50 FAIL 1\nAT 51 RESTART 1")
     assert verdicts(lost.scenario)["consistency"] == "violated"

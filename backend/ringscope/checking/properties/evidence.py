@@ -100,19 +100,12 @@ def lacking_evidence(
 ) -> list[PropertySummary]:
     """Return the properties that a run must test in order to pass, but has left unchecked.
 
-    An invariant whose inputs never changed is not returned. It may state that something never
-    happens, and then correct code cannot exercise it.
-
     If the node needs an invariant and has none, the result has an entry that is not in
     `properties`.
     """
     note_names = assumptions.NAME, faults.NAME
     by_name = {summary.name: summary for summary in properties if summary.name not in note_names}
-    proven = {
-        name
-        for name, summary in by_name.items()
-        if summary.standing == "holds" or summary.unchanged
-    }
+    proven = {name for name, summary in by_name.items() if summary.standing == "holds"}
     unproven = find_unproven(scenario, by_name, proven, Requests.of(scenario.timeline))
     summaries = (by_name.get(name) or missing_invariant(scenario) for name in unproven)
     return [summary for summary in summaries if summary.is_unchecked]

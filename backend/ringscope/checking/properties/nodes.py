@@ -113,32 +113,24 @@ class Invariant(_EachTick):
         capabilities = self.context.scenario.capabilities
         if fix := capabilities.flawed_conditions.get(self.name):
             return unchecked(fix)
-        tested = [
-            condition
-            for n, condition in enumerate(capabilities.invariants)
-            if n not in self._unchanged
-        ]
-        verdict = self._verdict_if_sound(now, _sentences(tested))
+        verdict = self._verdict_if_sound(now, _sentences(capabilities.invariants))
         if verdict.standing != "holds" or not self._unchanged:
             return verdict
         unchanged = tuple(capabilities.invariants[number] for number in self._unchanged)
-        text = describe_unchanged(unchanged)
-        if tested:
-            return verdict._replace(text=f"{verdict.text} {text}", unchanged=unchanged)
-        return unchecked(text)._replace(unchanged=unchanged)
+        return unchecked(describe_unchanged(unchanged))._replace(unchanged=unchanged)
 
 
 def describe_unchanged(conditions: Sequence[str], where: str = "") -> str:
-    """Return a warning that the given invariants are untested: their inputs never changed.
+    """Say that the given invariants are untested, as their inputs never changed, and what to do.
 
-    `where` is a phrase to insert into the warning, such as " in any schedule".
+    `where` is a phrase to insert into the text, such as " in any schedule".
     """
     were = verb(len(conditions), "was", "were")
     they_read = verb(len(conditions), "it reads", "they read")
-    they_say = verb(len(conditions), "it says", "they say")
     return (
         f"{quoted(conditions)} {were} never exercised{where}: {they_read} only values that never "
-        f"changed in any peer. This is fine only if {they_say} that something never happens."
+        "changed in any peer. Use a scenario in which they change. If they never change in correct "
+        "code, begin the method's name with invariant_never_happens."
     )
 
 

@@ -125,7 +125,8 @@ def _run_and_report(
     is_plain_test = not counts_properties(run)
     tests_users_store = scenario.code is not None and course_test(scenario) in STORE_TESTS
     with deferred_gc():
-        if is_plain_test and audits and tests_users_store:
+        # The log alone does not show whether an invariant was exercised.
+        if is_plain_test and (scenario.capabilities.invariants or (audits and tests_users_store)):
             return _audit_test(run, yield_now)
         if is_plain_test:
             return _grade_log(run, yield_now)
@@ -202,7 +203,7 @@ def _check_everything(run: RunInputs) -> Report:
 
 def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
     """Return one report with everything in the reports on single scenarios."""
-    reports = [report for _, report in graded]
+    reports = [_with_evidence_of_other_runs(run, graded) for run in graded]
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
     properties = dict.fromkeys(check for report in reports for check in report.properties)
     subjects = dict.fromkeys(subject for report in reports for subject in report.subjects)
@@ -221,6 +222,22 @@ def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
         subjects=list(subjects),
         changed_scenarios=[name for report in reports for name in report.changed_scenarios],
     )
+
+
+def _with_evidence_of_other_runs(run: GradedScenario, graded: Sequence[GradedScenario]) -> Report:
+    """Return the report of `run`, without its undecided invariants if others have exercised them.
+
+    This holds only for a test of the course, because the user cannot extend its scenario.
+    """
+    scenario, report = run
+    if not (report.unchanged and has_test(scenario)):
+        return report
+    subjects = report.subjects
+    of_same_code = [other.report for other in graded if other.report.subjects == subjects]
+    if set(report.unchanged).intersection(*(other.unchanged for other in of_same_code)):
+        return report
+    checks = [check for check in report.properties if check.guarantee != "invariant"]
+    return replace(report, properties=checks, unchanged=())
 
 
 def _list_grades(graded: Sequence[GradedScenario]) -> list[tuple[Section, Section]]:

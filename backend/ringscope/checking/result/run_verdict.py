@@ -264,7 +264,8 @@ def run_report(
         return as_incomplete(report, run, explain_stop(stop, is_cpp=True))
     is_plain = not (requires_all or counts_properties(run))
     has_odd_settings = _loses_no_message(scenario) or list_costly_settings(scenario)
-    if is_plain and not (tolerance or errors.events or has_odd_settings):
+    unexercised = next((summary for summary in properties if summary.unchanged), None)
+    if is_plain and not (tolerance or errors.events or has_odd_settings or unexercised):
         return report
     facts = _collect_facts(run, tolerance, requires_all=requires_all)
     report = replace(report, facts=[facts])
@@ -273,6 +274,9 @@ def run_report(
     elif errors.events:
         is_cpp = scenario.capabilities.kind == "C++"
         report = replace(report, properties=[*checks, _check_errors(facts, errors, is_cpp=is_cpp)])
+    elif unexercised:
+        checks.append(_check_property(unexercised, facts, applies=True))
+        report = replace(report, properties=checks, unchanged=unexercised.unchanged)
     if tolerance and _is_worth_reporting(tolerance, run, report):
         report = replace(report, tolerance={run.name: tolerance})
     return report
@@ -365,9 +369,10 @@ def _with_guarantees(
     """
     from ringscope.checking.properties.evidence import lacking_evidence
 
-    # In a test of the course, the points are the evidence.
+    # Neither the course's points nor the audit are evidence for a user's invariant.
+    unexercised = [summary for summary in properties if summary.unchanged]
     needs_evidence = facts.requires_all or course_test(run.scenario) is None
-    lacking = lacking_evidence(run.scenario, properties) if needs_evidence else []
+    lacking = lacking_evidence(run.scenario, properties) if needs_evidence else unexercised
     summaries = [*properties, *(missing for missing in lacking if missing not in properties)]
     checks = [
         _check_property(summary, facts, applies=summary in lacking or not summary.is_unchecked)
@@ -379,8 +384,8 @@ def _with_guarantees(
         unchecked=[check.id for check in checks if not check.applies],
         unchanged=[condition for summary in properties for condition in summary.unchanged],
     )
-    required = [summary.name for summary in summaries] if facts.requires_all else facts.listed
-    return apply_ending(report, facts, required)
+    required = summaries if facts.requires_all else unexercised
+    return apply_ending(report, facts, [*facts.listed, *(summary.name for summary in required)])
 
 
 def _check_property(summary: "PropertySummary", facts: RunFacts, *, applies: bool) -> Check:

@@ -25,6 +25,9 @@ from ringscope.workloads.vacuous import can_fail, returns_only
 #: again.  Plain `eventually` does not say which of the two is meant.
 type LivenessForm = Literal["eventually", "eventually_always", "always_eventually"]
 
+#: The prefix of an invariant that need not be exercised, because correct code never changes the
+#: values that it reads.
+_NEVER_HAPPENS = "invariant_never_happens"
 #: The return values which mean that an invariant holds.
 _PASSING_RESULTS = (True, None)
 #: Words that other tools use for conditions. A static method of `nodes` with such a word in its
@@ -36,11 +39,13 @@ class NodeCondition(NamedTuple):
     """An invariant or liveness condition.
 
     `function` takes the running nodes and returns whether the condition holds. `text` is its
-    docstring, or its name if it has no docstring.
+    docstring, or its name if it has no docstring. `never_happens` says whether its name begins with
+    `_NEVER_HAPPENS`.
     """
 
     text: str
     function: Callable[..., object]
+    never_happens: bool = False
 
     @property
     def only_asserts(self) -> bool:
@@ -143,7 +148,8 @@ class NodeConditions:
             self._add_condition(kind, name, function, can_be_false=can_be_false)
 
     def _add_condition(self, kind: str, name: str, function: Any, *, can_be_false: bool) -> None:
-        condition = NodeCondition(" ".join((getdoc(function) or name).split()), function)
+        text = " ".join((getdoc(function) or name).split())
+        condition = NodeCondition(text, function, name.startswith(_NEVER_HAPPENS))
         flaw = self._source.describe_always_true(function)
         if kind == "eventually" and condition.only_asserts and not can_be_false:
             flaw = flaw or "returns nothing; return whether the condition holds"

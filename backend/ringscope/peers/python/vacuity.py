@@ -11,7 +11,7 @@ any value that it reads from a node has changed.
    the invariant would read the same paths again, so step 2 does not have to be repeated.
 
 When in doubt, for example if the invariant does something that the proxies do not support, it
-counts as exercised. A missed warning is better than a false one.
+counts as exercised. So does an invariant whose name says that something never happens.
 """
 
 import operator
@@ -66,6 +66,9 @@ class VacuityTracker:
     def __init__(self, code: NodeCode, exercised: set[int]) -> None:
         self._code = code
         self._exercised = exercised
+        exercised.update(
+            index for index, invariant in enumerate(code.invariants) if invariant.never_happens
+        )
         indexes = [index for index in range(len(code.invariants)) if index not in exercised]
         self._external = {n: _external_state(code.invariants[n].function) for n in indexes}
         exercised.update(index for index in indexes if self._external[index] is None)

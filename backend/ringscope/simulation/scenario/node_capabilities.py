@@ -96,7 +96,7 @@ def _python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
         words=_words(code),
         operations=code.operations,
         properties=properties,
-        invariants=[text for text, _ in code.invariants],
+        invariants=[condition.text for condition in code.invariants],
         has_member_lists=features.keeps_members or membership != "NODE",
         needs_protocol=features.uses_members and not features.keeps_members,
         uses_ring=features.uses_ring,
@@ -108,7 +108,7 @@ def _python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
         may_crash=True,
         can_be_copied=False,  # A copied set may iterate in a different order.
         messages=messages,
-        eventualities=[text for text, _ in code.eventualities],
+        eventualities=[condition.text for condition in code.eventualities],
         flawed_conditions=code.flawed_conditions,
         liveness_forms=code.liveness_forms,
         recovery=code.recovery._replace(is_strict=rules >= STRICT_RECOVERY),
