@@ -34,8 +34,8 @@ describe("while a run plays", () => {
     expect([banner.tone, ...textsOf(banner)]).toEqual([tone, "Answer.", "Evidence.", "Test 1."]);
   });
 
-  it("a test that has passed is left to the Grade panel", () => {
-    expect(textsOf(composeBanner([{ ...TEST, tone: "good" }], null, fault("good")))).toEqual(["Answer.", "Evidence."]);
+  it("a test that has ended is left to the Grade panel", () => {
+    expect(textsOf(composeBanner([{ ...TEST, isOver: true }], null, fault("good")))).toEqual(["Answer.", "Evidence."]);
   });
 
   it("a fault after the harm comes before the answer, which does not name it", () => {

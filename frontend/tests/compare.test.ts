@@ -6,6 +6,7 @@ import {
   peerDifferences,
   settingsOf,
   sharedMarks,
+  splitBands,
 } from "../src/compare/differences";
 import type { Comparison } from "../src/wire";
 import { key, mark, peer, snapshot } from "./fixtures";
@@ -79,4 +80,13 @@ it("a differing setting is listed with its value in each run", () => {
   expect(settingsOf([found(), found({ name: "SEED", a: "7", b: "8" })])).toEqual([
     { name: "SEED", values: ["7", "7", "8"] },
   ]);
+});
+
+it("the ticks in which both runs lose messages belong to neither run alone", () => {
+  const band = (from: number, to: number) => ({ from, to, share: 0.5 });
+  expect(splitBands([band(10, 30)], [band(10, 50)])).toEqual({
+    both: [band(10, 30)],
+    onlyA: [],
+    onlyB: [band(30, 50)],
+  });
 });

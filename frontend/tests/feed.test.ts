@@ -207,17 +207,18 @@ describe("damaged keys", () => {
   const eventsOf = (damage: DamageChange[], marks: Mark[] = [], properties: PropertyChange[] = []) =>
     feedEvents(marks, [], properties, NOT_JUDGED, [], damage);
 
-  it("get one line for neighbouring ticks, and another when they are back", () => {
+  it("get one line for neighbouring ticks, and another when none is left", () => {
     const damage = [change(10, "ab", "", 2), change(11, "c", "", 3), change(40, "", "a", 2), change(42, "", "bc", 0)];
     expect(describeAll(eventsOf(damage))).toEqual([
-      "40–42 good: 3 keys are back",
+      "42 plain: No key is missing any more",
+      "40 bad: 2 of 100 keys are on no running peer",
       "10–11 bad: 3 of 100 keys are on no running peer",
     ]);
   });
 
   it("stay red while only some are back", () => {
     expect(describeAll(eventsOf([change(10, "abc", "", 3), change(40, "", "a", 2)]))[0]).toBe(
-      "40 bad: 1 key is back, but 2 of 100 keys are on no running peer",
+      "40 bad: 2 of 100 keys are on no running peer",
     );
   });
 
@@ -225,19 +226,24 @@ describe("damaged keys", () => {
     const damage = [change(10, "a", "", 1), change(40, "", "a", 0), change(40, "a", "", 1, "wrong")];
     expect(describeAll(eventsOf(damage))).toEqual([
       "40 bad: 1 of 100 keys has a wrong value",
+      "40 plain: No key is missing any more",
       "10 bad: 1 of 100 keys is on no running peer",
     ]);
   });
 
-  it("replace the line about a value on crashed peers, and the line about the repair", () => {
+  it("replace the line about a value on crashed peers, and a recovery is not called a repair", () => {
     const wait = mark(10, { kind: "wait", detail: "durability" });
     const repair = [
       { tick: 11, name: "replicas", standing: "open" },
       { tick: 35, name: "replicas", standing: "holds" },
     ] as PropertyChange[];
     const texts = (damage: DamageChange[]) => eventsOf(damage, [wait], repair).map(({ text }) => text);
-    expect(texts([])).toEqual(["A written value exists only on crashed peers", "The copies are repaired"]);
+    expect(texts([])).toEqual(["A written value exists only on crashed peers"]);
     expect(texts([change(10, "ab", "", 2)])).toEqual(["2 of 100 keys are on no running peer"]);
+  });
+
+  it("link to the question about a key, as of their tick", () => {
+    expect(eventsOf([change(10, "&b", "", 2)])).toMatchObject([{ why: "key=%26&tick=11" }]);
   });
 
   it("stay in a list that has no room", () => {

@@ -24,11 +24,11 @@ const texts = ({
   headlines({ shown, keys, operations, properties, marks: [], node: null, role: undefined }).map(({ text }) => text);
 
 describe("the headline", () => {
-  it("is that all is well only if all properties hold", () => {
-    expect(texts({})).toEqual(["All is well: 3 members, 1 key."]);
+  it("counts the peers and keys only if there is no problem", () => {
+    expect(texts({})).toEqual(["3 members are running, with 1 key."]);
     const late = change("completeness", { tick: 40, standing: "violated", text: "Peer 1 does not list peer 3." });
     expect(texts({ properties: [...ALL_HOLD, late] })).toEqual(["Peer 1 does not list peer 3."]);
-    expect(texts({ properties: [] }), "a log has no properties").toEqual(["3 members, 1 key."]);
+    expect(texts({ properties: [] }), "a log has no properties").toEqual(["3 members are running, with 1 key."]);
   });
 
   it("puts a wrong answer before an older removal, which is in the past tense", () => {
@@ -36,7 +36,7 @@ describe("the headline", () => {
     const wrong = change("consistency", { tick: 21, standing: "violated", key: "a" });
     expect(texts({ properties: [...ALL_HOLD, removal, wrong] })).toEqual([
       "Clients got answers about a that contradict each other.",
-      "Peer 1 considered peer 3 dead at tick 10, although peer 3 was alive.",
+      "Peer 1 removed peer 3 at tick 10, although peer 3 was alive.",
     ]);
   });
 
@@ -53,9 +53,9 @@ describe("the headline", () => {
     ).toEqual([
       "No copy is left.",
       "A client has waited 6 ticks to read a.",
-      "Peer 3 is down; no peer has noticed.",
+      "Peer 3 is down, but still listed by 2 peers.",
       "30 % of the messages are lost.",
-      "1 key has too few copies.",
+      "The newest value of 1 key is on fewer than 3 peers.",
     ]);
   });
 
@@ -89,7 +89,7 @@ describe("the headline", () => {
     const [open] = [operation(2, { started: 44 })];
     expect(texts({ operations: [open!] })[0]).toBe("A client has waited 6 ticks to read a.");
     expect(texts({ shown: snapshot(51, { unknown: ["messages"] }), operations: [open!] })).toEqual([
-      "All is well: 3 members, 1 key.",
+      "3 members are running, with 1 key.",
     ]);
   });
 
@@ -115,21 +115,16 @@ describe("the headline", () => {
     const timedOut = operation(7, { started: 10, ended: 20, outcome: "timeout" });
     const shown = snapshot(51, { peers: [peer(1), peer(2), peer(3, { state: "failed", since: 45, suspected_by: 1 })] });
     expect(texts({ shown, operations: [timedOut] })).toEqual([
-      "Peer 3 is down; 1 of 2 have noticed.",
+      "Peer 3 is down, but still listed by 2 peers, and suspected by 1.",
       "The read of a timed out at tick 20.",
     ]);
     expect(texts({ shown, operations: [{ ...timedOut, ended: 45 }] })[0]).toBe("The read of a timed out at tick 45.");
   });
 
-  it("says that a key waits for the removal of its crashed replicas, if the others are no quorum", () => {
+  it("names the crashed replicas of a waiting client, if the others are no quorum", () => {
     const failed = { state: "failed" as const, since: 45, known_by: 3 };
     const shown = snapshot(51, { peers: [peer(1), peer(2, failed), peer(3, failed), peer(4), peer(5)] });
-    const after = (replicas: number[]) => operation(1, { replicas, ended: 14, outcome: "success" });
-    const down = "Peers 2 and 3 are down; no peer has noticed.";
-    expect(texts({ shown, operations: [after([3, 1, 2])] })).toContain(
-      `${down} The key a waits until the crashed peers are removed.`,
-    );
-    expect(texts({ shown, operations: [after([3, 4, 5])] })).toContain(down);
+    expect(texts({ shown })).toEqual(["Peers 2 and 3 are down, but still listed."]);
     expect(texts({ shown, operations: [operation(1, { started: 46 })] })[0]).toBe(
       "A client has waited 4 ticks to read a. Peers 2 and 3 are down.",
     );
@@ -200,7 +195,7 @@ describe("the colour and the order of headlines", () => {
   it("a membership test shows an old timeout last, even if the request has no key", () => {
     const request = operation(1, { key: "", request: "PING", started: 10, ended: 20, outcome: "timeout" });
     expect(headlines({ ...input, operations: [request], isMembershipTest: true, isNarrated: true })).toMatchObject([
-      { text: "3 members; no peer is down." },
+      { text: "3 members are running, with 1 key." },
       { why: "operation=1", tone: "plain" },
     ]);
   });

@@ -62,18 +62,20 @@ describe("the headline of a node", () => {
   };
 
   it("names the leaders, or else counts the roles", () => {
-    expect(first(["follower", "leader", "follower"]).text).toBe("All is well: 3 peers. Peer 2 is leader in term 2.");
+    expect(first(["follower", "leader", "follower"]).text).toBe("3 peers are running. Peer 2 is leader in term 2.");
     expect(first(["follower", "candidate", "follower"]).text).toBe("No peer is leader.");
     expect(first(["leader", "follower", "leader"]).text).toBe(
       "Peer 1 is leader in term 1 and peer 3 is leader in term 3.",
     );
-    expect(first(["idle", "ready", "idle"]).text).toBe("All is well: 3 peers. Role: 2 idle, 1 ready.");
+    expect(first(["idle", "ready", "idle"]).text).toBe("3 peers are running. Role: 2 idle, 1 ready.");
   });
 
   it("counts no keys of a store that keeps them where Ringscope cannot see them", () => {
     const store = { node: { ...node, uses_ring: true } };
-    expect(first([], store).text).toBe("All is well: 3 peers.");
-    expect(first([], { ...store, shown: snapshot(51, { key_count: 2 }) }).text).toBe("All is well: 3 peers, 2 keys.");
+    expect(first([], store).text).toBe("3 peers are running.");
+    expect(first([], { ...store, shown: snapshot(51, { key_count: 2 }) }).text).toBe(
+      "3 peers are running, with 2 keys.",
+    );
   });
 
   it("is the first error, from its tick on", () => {
@@ -81,7 +83,7 @@ describe("the headline of a node", () => {
       marks: ticks.map((tick) => mark(tick, { lane: "error", text: "KeyError" })),
     });
     expect(first(["follower"], errors(40, 50))).toMatchObject({ text: "KeyError", tick: 40, peer: 3 });
-    expect(first(["leader"], errors(51)).tone).toBe("good");
+    expect(first(["leader"], errors(51)).isFallback).toBe(true);
   });
 });
 

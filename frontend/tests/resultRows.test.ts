@@ -20,13 +20,14 @@ const ended = (outcome: string, keys: Partial<KeyCounts> = {}, decidingCheck: Ch
   gradeOf({ final: true, verdict: { outcome, check: decidingCheck, tolerance: { keys: { ...NO_KEYS, ...keys } } } });
 const DAMAGE = { keys: new Map([["a", {}]]), total: 9, restored: [] } as unknown as Damage;
 
-it("a check that does not apply neither earns nor costs points", () => {
+it("the total is the server's, which also counts a check that does not apply", () => {
   const checks = [
     check("a", { passed: true, points: 3, max: 3 }),
     check("b", { passed: false, points: 4, max: 9, changed_premise: "expects no crash", applies: false }),
     check("c", { passed: false, points: 0, max: 6 }),
   ];
-  expect(scoreOf(gradeOf({}, checks))).toEqual({ won: 3, lost: 6, open: 0, max: 9, inapplicable: 1 });
+  const grade = gradeOf({ mp1: { total: 0, max: 0, checks: [] }, mp2: { total: 7, max: 18, checks } });
+  expect(scoreOf(grade)).toEqual({ won: 7, open: 0, max: 18 });
 });
 
 it("an undecided check of the course gets no second row", () => {
@@ -67,9 +68,17 @@ describe("the row for the keys", () => {
 it("the row for the guarantees leaves out those that do not apply, and names those that are violated", () => {
   const row = (name: string, standing: string) => ({ name, title: name, standing }) as PropertyRow;
   const rows = [row("accuracy", "violated"), row("replicas", "holds")];
-  expect(guaranteesRow(rows, new Set(["accuracy"]), ended("passed")).state).toBe("passed");
-  expect(guaranteesRow(rows, new Set(), ended("failed"))).toMatchObject({ state: "failed", note: "accuracy" });
-  expect(guaranteesRow([rows[0]!], new Set(["accuracy"]), ended("passed")).state).toBe("inapplicable");
+  expect(guaranteesRow(rows, new Set(["accuracy"]), ended("passed"), NO_DAMAGE).state).toBe("passed");
+  expect(guaranteesRow(rows, new Set(), ended("failed"), NO_DAMAGE)).toMatchObject({
+    state: "failed",
+    note: "accuracy",
+  });
+  expect(guaranteesRow([rows[0]!], new Set(["accuracy"]), ended("passed"), NO_DAMAGE).state).toBe("inapplicable");
+});
+
+it.each(["holds", "open"])("durability that %s does not hide damaged keys", (standing) => {
+  const rows = [{ name: "durability", title: "Durability", standing }] as PropertyRow[];
+  expect(guaranteesRow(rows, new Set(), gradeOf({}), DAMAGE)).toMatchObject({ summary: "keys are damaged" });
 });
 
 it("a result that no other row shows gets a row of its own", () => {

@@ -36,7 +36,7 @@ it("a failure is expected only where the rubric asks for it", () => {
 });
 
 it("the end of a log replay shows only the checks", () => {
-  expect(describeEndWithoutResult(graded(true), "").tone).toBe("good");
+  expect(describeEndWithoutResult(graded(true), "").text).toBe("The run has 9 of 9 points.");
   expect(describeEndWithoutResult(graded(false), "")).toEqual(failedChecks(graded(false)));
 });
 
@@ -53,7 +53,7 @@ it("only a mistake in a user's code comes before the verdict", () => {
   const lines: Headline[] = [
     { tone: "doubtful", text: "Peer 3 is down." },
     { tone: "bad", text: "KeyError", covers: ["code"] },
-    { tone: "good", text: "All well." },
+    { tone: "plain", text: "3 peers are running.", isFallback: true },
   ];
   expect(withVerdict({ tone: "good", text: "Passed." }, lines).map(({ text }) => text)).toEqual([
     "KeyError",

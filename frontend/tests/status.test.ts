@@ -12,7 +12,17 @@ import { problemSpans } from "../src/workbench/timeline/markSpans";
 import { mark, NO_SUBJECTS, operation, peer, snapshot } from "./fixtures";
 
 const check = (over: Partial<Check> = {}) =>
-  ({ id: "read.1", title: "Read", points: 0, max: 9, passed: null, tick: 75, starts_at: 45, ...over }) as Check;
+  ({
+    id: "read.1",
+    title: "Read",
+    points: 0,
+    max: 9,
+    passed: null,
+    tick: 75,
+    starts_at: 45,
+    expected_failures: [],
+    ...over,
+  }) as Check;
 const RED = check({ provisional: false, result_at: 49 });
 const GREY = { ...RED, changed_premise: "expects no crash", applies: false };
 const report = (result: ToleranceReport["result"], over: Partial<ToleranceReport> = {}): ToleranceReport => ({
@@ -28,7 +38,14 @@ const answer = (result: FaultAnswer["result"], began = 10): FaultAnswer => ({
 const afterFault = (result: FaultAnswer["result"], over: Partial<ToleranceReport> = {}) =>
   report(result, { faults: [answer(result)], ...over });
 const gradeOf = (checks: Check[], tolerance: ToleranceReport | null = null, over = {}) =>
-  ({ tick: 51, mp1: { checks: [] }, mp2: { checks }, lacking_evidence: [], tolerance, ...over }) as unknown as RunGrade;
+  ({
+    tick: 51,
+    mp1: { total: 0, max: 0, checks: [] },
+    mp2: { total: 9, max: 9, checks },
+    lacking_evidence: [],
+    tolerance,
+    ...over,
+  }) as unknown as RunGrade;
 const change = (name: string, standing: PropertyChange["standing"]): PropertyChange => ({
   ...NO_SUBJECTS,
   tick: 48,
@@ -60,9 +77,15 @@ describe("an untouched course test", () => {
       operations: [operation(1, { started: 45 })],
     });
     const operations = [operation(1, { started: 45, ended: 47, outcome: "success" })];
-    const [passed] = linesOf(gradeOf([check({ provisional: true })]), [], { operations });
+    const [passed] = linesOf(gradeOf([check({ provisional: true, points: 9, result_at: 47 })]), [], { operations });
     expect(new Set(waiting.map(({ tone }) => tone))).toEqual(new Set(["plain"]));
-    expect(passed).toMatchObject({ text: waiting[0]!.text, tone: "good", why: "operation=1" });
+    expect(passed).toMatchObject({ text: waiting[0]!.text, isOver: true, why: "operation=1" });
+    expect(passed!.detail).toMatch(/^Ended at tick 47, with 9 of 9 points. The read of a succeeded at tick 47./);
+  });
+
+  it("gives way to the total some ticks after the last test", () => {
+    const [first] = linesOf(gradeOf([{ ...GREY, starts_at: 20, result_at: 30 }]));
+    expect(first).toMatchObject({ text: "The run has 9 of 9 points so far.", tone: "plain" });
   });
 
   it("shows the trouble of wrong code first", () => {
@@ -72,6 +95,12 @@ describe("an untouched course test", () => {
     for (const stuck of [{ started: 10 }, { started: 10, ended: 20, outcome: "timeout" as const }])
       expect(tonesOf(grade, [], { operations: [operation(1, stuck)] })[0]).toBe("doubtful");
   });
+});
+
+it("a guarantee that is violated again has the tick of that violation, which its text is about", () => {
+  const standings = ["violated", "open", "violated", "violated"] as const;
+  const changes = standings.map((standing, index) => ({ ...change("completeness", standing), tick: 10 * index + 10 }));
+  expect([15, 25, 45].map((tick) => propertiesAt(changes, tick)[0]!.changedAt)).toEqual([10, 10, 30]);
 });
 
 it("joining is not amber in any scenario", () => {
@@ -105,7 +134,7 @@ describe("after a user's fault", () => {
     ["broken", "bad"],
   ] as const)("damaged keys lead beside the answer %s, in the tone %s", (result, tone) => {
     expect(linesOf(gradeOf([check()], afterFault(result)), [], { damage })[0]).toEqual({
-      ...{ text: "2 of 9 keys are on no running peer.", key: "a", tone },
+      ...{ text: "2 of 9 keys are on no running peer.", key: "a", why: "key=a&tick=46", tone },
     });
   });
 
@@ -131,7 +160,6 @@ describe("after a user's fault", () => {
 
   it("nothing is called passed while keys are damaged", () => {
     const grade = gradeOf([check({ passed: true, points: 9, result_at: 47 })], afterFault("beyond_limits"));
-    expect(tonesOf(grade)).toContain("good");
     expect(JSON.stringify(linesOf(grade, [], { damage }))).not.toMatch(/passed/i);
   });
 
@@ -211,6 +239,16 @@ describe("at the end of a run", () => {
     expect(resultOf({ cause: "data", check: RED, tolerance: report("broken", { key: "a" }) }).key).toBe("a");
     expect(resultOf({ cause: "bug", check: RED, tolerance: report("broken") }).why).toBe("check=read.1");
     expect(resultOf({ cause: "survived", tolerance: report("survived") })).not.toHaveProperty("tick");
+  });
+
+  it("the result links to a key of the harm that it names first", () => {
+    const harms = [
+      { kind: "timeout", tick: 20, transaction: 7, key: "a" },
+      { kind: "data", tick: 50, transaction: null, key: "b" },
+    ];
+    const tolerance = report("beyond_limits", { transaction: 7, ending: { harms } as never });
+    expect(resultOf({ cause: "data", tolerance })).toMatchObject({ key: "b", why: "key=b" });
+    expect(resultOf({ cause: "bug", tolerance }).why).toBe("operation=7");
   });
 
   it("the server says which guarantees do not apply, unless an earlier release has graded the run", () => {

@@ -210,7 +210,7 @@ def test_a_phone_shows_everything_without_horizontal_scrolling(
     run = run_at(150)
     for tab in "ring", "members", "counts", "events", "grade", "guarantees", "operations":
         visit(page, f"{run}?tick=120&tab={tab}")
-        expect(status(page)).to_contain_text("The built-in store has passed all checks")
+        expect(status(page)).to_contain_text("The built-in store has 3 of 3 points")
         assert page.evaluate("document.documentElement.scrollWidth") <= 360, tab
         box = page.get_by_role("region", name="Timeline").bounding_box()
         assert box is not None

@@ -1,5 +1,7 @@
 """A run has one banner, which keeps its size, and a grade panel that agrees with it."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 from tests.browser.legible import expect_legible
@@ -72,10 +74,12 @@ def test_grade_panel_agrees_with_the_result(page, run_at, scenario, lines, outco
     assert worst == {"undecided": "doubtful"}.get(outcome, outcome)
 
     grade = fetch_grade(page)
-    applying = [check for check in grade["mp2"]["checks"] if check["applies"]]
-    points = sum(check["max"] for check in applying)
-    expect(panel.locator("[data-total]")).to_contain_text(f"{points} of {points} points")
-    expect(panel.locator("[data-total] .good")).to_have_count(int(outcome == "passed"))
+    total = grade["mp2"]["total"]
+    expect(panel.locator("[data-total]")).to_contain_text(
+        f"{total} of {grade['mp2']['max']} points"
+    )
+    is_all_good = outcome == "passed" and total == grade["mp2"]["max"]
+    expect(panel.locator("[data-total] .good")).to_have_count(int(is_all_good))
     keys = grade["verdict"]["tolerance"]["keys"]
     count = keys["lost"] or keys["intact"]
     expect(panel.locator("[data-result-row=Keys]")).to_contain_text(f"{count} of 100")
@@ -95,11 +99,21 @@ def test_keys_are_not_called_intact_from_an_audit_before_the_tests_next_crash(pa
         expect(page.locator("[data-result-row=Keys]")).to_have_attribute("data-state", state)
 
 
-def test_courses_own_total_is_in_the_enlarged_panel(page, run_at):
+def test_the_total_also_counts_a_check_that_does_not_apply(page, run_at):
     path = run_at(700, f"{READ_CONF}\nAT 120 PARTITION HALVES UNTIL 200\n", "read")
     visit(page, f"{path}?tab=grade")
-    expect(page.locator("[data-total]")).to_have_text("31 of 31 points")
-    expect(page.locator("[data-course-total]")).to_contain_text("31 of 40 points")
+    expect(page.locator("[data-total]")).to_have_text("31 of 40 points")
+    expect(page.locator("[data-verdict=inapplicable]")).to_contain_text("0/9")
+
+
+def test_lost_keys_have_a_why_in_the_banner_the_events_and_the_grade(page, run_at):
+    scenario, lines, _ = FAULTS["all-replicas"]
+    path = run_at(700, f"{scenario}\n{lines}\n", "create")
+    red_event = part(page, "events").get_by_role("listitem").filter(has_text="on no running peer")
+    for place in status(page), red_event, page.locator("[data-result-row=Keys]"):
+        open_tick(page, path, 699)
+        place.get_by_role("button", name="Why?").click()
+        expect(page).to_have_url(re.compile("why=key%3D"))
 
 
 def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):

@@ -53,7 +53,7 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(130, LONG, "long"))
-    expect(status(page)).to_contain_text("All is well: 10 members, 1 key.")
+    expect(status(page)).to_contain_text("10 members are running, with 1 key.")
     victim = page.locator('[data-peer="3"]')
     victim.click()
     action(page, "Crash").click()
@@ -62,12 +62,12 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     expect_state(page, "paused")
     expect(victim).to_have_attribute("data-status", "removed")
     status(page).get_by_role("button", name="Details").click()
-    expect(status(page)).to_contain_text("Peer 3 is down; all others have removed it.")
+    expect(status(page)).to_contain_text("Peer 3 is down; no peer lists it.")
     expect(page.locator("[data-narrator]")).to_contain_text("peer 3")
 
     visit(page, f"{urlsplit(page.url).path}?tick=139")
     expect(victim).to_have_attribute("data-status", "crashed")
-    expect(status(page)).to_contain_text("Peer 3 is down; no peer has noticed.")
+    expect(status(page)).to_contain_text("Peer 3 is down, but still listed by 9 peers.")
     expect(page.locator("[data-tolerance=unchecked]")).to_contain_text("You crashed peer 3.")
     step(page, 1)
     expect(victim).to_have_attribute("aria-label", re.compile("suspected by 9/9"))

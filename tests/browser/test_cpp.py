@@ -151,7 +151,7 @@ def test_page_shows_the_official_points_of_code_without_a_live_run(
         expect(page.locator("[data-check]")).to_have_count(0)
         if not is_refused:
             page.locator("[data-points-of=read]").get_by_role("link").click()
-            expect(page.locator("[data-check='read.1']")).to_contain_text("not decided")
+            expect(page.locator("[data-check='read.1']")).to_contain_text("no result")
             with_other_interface(folder)
             page.get_by_role("link", name="Grade it with the course's driver").click()
             expect(page.locator("[data-confirmation]")).to_contain_text("cannot simulate")

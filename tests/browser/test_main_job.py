@@ -93,7 +93,7 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
 
     page.get_by_role("button", name="Skip to the end").click()
     expect(page.locator("[data-finished]")).to_be_visible()
-    expect(page.locator("[data-total]")).to_have_text("10 of 10 points")
+    expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
     expect(status(page)).to_have_attribute("data-outcome", "passed")
     status(page).get_by_role("button", name="Details").click()
     expect(status(page).locator("[data-answer]")).to_have_attribute("data-answer", "survived")

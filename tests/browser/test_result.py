@@ -100,7 +100,7 @@ def test_continued_run_has_the_same_points_and_word_in_rest_and_in_its_shared_li
     def expect_the_runs_own_grade():
         expect(status(page)).to_have_attribute("data-outcome", "passed")
         # The test expects exactly one crash, so two of its checks no longer apply.
-        expect(page.locator("[data-total]")).to_have_text("10 of 10 points")
+        expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
         grade = fetch_grade(page)
         assert (grade["mp1"]["total"], grade["verdict"]["outcome"]) == (10, "passed")
 

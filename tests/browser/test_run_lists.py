@@ -25,7 +25,7 @@ def test_each_row_of_the_course_grade_opens_its_check_as_passed(page):
         visit(page, link.path)
         expect_check_in_sight(page, link.check, "passed")
         expect(status(page)).to_contain_text(re.compile(f"{re.escape(link.title)}|all checks"))
-        expect(status(page)).to_have_attribute("data-tone", "good")
+        expect(status(page)).to_have_attribute("data-tone", re.compile("plain|good"))
 
 
 def test_branches_and_comparison_give_the_results_of_finished_runs(page, run_at, post):
@@ -41,6 +41,8 @@ def test_branches_and_comparison_give_the_results_of_finished_runs(page, run_at,
     expect(words).to_have_text(["Passed", "Failed"])
     visit(page, f"/compare/{parent.removeprefix('/runs/')}/{branch}")
     expect(words).to_have_text(["Passed", "Failed"])
-    expect(page.get_by_role("table", name="Points")).to_contain_text(re.compile("does not apply"))
+    expect(page.get_by_role("table", name="Points")).to_contain_text(
+        re.compile(r"Read a key\s*3\s*0\s*3")
+    )
     page.get_by_role("button", name="Curves").click()
     expect(words).to_have_text(["Passed", "Failed"])

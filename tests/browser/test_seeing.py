@@ -194,7 +194,7 @@ def test_a_suggested_crash_in_the_past_pauses_at_the_timeout_that_it_causes(page
     text = "MAX_NNB: 10\nCRUD_TEST: READ\nTICKS: 10000\n"
     run = post("/runs", {"text": text, "tick": 320, "speed": 80, "paused": True})["id"]
     visit(page, f"/runs/{run}")
-    expect(status(page)).to_contain_text("The built-in store has passed all checks so far.")
+    expect(status(page)).to_contain_text("The built-in store has 40 of 40 points so far.")
     suggestion = {"try": "FAIL REPLICAS 2 banut", "say": "Crash 2 of the 3 replicas of banut"}
     visit(page, f"/runs/{run}?tick=144&{urlencode(suggestion)}")
     expect_tick(page, 144)

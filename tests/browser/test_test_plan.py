@@ -62,7 +62,7 @@ def test_a_second_crash_is_announced_and_makes_two_checks_grey(page, run_at):
     rows = page.locator("[data-verdict=inapplicable] [data-check]")
     expect(rows).to_contain_text(["does not apply", "does not apply"])
     expect(rows.first).to_have_attribute("title", re.compile(premise))
-    expect(page.locator("[data-total]")).to_have_text("10 of 10 points")
+    expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
     expect(part(page, "grade").locator(".bad, .failed")).to_have_count(0)
     expect(crash).not_to_have_attribute("title", re.compile("grey"))
 
@@ -104,7 +104,9 @@ def test_events_panel_shows_more_lines_in_a_taller_window(page, run_at):
     expect(more).to_be_in_viewport()
     page.set_viewport_size({"width": 1366, "height": 1400})
     expect(more).to_have_count(0)
-    expect(part(page, "events").get_by_text("All peers have joined")).to_be_in_viewport()
+    expect(
+        part(page, "events").get_by_text("All running peers list each other")
+    ).to_be_in_viewport()
 
 
 #: Step back through the whole run, and return the ticks that show a failure or an amber headline.
@@ -137,7 +139,7 @@ def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
     expect(status(page)).to_contain_text("Peer 10 is down, as part of the test.")
     expect(page.locator("[data-followed]")).to_have_count(0)
     caption = page.locator("[data-caption]")
-    expect(caption).to_contain_text(re.compile(r"0 of 9\s*have noticed"))
+    expect(caption).to_contain_text(re.compile(r"9 of 9\s*still list it"))
     visit(page, f"{path}?tick=118")
     expect(page.get_by_role("button", name="alive, suspects 10")).to_have_count(9)
     visit(page, path)

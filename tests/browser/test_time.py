@@ -141,7 +141,7 @@ def test_a_span_shows_its_answer_and_leads_to_its_tick(page: Page, run_at: RunAt
 
     tests.first.focus()
     page.keyboard.press("ArrowRight")
-    expect(page.locator(".tip")).to_contain_text("Test 1: Read a key. Passed.")
+    expect(page.locator(".tip")).to_contain_text("Test 1: Read a key. It has full points.")
     expect_tick(page, 175)
     page.keyboard.press("Enter")
     expect_tick(page, 150)

@@ -1,7 +1,7 @@
 <script lang="ts">
   /** Lists the most recent runs with their result and points, and lets the user select two of them to compare. */
   import { link } from "../routing/router.svelte";
-  import { IS_SITE, runRoute } from "../routing/routes";
+  import { IS_SITE, lastTickOf, runRoute } from "../routing/routes";
   import { runTitle } from "../run/family";
   import { followFinalGrades } from "../run/finalGrades.svelte";
   import OutcomeWord from "../run/OutcomeWord.svelte";
@@ -78,7 +78,9 @@
                 {#if score?.max}<span class="quiet">{score.won} of {score.max} points</span>{/if}
               </span>
             {:else}
-              <span class="quiet">{run.state === "finished" ? "finished" : `${run.state} at tick ${run.tick}`}</span>
+              <span class="quiet">
+                {run.state === "finished" ? "finished" : `${run.state} at tick ${lastTickOf(run.tick)}`}
+              </span>
             {/if}
             <span class="quiet">{plural(run.peers, "peer")}, seed {run.seed}</span>
             <span class="quiet when">{started(run)}</span>

@@ -10,7 +10,7 @@
   import Header from "../ui/Header.svelte";
   import Icon from "../ui/Icon.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
-  import type { Mark, RunInfo } from "../wire";
+  import type { RunInfo } from "../wire";
   import { handleTimeKey } from "../workbench/shortcuts";
   import { branchTitle } from "../run/family";
   import Lanes from "../workbench/timeline/Lanes.svelte";
@@ -18,7 +18,7 @@
   import PlaybackControls from "../workbench/timeline/PlaybackControls.svelte";
   import Curves from "./Curves.svelte";
   import Differences from "./Differences.svelte";
-  import { sharedMarks } from "./differences";
+  import { sharedMarks, splitBands } from "./differences";
   import RunPane from "./RunPane.svelte";
   import { RunPair } from "./runPair.svelte";
 
@@ -47,15 +47,12 @@
     keys: new Set(pair.differences.keys.map((difference) => difference.what)),
   });
   const problem = $derived(a.model.problem ?? b.model.problem);
-  const lane = (name: string, marks: readonly Mark[], { series }: RunModel): LaneView => ({
-    name,
-    marks,
-    bands: name === "Both" ? [] : lossBands(series.start, series.sent, series.lost),
-  });
+  const bandsOf = ({ series }: RunModel) => lossBands(series.start, series.sent, series.lost);
+  const bands = $derived(splitBands(bandsOf(a.model), bandsOf(b.model)));
   const lanes: LaneView[] = $derived([
-    lane("Both", sharedMarks(a.marks, comparison?.marks_a ?? []), a.model),
-    lane("Only A", comparison?.marks_a ?? [], a.model),
-    lane("Only B", comparison?.marks_b ?? [], b.model),
+    { name: "Both", marks: sharedMarks(a.marks, comparison?.marks_a ?? []), bands: bands.both },
+    { name: "Only A", marks: comparison?.marks_a ?? [], bands: bands.onlyA },
+    { name: "Only B", marks: comparison?.marks_b ?? [], bands: bands.onlyB },
   ]);
 
   $effect(() => {

@@ -6,7 +6,7 @@
   import { joinWords, plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
   import { answerOf, requestOf } from "../run/operations";
-  import { checksOf, stateOf } from "../run/score";
+  import { checksOf } from "../run/score";
   import { type CheckDifference, type OperationDifference, type OperationView } from "../wire";
   import { eventsOf, type DifferenceGroup, groupDifferences } from "./differences";
   import { type MeasureValues, letterOf, type RunPair } from "./runPair.svelte";
@@ -50,11 +50,6 @@
   const findCheck = (run: Run, { check }: CheckDifference) => checksOf(run.lastGrade).find(({ id }) => id === check);
   const titleOf = (difference: CheckDifference): string => findCheck(pair.a, difference)?.title ?? difference.check;
 
-  function describePoints(side: "a" | "b", difference: CheckDifference): string | number {
-    const check = findCheck(pair[side], difference);
-    return check && stateOf(check) === "inapplicable" ? "does not apply" : difference[side];
-  }
-
   const OPERATION_COLUMNS: Column<OperationDifference>[] = [
     {
       title: "Operation",
@@ -88,8 +83,8 @@
   ]);
   const CHECK_COLUMNS: Column<CheckDifference>[] = [
     { title: "Check", kind: "head", text: titleOf },
-    { title: "A", kind: "number", text: (difference) => describePoints("a", difference) },
-    { title: "B", kind: "number", text: (difference) => describePoints("b", difference) },
+    { title: "A", kind: "number", text: ({ a }) => a },
+    { title: "B", kind: "number", text: ({ b }) => b },
     { title: "of", kind: "number", text: ({ most }) => most, tone: () => "quiet" },
   ];
 </script>
@@ -181,7 +176,8 @@
       {:else if !counts.length}
         All peers and keys are the same in both runs.
       {:else}
-        {counts.join(" and ")} differ. The rings show the differences.
+        {counts.join(" and ")}
+        {peers.length + keys.length === 1 ? "differs" : "differ"}. The rings show the differences.
       {/if}
     </p>
     {@render differenceTable("Peer", groupDifferences<string | number>(peers), (what) =>

@@ -1,5 +1,6 @@
 /** Finds the differences between two runs, and describes each with one text for run A and one for run B. */
 import { attributeAt } from "../run/attributes";
+import type { LossBand } from "../run/history";
 import { ageOf, blockSizeOf, stateLabel, FULL_PACE, PAUSED_PACE } from "../run/peers";
 import { plural } from "../run/phrasing";
 import { type Comparison, NOT_LISTED, type KeyView, type Mark, type PeerView, type Snapshot } from "../wire";
@@ -169,4 +170,20 @@ export function sharedMarks(marks: readonly Mark[], exclusive: readonly Mark[]):
   const key = (mark: Mark) => `${mark.tick} ${mark.lane} ${mark.text}`;
   const exclusiveKeys = new Set(exclusive.map(key));
   return marks.filter((mark) => !exclusiveKeys.has(key(mark)));
+}
+
+/** Split the spans in which two runs lose messages into the ticks with losses in both runs, and in only one. */
+export function splitBands(a: readonly LossBand[], b: readonly LossBand[]) {
+  const both: LossBand[] = [];
+  const onlyA: LossBand[] = [];
+  const onlyB: LossBand[] = [];
+  const edges = [...new Set([...a, ...b].flatMap(({ from, to }) => [from, to]))].sort((x, y) => x - y);
+  for (const [index, to] of edges.slice(1).entries()) {
+    const from = edges[index]!;
+    const [inA, inB] = [a, b].map((bands) => bands.find((band) => band.from <= from && from < band.to));
+    if (inA && inB) both.push({ from, to, share: Math.min(inA.share, inB.share) });
+    else if (inA) onlyA.push({ ...inA, from, to });
+    else if (inB) onlyB.push({ ...inB, from, to });
+  }
+  return { both, onlyA, onlyB };
 }

@@ -88,7 +88,9 @@ export function detectionCaption({ crashed, observers, suspecting, removed, isRe
         `have removed ${isOne ? "it" : "them"}`,
         ...(suspecting ? [`${formatCount(suspecting)} more ${noticed}`] : []),
       ]
-    : [suspecting, suspecting ? noticed : isOne ? "have noticed" : "have noticed all"];
+    : suspecting
+      ? [suspecting, noticed]
+      : [observers, isOne ? "still list it" : "still list some"];
   return {
     subject: `${namePeers(crashed, 2)} crashed`,
     main: `${formatCount(count)} of ${formatCount(observers)}`,

@@ -160,11 +160,10 @@ export function composeBanner(
     return { tone: isTrouble(first) ? first.tone : "plain", sentences, linked: first, told: [] };
   }
   if (result) return tellResult(result);
-  const test = lines.find(({ isTest }) => isTest);
+  const test = lines.find(({ isTest, isOver }) => isTest && !isOver);
   if (!fault) return tellLine(first, test);
   const banner = tellFault(fault, lines);
-  // A test that has passed is no news beside the fault, and the Grade panel shows it.
-  if (!test || test.tone === "good" || banner.told.includes(test)) return banner;
+  if (!test || banner.told.includes(test)) return banner;
   const told = test.detail ? banner.told : [...banner.told, test];
   return { ...banner, sentences: [...banner.sentences, nameTest(test)], told };
 }

@@ -9,6 +9,7 @@ import { groupBy } from "./attributes";
 import type { Headline } from "./headline";
 import { AFTERGLOW_TICKS, meaningOf } from "./operations";
 import { joinWords, plural } from "./phrasing";
+import { whyKey } from "./questions";
 
 export type DamageKind = DamageChange["kind"] | MisreadKey["kind"];
 
@@ -68,13 +69,16 @@ export function describeRestored(kind: DamageKind, count: number): string {
   return `${plural(count, "key")} ${count === 1 ? one : several}`;
 }
 
+/** Return the *Why?* question about a key, as of the tick in which its damage was seen. */
+export const whyDamaged = ({ key, since }: Pick<DamagedKey, "key" | "since">): string => whyKey(key, since + 1);
+
 /** Return one headline that counts the keys of each kind of damage, or no headline if there is no damage. */
 export function damageHeadlines({ keys, total }: Damage, tone: Headline["tone"]): Headline[] {
   const [example] = keys.values();
   if (!example) return [];
   const groups = [...groupBy([...keys.values()], ({ kind }) => kind)];
   const clauses = groups.map(([kind, { length }]) => describeDamage(kind, length, total));
-  return [{ text: `${joinWords(clauses)}.`, tone, key: example.key }];
+  return [{ text: `${joinWords(clauses)}.`, tone, key: example.key, why: whyDamaged(example) }];
 }
 
 /** Return the damage after `changes` and the audit's `misread` keys. Restorations before `recentTick` are omitted. */

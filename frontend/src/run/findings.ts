@@ -11,7 +11,7 @@ import type { Headline, HeadlineInput } from "./headlineTypes";
 import type { PropertyRow } from "./history";
 import { conceptsOf } from "./node";
 import { isUnanswered, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
-import { ageOf, blockSizeOf, isUp, others } from "./peers";
+import { ageOf, blockSizeOf, isUp } from "./peers";
 import { capitalize, formatCount, joinWords, plural } from "./phrasing";
 import { whyViolated } from "./questions";
 
@@ -71,7 +71,7 @@ export function collectFindings(input: HeadlineInput, rows: readonly PropertyRow
     ...describeMissingCopies(input),
     ...describeSplit(shown, rows),
     ...describeFalseRemoval(findRow(rows, "accuracy")),
-    ...describeCrashed(input, progress),
+    ...describeCrashed(shown.peers),
     ...describeRemoved(input),
     ...describeJoining(shown.peers),
     ...describeFaults(shown.faults),
@@ -180,7 +180,7 @@ function describeMissingWrite(durability: PropertyRow | undefined): Finding[] {
   const { text, brief, cures, standing, changedAt, key } = durability;
   const about = { kind: "missingWrite", tick: changedAt - 1, key, covers: ["durability"] } as const;
   if (cures.length) return [{ ...about, text: brief, tone: "doubtful", cures }];
-  if (standing === "violated") return [{ ...about, text, tone: "bad" }];
+  if (standing === "violated") return [{ ...about, text, tone: "bad", why: whyViolated("durability") }];
   return [];
 }
 
@@ -220,17 +220,6 @@ function describeContradiction(consistency: PropertyRow | undefined): Finding[] 
 function findBlockingReplicas({ replicas, quorum }: OperationView, peers: readonly PeerView[]): PeerView[] {
   const crashed = replicas.flatMap((replica) => peers[replica - 1] ?? []).filter(({ state }) => state === "failed");
   return replicas.length - crashed.length < quorum ? crashed.sort((a, b) => a.peer - b.peer) : [];
-}
-
-/** Return a key that cannot reach a quorum until its crashed replicas are removed, if there is such a key. */
-function findStalledKey({ shown: { peers }, operations }: HeadlineInput): string | undefined {
-  if (!peers.some(({ state, known_by }) => state === "failed" && known_by)) return undefined;
-  // An operation's replicas are still the key's replicas if no peer has started and none was removed since then.
-  const lastStart = Math.max(...peers.filter(isUp).map(({ since }) => since));
-  return operations.findLast((operation) => {
-    const blocking = operation.started > lastStart ? findBlockingReplicas(operation, peers) : [];
-    return blocking.length > 0 && blocking.every(({ known_by }) => known_by);
-  })?.key;
 }
 
 function describeWaitingClients({ shown, operations, node }: HeadlineInput): Finding[] {
@@ -283,12 +272,13 @@ function describeLast(unanswered: readonly OperationView[], note: string): Omit<
   return { text: joinSentences(ending, count, note), tick: ended!, key, why: `operation=${transaction}` };
 }
 
-/** Report how many keys lack their newest version on some of their replicas. */
+/** Report how many keys have their newest value on fewer peers than they have replicas. */
 function describeMissingCopies({ shown, keys }: HeadlineInput): Finding[] {
-  if (shown.unknown.includes("keys")) return [];
-  const lacking = keys.filter(({ replicas, holders }) => replicas.some((peer) => !holders.includes(peer)));
+  // The snapshot of a large store lists only some of its keys, so their count would be too low.
+  if (shown.unknown.includes("keys") || keys.length < shown.key_count) return [];
+  const lacking = keys.filter(({ replicas, holders }) => holders.length < replicas.length);
   if (!lacking.length) return [];
-  const text = `${plural(lacking.length, "key")} ${lacking.length === 1 ? "has" : "have"} too few copies.`;
+  const text = `The newest value of ${plural(lacking.length, "key")} is on fewer than ${lacking[0]!.replicas.length} peers.`;
   return [
     {
       kind: "missingCopies",
@@ -351,42 +341,20 @@ function describeFalseRemoval(accuracy: PropertyRow | undefined): Finding[] {
   if (accuracy?.standing !== "violated" || accuracy.kind !== "removed-alive") return [];
   const [by, peer] = accuracy.peers;
   const tick = accuracy.changedAt - 1;
-  const text = `Peer ${by} considered peer ${peer} dead at tick ${tick}, although peer ${peer} was alive.`;
+  const text = `Peer ${by} removed peer ${peer} at tick ${tick}, although peer ${peer} was alive.`;
   const why = `removed=${peer}&by=${by}&tick=${accuracy.changedAt}`;
   return [{ kind: "falseRemoval", text, tone: "bad", tick, why, covers: ["accuracy"] }];
 }
 
-/** Return "The test" or "The key …" if that is waiting for crashed peers to be removed, and otherwise undefined. */
-function nameStalledSubject(input: HeadlineInput, progress: PropertyRow | undefined): string | undefined {
-  if (input.isMembershipTest) return input.isScripted ? "The test" : undefined;
-  // In this case `describeAwaitedPeers` already says what the store is waiting for.
-  if (progress?.cures.length) return undefined;
-  const key = findStalledKey(input);
-  return key ? `The key ${key}` : undefined;
-}
-
-/** Return how many members suspect or have removed the `crashed` peers, as in "all have noticed". */
-function sayWhoNoticed(crashed: readonly PeerView[], peers: readonly PeerView[]): string {
-  const members = others(crashed[0]!, peers);
-  const aware = crashed.map(({ known_by, suspected_by }) => members - known_by + suspected_by);
-  if (Math.max(...aware) <= 0) return "no peer has noticed";
-  if (Math.min(...aware) >= members) return "all have noticed";
-  if (crashed.length > 1) return "some have noticed";
-  return `${formatCount(aware[0]!)} of ${formatCount(members)} have noticed`;
-}
-
-/** Report crashed peers that live members still list. */
-function describeCrashed(input: HeadlineInput, progress: PropertyRow | undefined): Finding[] {
-  const { peers } = input.shown;
+/** Report crashed peers that running peers still list. */
+function describeCrashed(peers: readonly PeerView[]): Finding[] {
   const crashed = peers.filter(({ state, known_by }) => state === "failed" && known_by > 0);
   if (!crashed.length) return [];
-  const stalled = nameStalledSubject(input, progress);
-  const peerIs = crashed.length > 1 ? "peers are" : "peer is";
-  const consequence = stalled ? `${stalled} waits until the crashed ${peerIs} removed.` : "";
+  const listers = crashed.length === 1 ? countListers(crashed[0]!) : "";
   return [
     {
       kind: "crashed",
-      text: joinSentences(`${peersAre(crashed)} down; ${sayWhoNoticed(crashed, peers)}.`, consequence),
+      text: `${peersAre(crashed)} down, but still listed${listers}.`,
       tone: "doubtful",
       tick: Math.max(...crashed.map(({ since }) => since)),
       covers: ["completeness", "agreement"],
@@ -394,6 +362,11 @@ function describeCrashed(input: HeadlineInput, progress: PropertyRow | undefined
       canBeRoutine: true,
     },
   ];
+}
+
+function countListers({ known_by, suspected_by }: PeerView): string {
+  const suspicion = suspected_by ? `, and suspected by ${formatCount(suspected_by)}` : "";
+  return ` by ${plural(known_by, "peer")}${suspicion}`;
 }
 
 /** Report crashed peers that no live member lists any more, followed by the roles of the remaining peers. */
@@ -404,7 +377,7 @@ function describeRemoved(input: HeadlineInput): Finding[] {
   const hasLiveLists = conceptsOf(node).lists && shown.peers.some(isUp);
   if (!node && !hasLiveLists) return [];
   const them = crashed.length === 1 ? "it" : "them";
-  const removal = hasLiveLists ? `; all others have removed ${them}` : "";
+  const removal = hasLiveLists ? `; no peer lists ${them}` : "";
   return [
     {
       kind: "removed",

@@ -18,8 +18,6 @@ export interface HeadlineInput {
   readonly awaitsGrade?: (operation: OperationView) => boolean;
   /** Whether the course grades only the member lists. Headlines about keys then come last, unless they are "bad". */
   readonly isMembershipTest?: boolean;
-  /** The names of the properties that the run must still exercise in order to pass. */
-  readonly lacking?: readonly string[] | undefined;
   /** Whether the run is a test of the course, and all faults so far belong to that test. */
   readonly isScripted?: boolean;
   /** Whether the banner narrates a test of the course. The answer for a user's fault then reports its recovery. */
@@ -34,6 +32,10 @@ export interface Headline {
   readonly detail?: string;
   /** Whether the headline says how far the course's test is. */
   readonly isTest?: boolean;
+  /** Whether that test has ended, so that it must not be named beside newer events. */
+  readonly isOver?: boolean;
+  /** Whether the headline only counts the peers and keys, for lack of anything else to report. */
+  readonly isFallback?: boolean;
   /** A shorter text, for narrow spaces or pages that show the full text elsewhere. It may be empty. */
   readonly brief?: string;
   /** "bad" is drawn in red, and is only for a failed check or guarantee. A fault or a timeout alone is "doubtful". */

@@ -309,7 +309,9 @@ export function propertiesAt(changes: readonly PropertyChange[], tick: number, w
     const first = past.find((change) => change.standing === "violated");
     const before = last.standing !== "violated" && first !== undefined;
     const title = TITLES[name] ?? name[0]!.toUpperCase() + name.slice(1);
-    const { tick: changedAt, key } = first ?? last;
+    // A property can recover and be violated again. The text is about the newest violation, so the tick must be too.
+    const current = past[past.findLastIndex((change) => change.standing !== "violated") + 1];
+    const { tick: changedAt, key } = current ?? first ?? last;
     const isUntested = last.kind === "unchecked";
     return [
       {

@@ -79,8 +79,8 @@ export const OUTCOME_WORDS: Readonly<Record<Ending, OutcomeWords>> = {
     question: "Why did it time out?",
   },
   lost: {
-    one: "is lost because its coordinator went down",
-    many: "are lost because their coordinators went down",
+    one: "is lost: its coordinator went down",
+    many: "are lost: their coordinators went down",
     past: "was lost",
     label: "coordinator crashed",
     because: "its coordinator went down",

@@ -2,6 +2,9 @@
 import type { Snapshot } from "../wire";
 
 export const whyOperation = (transaction: number): string => `operation=${transaction}`;
+/** Without `tick`, the question is about the end of the run. */
+export const whyKey = (key: string, tick?: number): string =>
+  `key=${encodeURIComponent(key)}${tick === undefined ? "" : `&tick=${tick}`}`;
 export const whyMessage = (id: string): string => `message=${id}`;
 export const whyViolated = (property: string): string => `violated=${property}`;
 export const whySuspected = (peer: number, by: number, tick: number): string => `suspect=${peer}&by=${by}&tick=${tick}`;

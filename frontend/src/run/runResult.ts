@@ -6,6 +6,7 @@
 import type { ResultLine, RunGrade, RunVerdict } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
+import { whyKey } from "./questions";
 import { linksToCheck } from "./results";
 import { type EvidenceLinks, linksToEvidence } from "./survival";
 
@@ -97,7 +98,13 @@ function findLinks(
   lines: readonly Headline[],
 ): EvidenceLinks {
   if (tolerance && CAUSES_FROM_FAULTS.includes(cause)) {
-    const links = linksToEvidence(tolerance, rows, lines);
+    // The result names the harm of its cause, or else the first one, which is a bug if there is any.
+    const harms = tolerance.ending?.harms ?? [];
+    const harm = harms.find(({ kind }) => kind === cause) ?? harms[0];
+    if (harm?.key && (harm.kind === "data" || harm.kind === "unreadable"))
+      return { key: harm.key, why: whyKey(harm.key) };
+    // The harms of a grade that release 0.15 has stored have no example.
+    const links = linksToEvidence(harm && harm.tick !== null ? harm : tolerance, rows, lines);
     const hasEvidence = links.why !== undefined || links.tick !== undefined || links.key !== null;
     if (hasEvidence) return links;
   }

@@ -1,18 +1,15 @@
-/** The state and the points of each check in a grade. Rows, total and headline all use these, so they always agree. */
+/** The state of each check in a grade, and the grade's total as the server has added it up. */
 import type { Check, RunGrade } from "../wire";
 
 /** A check is "inapplicable" if it has failed because the user's action changed what it assumes. */
 export type CheckState = "pending" | "passed" | "failed" | "inapplicable";
 
-/** The points of the checks that apply. `won + lost + open` equals `max`. */
+/** The server's total `won` of `max`. It counts all checks, as the course's script does. */
 export interface Score {
   readonly won: number;
-  readonly lost: number;
-  /** The points of the pending checks. */
-  readonly open: number;
   readonly max: number;
-  /** The number of checks that do not apply. They neither earn nor cost points. */
-  readonly inapplicable: number;
+  /** The points that the pending checks can still earn. */
+  readonly open: number;
 }
 
 export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
@@ -28,27 +25,14 @@ export function stateOf({ passed, provisional, changed_premise, applies, starts_
   return changed_premise && !applies ? "inapplicable" : "failed";
 }
 
-/** Return the points that a check's row shows. The server awards no points while a result is provisional. */
-export function pointsOf(check: Check): number {
-  if (stateOf(check) === "pending") return 0;
-  if (check.passed !== null) return check.points;
-  return check.provisional ? check.max : (check.provisional_points ?? 0);
-}
+export const checksIn = (grade: RunGrade | null, state: CheckState): Check[] =>
+  checksOf(grade).filter((check) => stateOf(check) === state);
 
-/** Return the sum of the rows of both assignments, or null if the grade has no checks. */
+/** Return the total of both assignments, or null if the grade has no checks. */
 export function scoreOf(grade: RunGrade | null): Score | null {
-  const checks = checksOf(grade);
-  if (!checks.length) return null;
-  const applying = checks.filter((check) => stateOf(check) !== "inapplicable");
-  const sum = (points: (check: Check) => number) => applying.reduce((total, check) => total + points(check), 0);
-  const missing = (state: CheckState) => sum((check) => (stateOf(check) === state ? check.max - pointsOf(check) : 0));
-  return {
-    won: sum(pointsOf),
-    lost: missing("failed"),
-    open: missing("pending"),
-    max: sum(({ max }) => max),
-    inapplicable: checks.length - applying.length,
-  };
+  if (!grade || !checksOf(grade).length) return null;
+  const open = checksIn(grade, "pending").reduce((sum, { max, points }) => sum + max - points, 0);
+  return { won: grade.mp1.total + grade.mp2.total, max: grade.mp1.max + grade.mp2.max, open };
 }
 
 /** Return whether a test that starts in `tick` has no result yet. Without a grade, no test has one. */

@@ -25,18 +25,18 @@ import { type Challenge, challengeOf } from "./challenge";
 import { Cursor } from "./cursor.svelte";
 import { createDamageCache, type Damage, findKeyToFollow } from "./damage";
 import { defaultFollowedKey } from "./followedKey";
-import { type Headline, headlines } from "./headline";
-import { type MarkKind, operationsAt, propertiesAt, ticksOf } from "./history";
+import { type Headline, headlines, isTrouble } from "./headline";
+import { type MarkKind, operationsAt, propertiesAt, type PropertyRow, ticksOf } from "./history";
 import { LatestQuery } from "./latestQuery.svelte";
 import { cellTable, type Concepts, conceptsOf, restrictTo, withAttributes, withLooks } from "./node";
 import { AFTERGLOW_TICKS } from "./operations";
 import { blockSizeOf, type PeerAppearance, peerAppearances } from "./peers";
-import { expectedFailures, nameOfCode, passedChecks } from "./results";
+import { expectedFailures, nameOfCode } from "./results";
 import { findResult, type RunResult, withAdviceAside } from "./runResult";
 import { isTestPending, scoreOf } from "./score";
-import { standings } from "./standings.svelte";
 import { statusLines } from "./status";
 import { exemptIn, findHarmedKey, reportIn } from "./survival";
+import { areTestsLongOver } from "./testHeadline";
 import type { RunSource, Topic } from "./source";
 import { emptyModel, type RunModel } from "./runModel";
 
@@ -49,7 +49,7 @@ const HAS_MEMBERSHIP_TEST = /^\s*SINGLE_FAILURE/m;
 /** Topics that are not available for the replay of a log. */
 const SIMULATED_ONLY: readonly Topic[] = ["messages", "why", "consistency"];
 
-const UNCONFIRMED_POINTS = "The points are not confirmed, because the code may not work in the course as it is.";
+const KEY_PROPERTIES = ["replicas", "convergence", "durability", "consistency", "progress"];
 
 /** If more operations than this are active at once, the ring only shows an operation that the user has sent. */
 const FEW_OPERATIONS = 2;
@@ -156,6 +156,13 @@ export abstract class ShownRun extends Cursor {
   );
   /** The status of each checked property at the cursor. */
   readonly verdicts = $derived(propertiesAt(this.properties, this.shown?.tick ?? 0, this.node?.workload?.rule));
+  /** Those `verdicts` that concern the run. A run without operations cannot test the guarantees about keys. */
+  readonly guarantees = $derived.by(() => {
+    if (this.allOperations.length || this.info?.tested_key) return this.verdicts;
+    const isIdle = ({ name, isUntested }: PropertyRow) =>
+      isUntested && KEY_PROPERTIES.includes(name) && !this.grade?.lacking_evidence.includes(name);
+    return this.verdicts.filter((row) => !isIdle(row));
+  });
   /** All operations of the run, including those after the cursor. */
   readonly allOperations = $derived(this.model.operations);
   /** The newest grade of the run, wherever the cursor is. */
@@ -192,14 +199,8 @@ export abstract class ShownRun extends Cursor {
       awaitsGrade: ({ started }: OperationView) => this.hasTest && isTestPending(this.grade, started),
       isScripted: this.hasTest && !this.tolerance,
       isNarrated: this.hasTest,
-      lacking: this.grade?.lacking_evidence,
     };
     return headlines({ shown, keys, operations, properties, marks, node, role, ...grading });
-  });
-  /** Whether the course may not give the C++ its points, because of an obstacle to submission. */
-  private readonly hasObstacle = $derived.by(() => {
-    const standing = this.node?.language === "C++" ? standings.of(this.node.reference) : null;
-    return [standing?.next, ...(standing?.warnings ?? [])].some((cause) => cause?.kind === "build");
   });
   /** A fault that would make the run fail from the cursor on, or null if there is none that the user can add. */
   private readonly lethalFault: Challenge | null = $derived.by(() =>
@@ -209,20 +210,19 @@ export abstract class ShownRun extends Cursor {
   readonly result: RunResult | null = $derived.by(() => {
     const result = this.hasEnded ? findResult(this.grade, this.verdicts, this.headlines) : null;
     if (result?.outcome !== "passed") return result;
-    if (this.hasObstacle && this.isGraded) return { ...result, advice: UNCONFIRMED_POINTS };
     // The advice after a survival is to try another fault, which "Now make it fail" offers.
     const cause = this.grade!.verdict!.cause;
     return this.lethalFault && (cause === "survived" || cause === "excused") ? withAdviceAside(result) : result;
   });
   /** The status lines for the banner, with the leading line first. */
   readonly status: readonly Headline[] = $derived.by(() => {
-    const { shown, operations, headlines, damage, grade, result, hasEnded, hasObstacle } = this;
+    const { shown, operations, headlines, damage, grade, result, hasEnded } = this;
     if (!shown) return [];
     const code = this.isReplay ? "" : nameOfCode(this.info);
-    // Only official runs can confirm that C++ passes in the course, so the sentence is limited to "this run".
+    // Only official runs can confirm the points of C++, so the sentence is limited to "this run".
     const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
     const rows = this.verdicts;
-    return statusLines({ shown, operations, rows, headlines, damage, grade, result, hasEnded, subject, hasObstacle });
+    return statusLines({ shown, operations, rows, headlines, damage, grade, result, hasEnded, subject });
   });
   /** The operation to draw on the ring. It is in progress at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
@@ -255,13 +255,15 @@ export abstract class ShownRun extends Cursor {
     const { shown, info, operations, properties, expected, wrong, tracks, ringAttributes, damage } = this;
     return { shown: shown!, info: info!, operations, properties, expected, wrong, tracks, ringAttributes, damage };
   });
-  /** A suggestion for making this run fail. It is null if the run has not passed, or if there is nothing to suggest. */
+  /** A suggestion for making this run fail. It is null unless the run has passed, or has full points and no problem. */
   readonly challenge = $derived.by(() => {
     if (this.status.some(({ tone }) => tone === "bad")) return null;
+    if (this.hasEnded) return this.result?.outcome === "passed" ? this.lethalFault : null;
+    const score = scoreOf(this.grade);
     const hasSurvived = !this.tolerance || this.tolerance.result === "survived";
-    const hasPassedSoFar = hasSurvived && this.status[0]?.tone === "good" && passedChecks(this.grade) !== null;
-    const hasPassed = this.hasEnded ? this.result?.outcome === "passed" : hasPassedSoFar;
-    return hasPassed ? this.lethalFault : null;
+    if (!score || score.won < score.max) return null;
+    const isQuiet = hasSurvived && !this.status.some(isTrouble) && areTestsLongOver(this.grade!, this.tick);
+    return isQuiet ? this.lethalFault : null;
   });
 
   /** The selection before a peer was selected. It is restored after an action, so the user sees the key again. */

@@ -5,18 +5,18 @@
  *
  * 1. Damaged keys (damage.ts).
  * 2. A bug that was found before the user's newest fault, which has an answer of its own (survival.ts).
- * 3. The checks that have failed, or that all have passed (results.ts).
+ * 3. The checks that have failed (results.ts).
  * 4. A problem (headline.ts).
- * 5. The course's current test (testHeadline.ts).
+ * 5. The course's current test (testHeadline.ts), or the total after its last test (results.ts).
  */
 import type { OperationView, RunGrade, Snapshot } from "../wire";
 import { type Damage, damageHeadlines } from "./damage";
 import { type Headline, isError, isTrouble } from "./headline";
 import type { PropertyRow } from "./history";
-import { describeEndWithoutResult, failedChecks, passedChecks, withVerdict } from "./results";
+import { describeEndWithoutResult, describeTotal, failedChecks, withVerdict } from "./results";
 import type { RunResult } from "./runResult";
 import { describeSurvival, reportIn } from "./survival";
-import { describeCurrentTest } from "./testHeadline";
+import { areTestsLongOver, describeCurrentTest } from "./testHeadline";
 
 export interface StatusInput {
   readonly shown: Snapshot;
@@ -31,50 +31,35 @@ export interface StatusInput {
   readonly result: RunResult | null;
   /** The name of the tested code, to start a sentence with. It may be empty. */
   readonly subject: string;
-  /** Whether the course may not give this code its points, because of an obstacle to submission. */
-  readonly hasObstacle?: boolean;
 }
 
 /** Return the status lines, with the leading line first. */
 export function statusLines(input: StatusInput): readonly Headline[] {
   if (input.result) {
-    const problems = input.headlines.filter(({ tone }) => tone !== "good");
+    const problems = input.headlines.filter(({ isFallback }) => !isFallback);
     return [input.result, ...describeDamagedKeys(problems, input), ...problems];
   }
-  // The copies that remain may be in order, but "All is well" is not true while keys are damaged.
-  const headlines = input.headlines.filter(({ tone }) => tone !== "good" || !input.damage.keys.size);
-  return withHarm(tellStory({ ...input, headlines }), input);
+  return withHarm(tellStory(input), input);
 }
 
 /** Return the lines on the run itself, including the one that tells how far the course's test is. */
-function tellStory(input: StatusInput): readonly Headline[] {
-  const { shown, operations, headlines, grade, subject } = input;
-  if (input.hasEnded) return withVerdict({ ...describeEndWithoutResult(grade, subject), isTest: true }, headlines);
+function tellStory({ shown, operations, headlines, grade, subject, hasEnded }: StatusInput): readonly Headline[] {
+  if (hasEnded) return withVerdict({ ...describeEndWithoutResult(grade, subject), isTest: true }, headlines);
   // The grade of a replayed log belongs to the end of the log.
-  const canPass = grade && grade.tick <= shown.tick && headlines.every(({ tone }) => tone !== "bad");
-  const isDamaged = input.damage.keys.size > 0;
-  const passed = canPass && !input.hasObstacle && !isDamaged ? passedChecks(grade, subject) : null;
-  if (passed) {
-    // A pass does not hide what a user's later fault does to the clients.
-    const harm = grade?.tolerance ? headlines.filter(isTrouble) : [];
-    const others = headlines.filter((line) => !harm.includes(line));
-    return [...harm, ...withVerdict({ ...passed, isTest: true }, others)];
-  }
-  let test = describeCurrentTest(grade, shown, operations);
-  // Beside damaged keys, "Passed" would be read as the result of the run.
-  if (isDamaged && test?.tone === "good") test = { text: test.text, tone: "plain", isTest: true };
+  const hasTotal = grade && grade.tick <= shown.tick && areTestsLongOver(grade, shown.tick);
+  const test = hasTotal ? describeTotal(grade, subject) : describeCurrentTest(grade, shown, operations);
   return withVerdict(failedChecks(grade), afterTrouble(test, headlines));
 }
 
 /** Return `lines`, with the line on the `test` after the problems. */
 function afterTrouble(test: Headline | null, lines: readonly Headline[]): readonly Headline[] {
   if (!test) return lines;
-  return [...lines.filter(isTrouble), test, ...lines.filter((line) => !isTrouble(line))];
+  return [...lines.filter(isTrouble), test, ...lines.filter((line) => !isTrouble(line) && !line.isFallback)];
 }
 
 function describeDamagedKeys(lines: readonly Headline[], { grade, damage }: StatusInput): Headline[] {
-  const isBug = reportIn(grade)?.result === "broken" || lines.some(isViolationOfData);
-  return damageHeadlines(damage, isBug ? "bad" : "doubtful");
+  const isRed = reportIn(grade)?.result === "broken" || lines.some(isViolationOfData);
+  return damageHeadlines(damage, isRed ? "bad" : "doubtful");
 }
 
 /** Return `lines` after the damaged keys, and after the answer on faults if that reports a bug. */

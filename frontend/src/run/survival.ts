@@ -7,7 +7,7 @@ import type { FaultAnswer, OperationView, RunGrade, ToleranceReport } from "../w
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { capitalize } from "./phrasing";
-import { whyOperation, whyViolated } from "./questions";
+import { whyKey, whyOperation, whyViolated } from "./questions";
 
 type Answer = ToleranceReport | FaultAnswer;
 type Evidence = Pick<Answer, "guarantee" | "transaction" | "tick" | "key">;
@@ -33,13 +33,17 @@ export function exemptIn(grade: RunGrade | null): readonly string[] {
 export const findHarmedKey = (report: ToleranceReport | null, operations: readonly OperationView[]): string | null =>
   report?.key && report.tick !== null && (operations.at(-1)?.started ?? 0) <= report.tick ? report.key : null;
 
-function findQuestion({ guarantee, transaction }: Evidence, rows: readonly PropertyRow[]): string | undefined {
+function findQuestion(
+  { guarantee, transaction, key, tick }: Evidence,
+  rows: readonly PropertyRow[],
+): string | undefined {
   // An exception needs no explanation, because its text names the line of code.
   const isExplained = rows.some(
     ({ name, standing }) => name === guarantee && standing === "violated" && name !== "code",
   );
   if (isExplained) return whyViolated(guarantee);
-  return transaction === null ? undefined : whyOperation(transaction);
+  if (transaction !== null) return whyOperation(transaction);
+  return key === null || tick === null ? undefined : whyKey(key, tick + 1);
 }
 
 /** Return the links to `evidence`. The peer comes from the line among `lines` that is about the same guarantee. */

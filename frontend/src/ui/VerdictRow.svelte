@@ -3,6 +3,7 @@
   import type { Snippet } from "svelte";
   import type { HTMLButtonAttributes } from "svelte/elements";
   import Verdict, { type VerdictState } from "./Verdict.svelte";
+  import WithCode from "./WithCode.svelte";
 
   let {
     state,
@@ -43,7 +44,7 @@
       <Verdict {state} {word} />
       <span class="name">{name}</span>
       {@render side()}
-      {#if text}<span class="text quiet small">{text}</span>{/if}
+      {#if text}<span class="text quiet small"><WithCode {text} /></span>{/if}
     </button>
   </svelte:element>
   {@render children?.()}

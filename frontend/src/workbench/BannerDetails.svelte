@@ -3,7 +3,6 @@
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import Sentence from "../ui/Sentence.svelte";
-  import WithCode from "../ui/WithCode.svelte";
   import HeadlineLink from "./HeadlineLink.svelte";
   import HeadlineSign from "./HeadlineSign.svelte";
 
@@ -27,9 +26,7 @@
 
 <ul class="raised">
   {#if fullText}
-    <li data-full-text>
-      {#key fullText}<span translate="yes"><WithCode text={fullText} /></span>{/key}
-    </li>
+    <li data-full-text><Sentence text={fullText} /></li>
   {/if}
   {#each parts as part, i (i)}<li data-result-part><Sentence text={part} /></li>{/each}
   {#each lines as headline, i (i)}

@@ -71,7 +71,8 @@ def test_a_read_check_has_its_result_when_the_read_ends():
     assert [check.closes_at for check in checks] == [174, 224, 274, 284, 329, 329]
     before, after = (checks_at(engine, tick)["read.2"] for tick in (177, 178))
     assert (before.provisional, after.provisional, after.passed) == (None, True, None)
-    assert (after.points, after.provisional_points) == (0, 9)
+    assert (after.points, after.provisional_points) == (9, 9)
+    assert [engine.grade(tick, injected=False).mp2.total for tick in (177, 178)] == [3, 12]
     assert after.evidence == checks_at(engine)["read.2"].evidence
 
 

@@ -88,10 +88,10 @@ def test_a_store_check_has_its_result_when_no_further_line_is_likely(
     assert run.result(f"{name}.1", 175) == (passed, result_at)
 
 
-def test_provisional_points_become_points_when_the_next_test_starts():
+def test_provisional_points_become_final_when_the_next_test_starts():
     run = Watched("read", answered(150), answered(175))
     before, after = run.check("read.1", 175), run.check("read.1", 176)
-    assert (before.passed, before.points, before.provisional_points) == (None, 0, 3)
+    assert (before.passed, before.points, before.provisional_points) == (None, 3, 3)
     assert (after.passed, after.points, after.provisional_points) == (True, 3, 0)
     assert (after.starts_at, after.closes_at) == (150, 174)
 

@@ -1,8 +1,9 @@
 """Add to the course's checks what a page needs to show them tick by tick.
 
 Each check gets the times of its test (`timetable`), its result as soon as the test has ended
-(`provisional`), and the premise that a user's action has changed (`changed_premises`). Its points
-and `passed` stay as the course's rules give them.
+(`provisional`), and the premise that a user's action has changed (`changed_premises`). Its `passed`
+stays as the course's rules give it. A test earns its points when it ends, so that the total of a
+playing run is the sum of the rows that the page shows.
 """
 
 from collections.abc import Sequence
@@ -82,6 +83,8 @@ class LiveChecks:
             return check if check.passed is None else replace(check, result_at=plan.closes_at)
         result = self._history.result(plan, tick)
         if result is None:
+            # Before a test has ended, the course's rule can mistake a user's action for that test.
+            check = replace(check, points=0)
             if plan.is_membership or tick <= plan.starts_at:
                 return check
             return replace(check, evidence=self._history.projected_check(plan, tick).evidence)
@@ -93,6 +96,7 @@ class LiveChecks:
             so_far = self._history.projected_check(plan, result_at + 1)
         return replace(
             check,
+            points=so_far.points,
             reason=so_far.reason,
             evidence=so_far.evidence,
             result_at=result_at,

@@ -146,7 +146,7 @@ class Check(msgspec.Struct, frozen=True, gc=False):
         provisional: The result so far, if the test has ended but `passed` is still None.
         changed_premise: What the check assumes, if an added action has made that untrue. An
             example is "expects exactly one crash". The points still follow the course's rule.
-        provisional_points: The points that the check gets if its provisional result stays.
+        provisional_points: The part of `points` that rests on a provisional result.
         applies: Whether the check counts for the result. It does not if the run has not tested it,
             if an added action has changed its premise, or if the faults explain its failure.
         kind: What a check without points is about. It is empty in older grades.

@@ -192,10 +192,16 @@ def changed_settings(a: tuple[Scenario, int], b: tuple[Scenario, int]) -> list[S
     ]
     values.append(("SEED", seed_a, seed_b))
     return [
-        SettingDifference(name, f"{value_a}", f"{value_b}")
+        SettingDifference(name, _as_in_conf(value_a), _as_in_conf(value_b))
         for name, value_a, value_b in values
         if value_a != value_b
     ]
+
+
+def _as_in_conf(value: object) -> str:
+    if value is None:
+        return "not set"
+    return str(int(value) if isinstance(value, bool) else value)
 
 
 def divergence_ticks(a: Sequence[Action], b: Sequence[Action]) -> list[int]:

@@ -67,11 +67,7 @@ SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
     "restarted-with-disk": ("peer", "Peer {peer} {words.returns_with_disk}."),
     "joined": ("peer", "Peer {peer} is new and {words.joins}."),
     "leaving": ("peer", "Peer {peer} {words.leaves}."),
-    "forgotten": (
-        "peer",
-        "The store continues without peer {peer}. Any write that is stored only on this peer is "
-        "lost.",
-    ),
+    "forgotten": ("peer", "The store continues without peer {peer}."),
     "suspected": ("detection", "Peer {by} is the first to suspect peer {peer}."),
     "wrongly-suspected": ("detection", "Peer {by} is the first to wrongly suspect peer {peer}."),
     "removed": ("detection", "All live members have removed peer {peer} from their lists."),

@@ -60,9 +60,7 @@
       : feedEvents(run.marks, run.allOperations, run.properties, run, injected, run.damageChanges, added),
   );
   const count = $derived(events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
-  const isDamaged = $derived(run.damage.keys.size > 0);
-  // While keys are damaged, even an earlier repair would read like an all-clear.
-  const past = $derived(events.slice(0, count).filter(({ isRepair }) => !(isRepair && isDamaged)));
+  const past = $derived(events.slice(0, count));
   const pastLines = $derived(feedLines(past));
   const all = $derived.by((): FeedLine[] => {
     const chosen = (test: (operation: OperationView) => boolean) =>

@@ -30,8 +30,6 @@ import type { FeedEvent, FeedLine, Stage } from "./feedLine";
 const MAX_NAMED = 4;
 /** The server may report a damaged key this many ticks after its guarantee has changed. */
 const DAMAGE_DELAY_TICKS = 5;
-/** A repair is reported only if copies were missing for this many ticks. A shorter gap is a write in progress. */
-const MIN_REPAIR_TICKS = 8;
 
 const TONES: Record<Lane, FeedLine["tone"]> = {
   failure: "fault",
@@ -209,31 +207,13 @@ function eventOfExemption({ tick, detail, why }: Mark): FeedEvent {
   };
 }
 
-/** Yield an event for the tick in which all peers have joined, and one for each repair that has left no damage. */
-function* recoveryEvents(properties: readonly PropertyChange[], damage: readonly DamageChange[]): Iterable<FeedEvent> {
-  const event = (tick: number, text: string): FeedEvent => ({
-    tick: tick - 1,
-    text,
-    tone: "good",
-    why: "",
-    kind: text,
-    stage: "guarantee",
-    subject: null,
-    least: 2,
-    many: () => text,
-  });
+/** Return an event for the first tick in which the member lists are complete, if there is such a tick. */
+function joinEvents(properties: readonly PropertyChange[]): FeedEvent[] {
   const formed = findAllJoined(properties);
-  if (formed) yield event(formed.tick, "All peers have joined");
-  const lostAt =
-    properties.find(({ name, standing }) => name === "durability" && standing === "violated")?.tick ?? Infinity;
-  let since: number | null = null;
-  for (const { name, tick, standing, kind } of properties) {
-    if (name !== "replicas") continue;
-    const hasRecovered = standing === "holds" && since !== null && tick - since >= MIN_REPAIR_TICKS;
-    if (hasRecovered && tick < lostAt && !findDamageKinds(damage, tick - 1).length)
-      yield { ...event(tick, "The copies are repaired"), isRepair: true };
-    since = standing === "holds" || kind === "unchecked" ? null : (since ?? tick);
-  }
+  if (!formed) return [];
+  const text = "All running peers list each other";
+  const merging = { kind: text, stage: "guarantee", subject: null, least: 2, many: () => text } as const;
+  return [{ tick: formed.tick - 1, text, tone: "good", why: "", ...merging }];
 }
 
 /** Return whether `mark` says that a value is only on crashed peers, and a line about damage says so with a number. */
@@ -281,7 +261,7 @@ export function feedEvents(
     ...ends,
     ...damageEvents(damage),
     ...markEvents.filter(({ stage }) => stage === "guarantee"),
-    ...recoveryEvents(properties, damage),
+    ...joinEvents(properties),
   ];
   return events.sort((a, b) => a.tick - b.tick);
 }

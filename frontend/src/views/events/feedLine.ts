@@ -20,8 +20,6 @@ export interface FeedLine {
   readonly isFault?: boolean;
   /** Whether the line says that keys are damaged or restored. `chooseLines` keeps it like a fault. */
   readonly isDamage?: boolean;
-  /** Whether the line says that the copies are repaired. */
-  readonly isRepair?: boolean;
   /** Whether the line lists the violated guarantees for which the peers are not to blame. */
   readonly isExempt?: boolean;
   /** Whether the user has added this action. */

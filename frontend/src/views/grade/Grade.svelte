@@ -3,7 +3,7 @@
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
   import { whyCheck } from "../../run/results";
   import { OUTCOMES } from "../../run/runResult";
-  import { checksOf, pointsOf, scoreOf, shortTitleOf, stateOf } from "../../run/score";
+  import { checksIn, checksOf, scoreOf, shortTitleOf, stateOf } from "../../run/score";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import Prose from "../../ui/Prose.svelte";
@@ -33,18 +33,19 @@
     return grade?.final ? "Final" : "So far";
   });
   const isUndecided = $derived(checksOf(grade).every((check) => stateOf(check) === "pending"));
-  const next = $derived(checksOf(grade).find((check) => stateOf(check) === "pending"));
-  /** The run's result if it has not passed although no point is lost, for example because keys are lost. */
+  const next = $derived(checksIn(grade, "pending")[0]);
+  const failed = $derived(checksIn(grade, "failed"));
+  const lost = $derived(score ? score.max - score.won - score.open : 0);
+  /** The run's result if it has not passed although no check has failed, for example because keys are lost. */
   const otherResult = $derived.by(() => {
     const outcome = run.result?.outcome;
-    return outcome && outcome !== "passed" && !score?.lost ? OUTCOMES[outcome] : null;
+    return outcome && outcome !== "passed" && !failed.length ? OUTCOMES[outcome] : null;
   });
-  const isAllGood = $derived(!score?.lost && !otherResult && !run.damage.keys.size);
+  const isAllGood = $derived(!lost && !otherResult && !run.damage.keys.size);
   const listsGuarantees = $derived(!(compact && score && run.has.clients));
 
   /** Return whether a collapsed row has a *Why?* button. The compact panel has space for only one. */
   function offersWhy(check: Check): boolean {
-    const failed = checksOf(grade).filter((other) => stateOf(other) === "failed");
     return compact ? check === failed[0] && run.status[0]?.why !== whyCheck(check) : failed.includes(check);
   }
 
@@ -77,15 +78,13 @@
       <p class="total" data-total>
         {#if otherResult}
           <b class="word {otherResult.tone}">{otherResult.word}</b>
-          {#if score.max}{score.won < score.max ? "with" : "despite"} {score.won} of {score.max} points{/if}
-        {:else if !score.max}
-          No check applies
+          with {score.won} of {score.max} points
         {:else if isUndecided}
           <b class="quiet">{score.max}</b> points possible
         {:else if score.open}
-          <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
+          <b>{score.won}</b> points so far{#if lost}, <span class={{ bad: failed.length }}>{lost} lost</span>{/if}
         {:else}
-          <b class={{ bad: score.lost, good: isAllGood }}>{score.won}</b> of {score.max} points
+          <b class={{ bad: failed.length, good: isAllGood }}>{score.won}</b> of {score.max} points
         {/if}
       </p>
       {#if !otherResult}
@@ -95,17 +94,14 @@
       {/if}
     </div>
     <div class={["share", { muted: otherResult || run.damage.keys.size }]} aria-hidden="true">
-      {#each Object.entries({ won: score.won, lost: score.lost, open: score.open }) as [name, points] (name)}
+      {#each Object.entries( { won: score.won, [failed.length ? "lost" : "unearned"]: lost, open: score.open } ) as [name, points] (name)}
         {#if points}<i class={name} style:flex-grow={points}></i>{/if}
       {/each}
     </div>
     {#if !compact}
       <p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>
-      {#if score.inapplicable && grade.final}
-        <p class="quiet small" data-course-total>
-          The course's script also counts checks that do not apply, so it would give this run
-          {grade.mp1.total + grade.mp2.total} of {grade.mp1.max + grade.mp2.max} points.
-        </p>
+      {#if checksIn(grade, "inapplicable").length}
+        <p class="quiet small">Like the course's script, the total also counts the checks that do not apply.</p>
       {/if}
     {/if}
     {#each sections as { kind, checks } (kind)}
@@ -133,21 +129,18 @@
             onclick={() => select(check, isExpanded)}
           >
             {#snippet side()}
-              {#if state === "inapplicable"}
-                <span class="small quiet side" aria-hidden="true">{STATE_WORDS[state]}</span>
-              {:else}
-                <span class="small side">
-                  <span class={{ quiet: !isNext }}>
-                    {#if staysOpen}not decided
-                    {:else if isRunning(check, grade.tick)}running
-                    {:else}<span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}{/if}
-                  </span>
-                  <span class="points">
-                    {#if state === "pending"}{check.max}<span class="visually-hidden"> points</span>
-                    {:else}<strong>{pointsOf(check)}</strong><span class="quiet">/{check.max}</span>{/if}
-                  </span>
+              <span class="small side">
+                <span class={{ quiet: !isNext }} aria-hidden={state === "inapplicable"}>
+                  {#if state === "inapplicable"}{STATE_WORDS[state]}
+                  {:else if staysOpen}no result
+                  {:else if isRunning(check, grade.tick)}running
+                  {:else}<span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}{/if}
                 </span>
-              {/if}
+                <span class="points">
+                  {#if state === "pending"}{check.max}<span class="visually-hidden"> points</span>
+                  {:else}<strong>{check.points}</strong><span class="quiet">/{check.max}</span>{/if}
+                </span>
+              </span>
             {/snippet}
             {#if isExpanded || offersWhy(check)}
               <div class="ask">
@@ -252,6 +245,9 @@
   }
   .lost {
     background: var(--failed);
+  }
+  .unearned {
+    background: var(--line);
   }
   .muted .won {
     background: var(--line-strong);

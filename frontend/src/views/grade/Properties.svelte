@@ -1,5 +1,6 @@
 <script lang="ts">
   /** Lists the guarantees (called properties in the code), and whether each holds at the cursor. */
+  import { damageHeadlines } from "../../run/damage";
   import { type PropertyRow, statusOf } from "../../run/history";
   import { plural } from "../../run/phrasing";
   import { PROMISES } from "../../run/promises";
@@ -7,6 +8,7 @@
   import VerdictRow from "../../ui/VerdictRow.svelte";
   import { whyViolated } from "../../run/questions";
   import WhyButton from "../../why/WhyButton.svelte";
+  import { isBlindToDamage } from "./resultRows";
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();
 
@@ -14,25 +16,23 @@
     holds: ["passed", "good"],
     open: ["pending", "quiet"],
     violated: ["failed", "bad"],
+    damaged: ["doubtful", "doubtful"],
     exempt: ["inapplicable", "quiet"],
   } as const;
 
   const isExempt = ({ name }: PropertyRow): boolean => run.exempt.has(name);
 
-  /** The guarantees about stored copies. They can hold although keys are damaged, as they skip keys without a copy. */
-  const OF_COPIES = ["replicas", "convergence", "durability"];
-  /** Return whether a guarantee holds although keys are damaged. It must then not look like an all-clear. */
-  const overlooksDamage = ({ name, standing, before }: PropertyRow): boolean =>
-    run.damage.keys.size > 0 && OF_COPIES.includes(name) && standing === "holds" && !before;
+  const overlooksDamage = (row: PropertyRow): boolean => isBlindToDamage(row, run.damage);
 
   function styleOf(row: PropertyRow): keyof typeof STYLES {
-    if (isExempt(row) || overlooksDamage(row)) return "exempt";
+    if (isExempt(row)) return "exempt";
+    if (overlooksDamage(row)) return "damaged";
     return row.before ? "violated" : row.standing;
   }
 
   function wordOf(row: PropertyRow): string {
     if (isExempt(row)) return "does not apply";
-    if (overlooksDamage(row)) return `except for ${plural(run.damage.keys.size, "damaged key")}`;
+    if (overlooksDamage(row)) return plural(run.damage.keys.size, "damaged key");
     return row.before ? "was violated" : statusOf(row);
   }
 
@@ -43,7 +43,7 @@
 
   /** Return the state of a guarantee, with the tick at which it is due or was violated. */
   function sideText(row: PropertyRow): string {
-    if (isExempt(row)) return wordOf(row);
+    if (isExempt(row) || overlooksDamage(row)) return wordOf(row);
     if (row.standing === "violated" || row.before) return `${row.before ? "was " : ""}violated at ${row.changedAt - 1}`;
     if (row.deadline !== null) return `due by ${row.deadline}`;
     return wordOf(row);
@@ -55,7 +55,7 @@
 
   function textOf(row: PropertyRow): string {
     if (compact && (row.standing !== "violated" || isExempt(row) || isInHeadline(row))) return "";
-    if (overlooksDamage(row)) return "This guarantee holds for the other keys.";
+    if (overlooksDamage(row) && !row.cures.length) return damageHeadlines(run.damage, "bad")[0]!.text;
     const earlier = row.before ? ` It was violated before, first at tick ${row.changedAt - 1}.` : "";
     return `${(compact && row.brief) || row.text}${earlier}`;
   }
@@ -72,14 +72,14 @@
   const isInHeadline = ({ text, brief }: PropertyRow) => [text, brief].includes(run.status[0]?.text ?? "");
 
   function describeDestination({ standing, before, changedAt, deadline }: PropertyRow): string {
-    if (standing === "violated" || before) return `Go to its first violation, tick ${changedAt - 1}`;
+    if (standing === "violated" || before) return `Go to its violation, tick ${changedAt - 1}`;
     return deadline === null ? `Go to its last change, tick ${changedAt - 1}` : `Go to tick ${deadline}`;
   }
 </script>
 
 <div data-panel="properties">
   <ul>
-    {#each run.verdicts as row (row.name)}
+    {#each run.guarantees as row (row.name)}
       {const [ruling, tone] = $derived(STYLES[styleOf(row)])}
       <VerdictRow
         state={ruling}

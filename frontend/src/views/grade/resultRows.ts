@@ -42,7 +42,7 @@ export function keysRow(grade: RunGrade, damage: Damage, faults: readonly FaultP
     const count = audit?.[kind as keyof typeof KEY_HARMS];
     return count ? [{ count, word }] : [];
   });
-  // A restart can still bring the keys back, and an unchanged test of the course passes in spite of them.
+  // A restart can still bring the keys back, so the row is only red if the server's answer is.
   const hasFailed = grade.verdict ? grade.verdict.outcome === "failed" : grade.tolerance?.result === "broken";
   const state = hasFailed ? "failed" : "doubtful";
   if (damage.keys.size && !(grade.final && harms.length))
@@ -57,24 +57,36 @@ export function keysRow(grade: RunGrade, damage: Damage, faults: readonly FaultP
 
 const isViolated = ({ standing, before }: PropertyRow): boolean => standing === "violated" || before;
 
+/** The guarantees about stored copies. They skip keys without a copy, or wait for a restart that may bring one back. */
+const OF_COPIES = ["replicas", "convergence", "durability"];
+
+/** Return whether a guarantee's own status would hide that keys are damaged. */
+export const isBlindToDamage = (row: PropertyRow, damage: Damage): boolean =>
+  damage.keys.size > 0 && OF_COPIES.includes(row.name) && !isViolated(row);
+
 const nameAll = (rows: readonly PropertyRow[]): string => joinWords(rows.map(({ title }) => title));
 
 /** Return one row for all guarantees. It names them instead of counting them, because their rows are out of sight. */
-export function guaranteesRow(rows: readonly PropertyRow[], exempt: ReadonlySet<string>, grade: RunGrade): ResultRow {
+export function guaranteesRow(
+  rows: readonly PropertyRow[],
+  exempt: ReadonlySet<string>,
+  grade: RunGrade,
+  damage: Damage,
+): ResultRow {
   const name = "Guarantees";
   const applying = rows.filter((row) => !exempt.has(row.name));
   const violated = applying.filter(isViolated);
   const outcome = grade.verdict?.outcome;
   if (violated.length) {
-    // In an unchanged test of the course, a violation costs nothing.
     const state = outcome === "passed" ? "doubtful" : "failed";
     return { name, state, summary: "violated", note: nameAll(violated) };
   }
+  if (damage.keys.size) return { name, state: "doubtful", summary: "keys are damaged" };
   const open = applying.filter(({ standing, isUntested }) => standing === "open" && !isUntested);
   if (open.some((row) => row.name === "assumptions"))
     return { name, state: "doubtful", summary: "outside the node's assumptions" };
-  if (open.length && !outcome) return { name, state: "pending", summary: "not yet decided" };
-  if (open.length) return { name, state: "doubtful", summary: "not decided", note: nameAll(open) };
+  if (open.length && !outcome) return { name, state: "pending", summary: "still open" };
+  if (open.length) return { name, state: "doubtful", summary: "still open", note: nameAll(open) };
   if (!applying.some(({ standing, isUntested }) => standing === "holds" && !isUntested))
     return applying.length < rows.length
       ? { name, state: "inapplicable", summary: "none applies" }

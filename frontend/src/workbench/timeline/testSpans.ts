@@ -26,8 +26,8 @@ const SHORT_NAMES: Readonly<Record<string, readonly string[]>> = {
 
 const TEST_ANSWERS: Readonly<Record<CheckState, Omit<SpanAnswer, "since">>> = {
   pending: { result: "open", text: "No result yet." },
-  passed: { result: "good", text: "Passed." },
-  failed: { result: "bad", text: "Failed." },
+  passed: { result: "good", text: "It has full points." },
+  failed: { result: "bad", text: "It has lost points." },
   inapplicable: { result: "plain", text: "It does not apply after your action." },
 };
 
