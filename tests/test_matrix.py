@@ -343,7 +343,7 @@ def verdict(doors: Doors) -> None:
         assert outcomes == (expected,) * 3
         whole = doors.library(conf).verdict
         for report in json.loads(checked.stdout)[0], json.loads(many.stdout):
-            assert report["verdict"]["outcome"] == whole.of_properties == name
+            assert report["verdict"]["outcome"] == name
         page = saved(doors.shell("export", "--format", "html", *at, conf=conf).stdout)
         for report in (
             doors.rest(f"runs/{doors.finished_run(name)['id']}/grade"),

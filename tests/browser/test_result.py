@@ -148,11 +148,11 @@ def test_crash_of_the_code_is_shown_in_full_and_missed_harm_is_shown_beside_full
 
         fields = {"scenario": "read", "node": "partial", "tick": 700}
         run = page.request.post(f"{address}/api/runs", data=fields).json()
-        assert read_result_word(page, run["id"]) == "Passed"
+        assert read_result_word(page, run["id"]) == "Failed"
         page.get_by_role("button", name="Grade my node").click()
-        expect(page.get_by_role("heading", level=1)).to_have_attribute("data-outcome", "passed")
+        expect(page.get_by_role("heading", level=1)).to_have_attribute("data-outcome", "failed")
         missed = page.locator("[data-scenario=read]")
-        expect(missed).to_have_attribute("data-cause", "missed-harm")
+        expect(missed).to_have_attribute("data-cause", "bug")
         expect(missed).to_be_visible()
         expect(page.locator("[data-scenario=create]")).to_have_count(0)
         assert tabs.take_errors() == []

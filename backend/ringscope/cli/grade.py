@@ -45,7 +45,7 @@ from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, Section
 from ringscope.checking.result.campaign import grade_seed, list_runs_to_grade, needs_confirmation
 from ringscope.checking.result.decision import Result
-from ringscope.checking.result.text import has_only_course_tests, summary_of
+from ringscope.checking.result.text import summary_of
 from ringscope.checking.result.verdict import verdict_of, worst_of
 from ringscope.cli import grade_report
 from ringscope.cli.advice import AdvicePrinter
@@ -161,7 +161,7 @@ def grade(
         _print_cause(decided)
     else:
         # After a list of scenarios, readers look for the result at the end.
-        is_result_first = len(runs) == 1 and not has_only_course_tests(decided[0])
+        is_result_first = len(runs) == 1 and not decided[0].is_course_grade
         if is_result_first:
             print_verdict(decided, current_grades)
             click.echo()
@@ -388,11 +388,10 @@ def grade_seeds(
     """
     processes = processes_for(scenarios, seeds, jobs)
     batch = max(1, min(4, len(seeds) // (4 * processes)))
-    audited_seed = next(iter(seeds), None)
-    grade_one = partial(grade_seed, tuple(scenarios), audited_seed=audited_seed)
+    grade_one = partial(grade_seed, tuple(scenarios))
     has_idle_cores = processes == 1 and jobs != 1 and not dask
     if has_idle_cores and all(scenario.capabilities.is_remote for scenario in scenarios):
-        grade_one = partial(grade_at_once, scenarios, audited_seed=audited_seed)
+        grade_one = partial(grade_at_once, scenarios)
     with open_executor(processes, dask) as executor:
         yield from map_parallel(grade_one, seeds, executor, batch)
 

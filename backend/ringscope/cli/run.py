@@ -287,7 +287,7 @@ def _check_all_properties(
     inputs: RunInputs, checker: RunChecker, properties: Sequence[PropertySummary]
 ) -> tuple[CheckedRun, Report]:
     report = checker.report(properties, checker.results(), requires_all=True)
-    verdict = RunVerdict._of_report(inputs, report, properties, report.facts[0].tolerance)
+    verdict = RunVerdict.of(inputs, report, properties)
     return CheckedRun(inputs.scenario.name, inputs.seed, inputs.run_id, properties, verdict), report
 
 

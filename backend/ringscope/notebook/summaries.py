@@ -9,7 +9,7 @@ from ringscope.checking.course.official import grading_note
 from ringscope.checking.course.report import Check, Report
 from ringscope.checking.course.subject import describe_tested
 from ringscope.checking.properties import PropertySummary
-from ringscope.checking.result.run_verdict import PROVISIONAL, RunVerdict
+from ringscope.checking.result.run_verdict import RunVerdict
 from ringscope.checking.result.text import WORDS, ResultLine, describe_check, describe_result
 from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
 from ringscope.notebook.advice import advise
@@ -37,8 +37,6 @@ def summarize_grade(
     else:
         lead = verdict._summarize()
     paragraphs = [*lead.paragraphs, grading_note(scenario)]
-    if scenario.capabilities.is_remote and PROVISIONAL not in paragraphs:
-        paragraphs.append(PROVISIONAL)
     rows = [
         (check.id, _points_of([check]), _result_of(check), f"{check.title}: {_reason_of(check)}")
         for check in checks
@@ -46,20 +44,11 @@ def summarize_grade(
     return Summary(lead.headline, paragraphs, ("Check", "Points", "Result", "Reason"), rows)
 
 
-def summarize_grading(
-    result: ResultLine, runs: Sequence[tuple[str, Sequence[Report]]], *, is_provisional: bool
-) -> Summary:
-    """Summarize `rs.grade`. `runs` has each scenario's name, with its report for each seed.
-
-    `is_provisional` says that the points are from live runs of C++.
-    """
+def summarize_grading(result: ResultLine, runs: Sequence[tuple[str, Sequence[Report]]]) -> Summary:
+    """Summarize `rs.grade`. `runs` has each scenario's name, with its report for each seed."""
     paragraphs = [result.detail, result.advice, *result.parts]
-    headline = result.headline
-    if is_provisional:
-        headline += " (not confirmed)"
-        paragraphs.append(PROVISIONAL)
     rows = [_scenario_row(name, reports) for name, reports in runs]
-    return Summary(headline, paragraphs, ("Scenario", "Points", "Result", "Reason"), rows)
+    return Summary(result.headline, paragraphs, ("Scenario", "Points", "Result", "Reason"), rows)
 
 
 def with_advice(summary: Summary, losing: Sequence[RunInputs]) -> Summary:

@@ -31,7 +31,6 @@ from ringscope.checking.result.campaign import (
     grade_seed,
     list_scenarios_to_grade,
     merge_reports,
-    needs_confirmation,
 )
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
@@ -378,9 +377,7 @@ def grade(
     try:
         loaded = list_scenarios_to_grade(list(map(load, given)))
         runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
-        # One audited run of each test is enough to show the damage that the test misses.
-        work = [(run, index % len(chosen) == 0) for index, run in enumerate(runs)]
-        with closing(_map_on(executor, grade_run, work)) as results:
+        with closing(_map_on(executor, grade_run, runs)) as results:
             for run, report in zip(runs, results, strict=True):
                 reports.append(report)
                 subject = subject_of(run.scenario).text
@@ -504,10 +501,9 @@ def _read_finished_lines(file: BinaryIO) -> list[bytes]:
     return text.splitlines()
 
 
-def grade_run(work: tuple[RunInputs, bool]) -> Report:
-    """Grade a run, with an audit if the flag is set. This may be called in a worker process."""
-    run, is_audited = work
-    report = grade_seed([run.scenario], run.seed, audited_seed=run.seed if is_audited else None)
+def grade_run(run: RunInputs) -> Report:
+    """Grade a run. This may be called in a worker process."""
+    report = grade_seed([run.scenario], run.seed)
     # The quoted log lines are not shown, and would take much memory with thousands of seeds.
     return replace(report, mp1=_without_evidence(report.mp1), mp2=_without_evidence(report.mp2))
 
@@ -543,9 +539,7 @@ def summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report]) 
         by_seed.append(merge_reports(graded, reports[index].seed))
     names = [scenario.name for scenario in scenarios]
     summary = summarize_grading(
-        describe_result(by_seed),
-        list(zip(names, by_scenario, strict=True)),
-        is_provisional=any(map(needs_confirmation, scenarios)),
+        describe_result(by_seed), list(zip(names, by_scenario, strict=True))
     )
     losing = [
         RunInputs.of(scenario, worst_of(runs).seed)

@@ -8,7 +8,8 @@ from ringscope.analysis.search.guarantees import first_violation
 from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules
 from ringscope.checking.course.official import EMPTY
 from ringscope.checking.history.node_errors import NodeErrors
-from ringscope.checking.result.run_verdict import RunChecker, RunVerdict
+from ringscope.checking.result.run_verdict import RunChecker, run_report
+from ringscope.checking.result.verdict import verdict_of
 from ringscope.cli import main
 from ringscope.peers.python.loading.code import from_source
 from ringscope.simulation.inputs import RunInputs
@@ -121,7 +122,8 @@ def test_search_does_not_pass_if_every_schedule_is_undecided_as_a_run(name):
             # A search has no audit. So it cannot know what a late fault would still have done.
             run = RunInputs.of(*plan.schedule(number)[:2])
             properties = RunChecker(run).run()
-            outcome = RunVerdict.of(run, (EMPTY, EMPTY), properties, NodeErrors()).of_properties
+            report = run_report(run, (EMPTY, EMPTY), properties, NodeErrors(), requires_all=True)
+            outcome = verdict_of([report])
             search = rs.hunt(plan, first=number, schedules=1)
             has_passed = not [*search] and not search.coverage.lacking
             assert has_passed == (outcome == "passed") or outcome == "failed", (plan, number)

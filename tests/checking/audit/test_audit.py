@@ -266,7 +266,7 @@ def test_damage_that_only_the_audit_finds_fails_the_verdict_and_junit(timeline, 
     assert not [
         summary for summary in judge_run(run.scenario, run.scenario.seed) if not summary.kept
     ]
-    assert (run.verdict.outcome, run.verdict.of_properties) == (outcome, outcome)
+    assert run.verdict.outcome == outcome
     report = grade_seed([run.scenario], run.scenario.seed)
     junit = ElementTree.fromstring(grading_as_junit([report]))
     assert (junit.get("verdict"), junit.get("failures")) == (outcome, str(int(outcome == "failed")))

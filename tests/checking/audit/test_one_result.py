@@ -58,7 +58,7 @@ def test_a_healed_split_passes_unless_every_guarantee_is_asked_for(tmp_path):
     text = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 5\nTICKS: 400\nAT 200 PARTITION HALVES UNTIL 240"
     (path := tmp_path / "split.conf").write_text(text)
     verdict = verdict_on(text)
-    assert (verdict.outcome, verdict.of_properties) == ("passed", "failed")
+    assert verdict.outcome == "passed"
 
     result = CliRunner().invoke(main, ["run", "--properties", "--out", str(tmp_path), str(path)])
     assert result.exit_code == 1
@@ -86,13 +86,13 @@ def test_a_failed_grading_is_false_without_pandas(monkeypatch):
 
 
 @pytest.mark.slow
-def test_grade_names_the_damage_that_an_unchanged_test_misses(tmp_path):
+def test_grade_fails_for_damage_that_an_unchanged_test_misses(tmp_path):
     path = str(store_variant(tmp_path, "repairs-eight-keys"))
     result = CliRunner().invoke(main, ["grade", "read", "--node", path, "--json"])
     printed = json.loads(result.stdout)
-    assert (result.exit_code, printed["verdict"], printed["cause"]) == (0, "passed", "missed-harm")
+    assert (result.exit_code, printed["verdict"], printed["cause"]) == (1, "failed", "bug")
     assert printed["tolerance"]["read"]["keys"]["lost"] > 0
-    assert rs.grade(rs.load("read", node=path)).has_passed
+    assert not rs.grade(rs.load("read", node=path)).has_passed
 
 
 def test_a_test_of_message_loss_says_if_no_message_could_be_lost():

@@ -20,19 +20,9 @@ from ringscope.checking.course.report import (
 from ringscope.checking.course.rubric import RULES, official_result, ticks_of
 from ringscope.checking.result.decision import Result
 from ringscope.checking.result.junit import Suite, grading_as_junit, junit
-from ringscope.checking.result.text import describe_result, list_notes, summary_of
-from ringscope.checking.result.verdict import (
-    deciding_check,
-    unexercised_invariants,
-    verdict_of,
-    worst_of,
-)
+from ringscope.checking.result.text import describe_result, summary_of
+from ringscope.checking.result.verdict import deciding_check, verdict_of, worst_of
 from ringscope.events import OperationStarted
-
-
-def headline_of(reports):
-    notes = list_notes(reports, Result.of(reports))
-    return " ".join([f"{describe_result(reports).headline}.", *notes])
 
 
 def check(name, passed=True, points=0, maximum=0):
@@ -125,34 +115,21 @@ def test_the_result_is_that_of_the_first_of_equally_bad_seeds():
     assert Result.of(reports).report.seed == 2
 
 
-def test_an_invariant_is_unexercised_only_if_no_run_with_properties_exercised_it():
-    reports = [report(), report(PASSED, unchanged=["a", "b"]), report(PASSED, unchanged=["b", "c"])]
-    assert unexercised_invariants(reports) == ["b"]
-
-
 @pytest.mark.parametrize(
     ("reports", "headline"),
     [
         ([report(mp1=10, mp2=4, unchecked=["a"])], "Failed (10 + 4 of 10 + 10 points)."),
         ([report(PASSED)] * 2, "Passed with 2 of 2 seeds."),
         ([report(PASSED), report(FAILED, seed=7)], "Failed with 1 of 2 seeds, for example seed 7."),
-        ([report(PASSED, untested("invariant"))], "Passed. Not checked: a.invariant."),
-        ([report(PASSED, untested("faults"))], "Passed. REASON"),
+        ([report(PASSED, untested("durability"))], "Passed."),
     ],
 )
-def test_the_headline_has_the_seeds_the_points_and_the_gaps_of_a_pass(reports, headline):
-    assert headline_of(reports) == headline
+def test_the_headline_has_the_seeds_and_the_points(reports, headline):
+    assert f"{describe_result(reports).headline}." == headline
 
 
-def test_the_headline_names_an_unexercised_invariant_instead_of_its_property():
-    headline = headline_of(
-        [report(PASSED, untested("invariant"), untested("progress"), unchanged=["one leader"])]
-    )
-    assert [name in headline for name in ("one leader", "a.progress", "a.invariant")] == [
-        True,
-        True,
-        False,
-    ]
+def test_a_pass_says_that_a_fault_had_no_effect():
+    assert summary_of([report(PASSED, untested("faults"))]) == "Passed. REASON"
 
 
 def test_junit_has_a_case_with_a_unique_name_for_each_check_and_each_error():

@@ -1,10 +1,12 @@
 """A run has one result: passed, failed or undecided. Its cause says why."""
 
 import pytest
+from click.testing import CliRunner
 from tests.checking.audit.stores import Mirror, store_variant
 from tests.peers.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
 
 import ringscope as rs
+from ringscope.cli import main
 from shortcuts import check_seed
 
 #: The key is on peers 4, 5 and 2.
@@ -22,7 +24,7 @@ def verdict_on(scenario, timeline="", **settings):
     scenario = rs.load(scenario, timeline, **settings)
     verdict = check_seed(scenario, scenario.seed).verdict
     assert verdict.answers[0].text.startswith(FIRST_WORDS[verdict.outcome])
-    assert verdict.summary.startswith(verdict.outcome.capitalize())
+    assert verdict.summary.startswith(FIRST_WORDS[verdict.outcome])
     assert bool(verdict) == verdict.has_passed == (verdict.outcome == "passed")
     assert (verdict.check is None) == (verdict.outcome == "passed")
     return verdict
@@ -97,7 +99,6 @@ def test_a_fault_that_never_struck_proves_nothing():
 def test_a_check_does_not_apply_after_a_fault_has_removed_its_premise():
     verdict = verdict_on("singlefailure", "AT 200 FAIL 3")
     assert (verdict.outcome, verdict.cause) == ("passed", "survived")
-    assert verdict.of_properties == "passed"
 
 
 @pytest.mark.slow
@@ -201,24 +202,90 @@ def test_a_node_that_computes_its_values_may_return_a_value_that_nobody_wrote():
 # --- the words ------------------------------------------------------------------------------------
 
 
-def test_harm_beyond_the_limits_acquits_only_the_built_in_store(tmp_path):
-    built_in = verdict_on(TEA, LOST_KEY).answers[0].advice
-    users = verdict_on(TEA, LOST_KEY, node=store_variant(tmp_path, "correct")).answers[0].advice
-    assert "beyond the limits" in built_in
-    assert "no code has to change" in built_in
-    assert "beyond the limits" in users
-    assert "cannot tell whether your code has a bug" in users
+@pytest.mark.parametrize(
+    ("timeline", "built_in"),
+    [
+        (LOST_KEY, "The built-in store fails the same scenario, too."),
+        ("AT 100 FAIL 1\nAT 121 DELETE tea", "The built-in store passes the same scenario."),
+    ],
+)
+def test_harm_beyond_the_limits_is_compared_with_the_built_in_store(tmp_path, timeline, built_in):
+    advice = verdict_on(TEA, timeline, node=store_variant(tmp_path, "correct")).answers[0].advice
+    assert "beyond the limits" in advice
+    assert built_in in advice
+    assert ("passes" in built_in) == verdict_on(TEA, timeline).has_passed
+
+
+def test_the_built_in_store_is_not_compared_with_itself():
+    assert "built-in" not in verdict_on(TEA, LOST_KEY).answers[0].advice
+
+
+def test_a_store_with_constants_of_its_own_is_compared_with_the_built_in_store(tmp_path):
+    verdict = verdict_on(f"QUORUM: 3\n{TEA}{LOST_KEY}", node=store_variant(tmp_path, "correct"))
+    assert "The built-in store fails" in verdict.summary
 
 
 # --- the course's unchanged tests -----------------------------------------------------------------
 
 
 @pytest.mark.slow
-def test_an_unchanged_test_keeps_the_courses_verdict_and_names_the_damage(tmp_path):
+def test_a_bug_fails_an_unchanged_test_that_gives_full_points(tmp_path):
     verdict = verdict_on("read", node=store_variant(tmp_path, "repairs-eight-keys"))
-    assert (verdict.outcome, verdict.cause) == ("passed", "missed-harm")
-    assert verdict.tolerance.keys.lost > 0
-    assert verdict.of_properties == "failed"
+    assert (verdict.outcome, verdict.cause) == ("failed", "bug")
+    lost = verdict.tolerance.keys.lost
+    assert verdict.summary.startswith(
+        f"Failed, although the tests give 40 of 40 points. {lost} of 100 keys are lost"
+    )
+
+
+@pytest.mark.slow
+def test_every_seed_of_a_grading_is_audited(tmp_path):
+    scenario = rs.load("read", node=store_variant(tmp_path, "repairs-eight-keys"))
+    outcomes = [rs.run(scenario, seed=seed).verdict.outcome for seed in (1, 2, 3)]
+    table = rs.grade(scenario, seeds=[1, 2, 3])
+    assert outcomes == ["failed"] * 3
+    assert repr(table).startswith("Failed with 3 of 3 seeds")
+
+
+FORGETFUL = '''
+from ringscope import Node
+
+SCENARIO = """
+MAX_NNB: 10
+TICKS: 250
+{}
+"""
+
+
+class Detector(Node):
+    def start(self):
+        self.members = {{self.id: self.now}}
+        self.banned = set()
+
+    def tick(self):
+        self.send(self.peers, "heartbeat")
+        self.banned |= {{peer for peer, heard in self.members.items() if heard < self.now - 20}}
+        self.members = {{p: heard for p, heard in self.members.items() if p not in self.banned}}
+
+    def on_heartbeat(self, sender):
+        if sender not in self.banned:
+            self.members[sender] = self.now
+'''
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("lines", "exit_code", "headline"),
+    [
+        ("AT 50 FAIL 4", 0, "Passed (90 of 90 points)"),
+        ("AT 50 FAIL 4\nAT 120 RESTART 4", 1, "Failed, although the tests give 90 of 90 points"),
+    ],
+)
+def test_grading_a_node_also_runs_its_own_scenario(tmp_path, lines, exit_code, headline):
+    (path := tmp_path / "detector.py").write_text(FORGETFUL.format(lines))
+    shell = CliRunner().invoke(main, ["grade", str(path)])
+    assert (shell.exit_code, headline in shell.stdout) == (exit_code, True)
+    assert repr(rs.grade(path)).startswith(headline)
 
 
 # --- C++ ------------------------------------------------------------------------------------------

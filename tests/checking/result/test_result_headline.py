@@ -33,9 +33,9 @@ def test_headline_of_several_seeds_names_an_example_unless_all_have_passed(resul
     assert describe_result(reports_of(*results)).headline == headline
 
 
-def test_summary_for_programs_begins_with_the_released_word_undecided():
+def test_summary_for_programs_begins_with_the_headline():
     summary = summary_of(reports_of(True, None))
-    assert summary.startswith("Undecided with 1 of 2 seeds, for example seed 12. ")
+    assert summary.startswith("Not decided with 1 of 2 seeds, for example seed 12. ")
 
 
 def test_headline_has_the_points_of_the_worst_seed_and_its_brief_form_has_none():
@@ -55,11 +55,11 @@ def test_headline_shows_the_points_of_both_assignments_separately():
     assert line.brief == "Passed all 2 checks"
 
 
-def test_failure_with_full_points_names_the_failed_check():
+def test_failure_with_full_points_begins_with_both_facts():
     crash = Check("read.code", "Code", 0, 0, False, "It has crashed.", kind="code")
     report = Report(1, NO_POINTS, Section.of([check_of(True, 10, 10)]), [crash])
     headline = describe_result([report]).headline
-    assert headline == "Failed on the check “Code”, although the tests give 10 of 10 points"
+    assert headline == "Failed, although the tests give 10 of 10 points"
 
 
 def test_check_with_a_changed_premise_is_not_counted_as_failed():

@@ -16,21 +16,21 @@ TEST = "MAX_NNB: 10\nTICKS: 150\nSINGLE_FAILURE: 1\n"
 
 
 @pytest.mark.parametrize(
-    ("text", "outcome", "check", "of_properties"),
+    ("text", "outcome", "check"),
     [
-        ("MAX_NNB: 6\nTICKS: 90\nAT 30 FAIL 3\n", "passed", None, "passed"),
-        (LATE_CRASH, "undecided", "scenario.completeness", "undecided"),
-        (TEST, "passed", None, "passed"),
-        (TEST.replace("150", "105"), "undecided", "single.completeness", "undecided"),
+        ("MAX_NNB: 6\nTICKS: 90\nAT 30 FAIL 3\n", "passed", None),
+        (LATE_CRASH, "undecided", "scenario.completeness"),
+        (TEST, "passed", None),
+        (TEST.replace("150", "105"), "undecided", "single.completeness"),
         # With a line of its own, the properties count besides the points.
-        (f"{TEST}AT 149 JOIN 11\n", "undecided", "scenario.completeness", "undecided"),
+        (f"{TEST}AT 149 JOIN 11\n", "undecided", "scenario.completeness"),
     ],
 )
-def test_verdict_names_the_deciding_check(text, outcome, check, of_properties):
+def test_verdict_names_the_deciding_check(text, outcome, check):
     verdict = (run := rs.run(text)).verdict
-    assert (verdict.outcome, verdict.of_properties) == (outcome, of_properties)
+    assert verdict.outcome == outcome
     assert (verdict.check and verdict.check.id) == check
-    assert verdict.summary.startswith(outcome.capitalize())
+    assert verdict.summary.startswith(verdict.answers[0].headline)
     assert f", {verdict.answers[0].headline.partition(' (')[0].lower()}: " in repr(run)
 
 
@@ -70,7 +70,6 @@ def test_properties_option_exits_with_the_result_that_it_prints(invoke):
     checked = invoke("run", "slow.conf", "--properties", "--json")
     verdict = json.loads(checked.stdout)[0]["verdict"]
     assert (checked.exit_code, verdict["outcome"], verdict["cause"]) == (1, "failed", "points")
-    assert verdict["of_properties"] == "passed"
 
 
 def test_properties_option_asks_for_a_guarantee_that_the_faults_explain(invoke):

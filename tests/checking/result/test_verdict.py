@@ -21,11 +21,11 @@ class KeepsNothing(rs.Node):
         self.reply(client, [])
 
 
-def test_run_without_keys_passes_and_lists_the_unchecked_properties():
+def test_run_without_keys_passes_without_a_word_on_keys():
     report = grade_seed([rs.load("MAX_NNB: 4\nTICKS: 90\nAT 30 FAIL 2\n")], 1)
     assert verdict_of([report]) == "passed"
     assert any(name.endswith(".durability") for name in report.unchecked)
-    assert "durability" in summary_of([report])
+    assert "durability" not in summary_of([report])
 
 
 @pytest.mark.parametrize(

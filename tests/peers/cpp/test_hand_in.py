@@ -380,7 +380,6 @@ def test_failed_live_run_names_a_change_only_if_it_used_it(invoke, mine, is_in_d
         edited(mine, "stdincludes.h", "return globaltime;", "return globaltime / 1000;")
     code, lines = grade(invoke, "singlefailure")
     assert (code, lines[-1].split()[0]) == (1, "Failed")
-    assert ("Fix your code" in lines[-1]) == is_in_driver
     assert ("Your folder differs" in lines[-1]) != is_in_driver
 
 

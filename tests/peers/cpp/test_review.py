@@ -54,7 +54,7 @@ def test_grade_fails_if_make_fails_even_with_full_points(invoke: Invoke, tmp_pat
     assert result.exit_code == 1
     assert result.stdout.startswith("Fix next: `make` fails")
     verdict = result.stdout.splitlines()[-1]
-    assert verdict.startswith("Failed on the check “Build of mine”")
+    assert verdict.startswith("Failed. Build of mine")
     assert verdict.endswith("`make` fails, so the course gives 0 points.")
     report = json.loads(invoke("grade", "create", "--node", str(folder), "--json").stdout)
     assert (report["verdict"], report["properties"][0]["id"]) == ("failed", "mine.make")

@@ -188,9 +188,8 @@ class RunEngine:
         tolerance = checker.tolerance(properties, tick) if checker.has_added_fault(tick) else None
         verdict = None
         if tick >= self.cluster.ticks:
-            at_end = tolerance or checker.tolerance(properties, tick)
-            points = checker.points(self._results_after(tick))
-            verdict = RunVerdict.of(self._inputs, points, properties, checker.errors, at_end)
+            report = checker.report(properties, self._results_after(tick), tolerance)
+            verdict = RunVerdict.of(self._inputs, report, properties)
         grade = self._grade_checks(tick, injected)
         return replace(grade, final=verdict is not None, verdict=verdict, tolerance=tolerance)
 

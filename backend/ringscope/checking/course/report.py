@@ -208,6 +208,9 @@ class RunFacts(msgspec.Struct, frozen=True):
         is_one_of_several: Whether other scenarios were graded together with this one.
         changed_settings: The settings of a course test that differ from the original, and that can
             cost correct code its points.
+        has_points: Whether one of the course's tests gives points for the run.
+        built_in_outcome: The result of the built-in store in the same scenario. It is measured
+            only if other code has failed with harm that is no proven bug.
     """
 
     run: str
@@ -220,6 +223,13 @@ class RunFacts(msgspec.Struct, frozen=True):
     listed: tuple[str, ...] = ()
     is_one_of_several: bool = False
     changed_settings: tuple[str, ...] = ()
+    has_points: bool = True
+    built_in_outcome: Literal["passed", "failed", "undecided"] | None = None
+
+    @property
+    def is_plain_test(self) -> bool:
+        """Whether the run is an unchanged test, for which the user has asked for nothing more."""
+        return self.is_course_test and not self.requires_all
 
     @property
     def ending(self) -> Ending:
@@ -257,6 +267,12 @@ class Report(msgspec.Struct, frozen=True):
     changed_scenarios: Sequence[str] = ()
     replaced_scenarios: Sequence[str] = ()
     facts: Sequence[RunFacts] = ()
+
+    @property
+    def is_course_grade(self) -> bool:
+        """Whether the report has points, and all of them are from unchanged tests."""
+        runs = [facts for facts in self.facts if facts.has_points]
+        return bool(self.mp1.checks or self.mp2.checks) and all(run.is_plain_test for run in runs)
 
 
 def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[float, float]:

@@ -8,7 +8,7 @@ replace the points of one scenario, use `sections_by_scenario` and `with_section
 import dataclasses
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import closing, suppress
+from contextlib import closing
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -25,7 +25,6 @@ from ringscope.checking.course.official import (
     grade_run,
 )
 from ringscope.checking.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.checking.course.official_mp2 import STORE_TESTS
 from ringscope.checking.course.report import Check, Report, Section
 from ringscope.checking.course.stopped_run import explain_refusal
 from ringscope.checking.course.subject import is_correct_store, subject_of
@@ -34,9 +33,10 @@ from ringscope.checking.result.run_verdict import (
     RunChecker,
     as_incomplete,
     counts_properties,
+    list_costly_settings,
     run_report,
 )
-from ringscope.checking.result.verdict import unexercised_invariants, verdict_of
+from ringscope.checking.result.verdict import verdict_of
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import EventDispatcher, deferred_gc
@@ -59,8 +59,6 @@ def grade_seed(
     seed: int,
     each: Callable[..., Iterable[Report]] = map,
     yield_now: Callable[[], object] = lambda: None,
-    *,
-    audited_seed: int | None = None,
 ) -> Report:
     """Run all `scenarios` with `seed`, and return one report with all their checks.
 
@@ -68,14 +66,10 @@ def grade_seed(
         each: A function like `map`. Pass a parallel one to run the course's tests at the same time.
         yield_now: A hook for pausing or cancelling the work. It is called regularly, but only
             during the course's standard tests.
-        audited_seed: With this seed, a user's store is also audited in the course's plain tests.
-            That takes longer and never changes the verdict, but finds damage that the tests miss.
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     untested = [scenario for scenario in scenarios if not has_test(scenario)]
-    run_scenario = partial(
-        _run_and_report, seed=seed, yield_now=yield_now, audits=seed == audited_seed
-    )
+    run_scenario = partial(_run_and_report, seed=seed, yield_now=yield_now)
     reports = [*each(run_scenario, tested), *map(run_scenario, untested)]
     return merge_reports(
         list(map(GradedScenario, [*tested, *untested], reports, strict=False)), seed
@@ -110,12 +104,10 @@ def has_test(scenario: Scenario) -> bool:
     return course_test(scenario) is not None
 
 
-def _run_and_report(
-    scenario: Scenario, seed: int, yield_now: Callable[[], object], *, audits: bool
-) -> Report:
+def _run_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], object]) -> Report:
     """Run `scenario` with only the observers that its report needs, because each one costs time.
 
-    A plain test is a course test without added actions or message loss. Only its points count.
+    A plain test is a course test without added actions or message loss.
     """
     run = RunInputs.of(scenario, seed)
     if refusal := find_refusal(scenario):
@@ -123,13 +115,13 @@ def _run_and_report(
         report = run_report(run, grade_run(scenario, [], tick=0), [], NodeErrors())
         return as_incomplete(report, run, explain_refusal(refusal))
     is_plain_test = not counts_properties(run)
-    tests_users_store = scenario.code is not None and course_test(scenario) in STORE_TESTS
+    is_built_in = is_correct_store(subject_of(scenario))
     with deferred_gc():
-        # The log alone does not show whether an invariant was exercised.
-        if is_plain_test and (scenario.capabilities.invariants or (audits and tests_users_store)):
-            return _audit_test(run, yield_now)
-        if is_plain_test:
+        # An audit would double the time, and our test suite already makes it for this store.
+        if is_plain_test and is_built_in and not list_costly_settings(scenario):
             return _grade_log(run, yield_now)
+        if is_plain_test and scenario.peers <= GRADED_PEERS:
+            return _audit_test(run, yield_now)
         if _has_only_properties(scenario):
             report = _check_properties(run)
             # Only the full check finds the cause of another result, as the dashboard gives it.
@@ -145,15 +137,14 @@ def _has_only_properties(scenario: Scenario) -> bool:
 
 
 def _grade_log(run: RunInputs, yield_now: Callable[[], object]) -> Report:
-    """Return the report on a plain test, with its points and the errors of the user's code."""
+    """Return the report on a plain test of the built-in store, which has only its points."""
     log = DebugLog(store=run.scenario.crud_test is not None)
-    errors = NodeErrors()
-    observers = EventDispatcher([log, errors])
+    observers = EventDispatcher([log])
     with closing(run.cluster()) as cluster:
-        while not (cluster.finished or log.has_ended):
+        while not cluster.finished:
             observers.dispatch(cluster.advance(cluster.ticks))
             yield_now()
-    return run_report(run, grade_run(run.scenario, log.lines), [], errors)
+    return run_report(run, grade_run(run.scenario, log.lines), [], NodeErrors())
 
 
 class _LogEndedError(Exception):
@@ -161,7 +152,7 @@ class _LogEndedError(Exception):
 
 
 def _audit_test(run: RunInputs, yield_now: Callable[[], object]) -> Report:
-    """Return the report on a plain test of a store, with an audit unless its log ends early."""
+    """Return the report on a plain test, with an audit unless its log ends early."""
     checker = RunChecker(run)
 
     def stop_after_crash() -> None:
@@ -217,7 +208,7 @@ def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
         facts=facts,
         properties=list(properties),
         unchecked=[name for report in reports for name in report.unchecked if name not in lost],
-        unchanged=unexercised_invariants(reports),
+        unchanged=list(dict.fromkeys(name for report in reports for name in report.unchanged)),
         tolerance=_worst_tolerance_by_name(reports),
         subjects=list(subjects),
         changed_scenarios=[name for report in reports for name in report.changed_scenarios],
@@ -340,8 +331,9 @@ def split_report(scenarios: Sequence[Scenario], report: Report) -> list[Report]:
 def runs_to_grade(name: RunName) -> list[RunName]:
     """Return the runs to grade for `name`, which refers to a scenario or to a user's code.
 
-    Code that implements a course assignment gets one run per course test. Otherwise the result is
-    `[name]`. If `name` has other code for the peers, that code gets the tests.
+    Code that implements a course assignment gets one run per course test, and one for its own
+    `SCENARIO`. Otherwise the result is `[name]`. If `name` has other code for the peers, that code
+    gets the tests.
     """
     if not name.is_node:
         return [name]
@@ -350,9 +342,11 @@ def runs_to_grade(name: RunName) -> list[RunName]:
     scenario = name.scenario
     if name.node is not None:
         scenario = dataclasses.replace(name, node=None).scenario
-    if _expand_to_course_tests(scenario) == [scenario] or not can_be_graded(name.scenario):
+    graded = _expand_to_course_tests(scenario)
+    if graded == [scenario] or not can_be_graded(name.scenario):
         return [name]
-    return name.course_tests()
+    tests = name.course_tests()
+    return [*tests, name] if graded[-1] is scenario else tests
 
 
 def list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
@@ -375,7 +369,7 @@ def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
 
     A user's node comes with a default scenario. If the node implements a course assignment, the
     course's tests replace that scenario, and inherit any settings that the user changed. Other
-    scenarios are kept, including a default scenario whose `AT` lines were changed.
+    scenarios are kept: a `SCENARIO` in the node's file, and one whose `AT` lines were changed.
     """
     return [graded for scenario in given for graded in _expand_to_course_tests(scenario)]
 
@@ -426,18 +420,20 @@ def _is_test_of(scenario: Scenario, solution: Scenario) -> bool:
 
 def _expand_to_course_tests(scenario: Scenario) -> list[Scenario]:
     code = scenario.code
-    if code and not has_test(scenario) and scenario.name == code.name:
-        from ringscope.simulation.scenario.with_node import course_scenarios, scenario_of
+    if code is None or scenario.name != code.name:
+        return [scenario]
+    from ringscope.simulation.scenario.with_node import course_scenarios, scenario_of
 
-        # If the code implements no assignment, we keep the scenario and check its properties.
-        with suppress(ScenarioError):
-            default = scenario_of(code)
-            if scenario.timeline == default.timeline:
-                return [
-                    test.with_(**_changed_settings(scenario, default))
-                    for test in course_scenarios(code)
-                ]
-    return [scenario]
+    try:
+        default = scenario_of(code)
+        if scenario.timeline != default.timeline or course_test(scenario) != course_test(default):
+            return [scenario]
+        changed = _changed_settings(scenario, default)
+        tests = [test.with_(**changed) for test in course_scenarios(code)]
+    except ScenarioError:  # The code implements no assignment, so only its properties are checked.
+        return [scenario]
+    is_new = run_id(scenario, 0) not in {run_id(test, 0) for test in tests}
+    return [*tests, scenario] if code.scenario and is_new else tests
 
 
 def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:

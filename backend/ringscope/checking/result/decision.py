@@ -7,7 +7,7 @@ its result, and a table of the checks agrees with it. There are two steps:
    guarantees that do not apply, and adds the check "survival" for a problem that no other one has.
 2. `Result.of` takes the worst check of the worst seed, and names the cause.
 
-An unchanged test of the course skips the first step, so it keeps the course's verdict.
+An unchanged test of the course keeps its points, but full points do not hide a bug.
 `text` puts a result into words.
 """
 
@@ -16,7 +16,7 @@ from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.checking.audit.ending import Ending, FinalDoubt, FinalHarm
+from ringscope.checking.audit.ending import FinalDoubt, FinalHarm
 from ringscope.checking.course.report import Check, Report, RunFacts
 from ringscope.checking.result.verdict import (
     GradingVerdict,
@@ -28,7 +28,7 @@ from ringscope.checking.result.verdict import (
 
 #: The causes of a pass:
 #: - "course": An unchanged test of the course has given full points.
-#: - "missed-harm": It has, but it has missed harm that Ringscope has measured.
+#: - "missed-harm": It has, but the member lists stay wrong, in a way that is no proven bug.
 #: - "no-fault": All checks hold in a run without faults.
 #: - "survived": The faults have harmed nothing.
 #: - "excused": The faults have only cost what they must cost, such as an answer without a quorum.
@@ -52,6 +52,7 @@ ResultCause = Literal[
 
 #: The harm that fails a run even if the faults explain it, the most important first.
 _FAILING_HARM: tuple[ResultCause, ...] = "data", "unreadable", "wrong-answer", "lists"
+_HARM_BY_IMPORTANCE = "code", *_FAILING_HARM, "guarantee", "timeout"
 _PASSES_BY_INTEREST: tuple[ResultCause, ...] = (
     "missed-harm", "excused", "survived", "no-fault", "course",
 )  # fmt: skip
@@ -60,29 +61,25 @@ _PASSES_BY_INTEREST: tuple[ResultCause, ...] = (
 # --- one run --------------------------------------------------------------------------------------
 
 
-def find_failing_harm(ending: Ending) -> FinalHarm | None:
-    """Return the most important harm that fails a run, or None if there is no such harm."""
-    return next(iter(list_failing_harm(ending)), None)
-
-
-def list_failing_harm(ending: Ending) -> list[FinalHarm]:
+def list_failing_harm(facts: RunFacts) -> list[FinalHarm]:
     """Return the harm that fails a run. Bugs come first, and then damaged data."""
-    # No protocol has correct member lists during a split, so they count only after its end.
+    ending = facts.ending
+    # No protocol has correct member lists during a split, so they count only after its end. The
+    # course's test of message loss allows a detector to remove a live peer.
     is_blocked = any(doubt.kind == "active-fault" for doubt in ending.doubts)
-    kinds = [kind for kind in _FAILING_HARM if not (kind == "lists" and is_blocked)]
+    needs_lists = not (is_blocked or facts.is_plain_test)
+    kinds = [kind for kind in _FAILING_HARM if kind != "lists" or needs_lists]
     failing = [harm for harm in ending.harms if harm.is_bug or harm.kind in kinds]
-    order = ["code", *_FAILING_HARM, "guarantee", "timeout"]
-    return sorted(failing, key=lambda harm: (not harm.is_bug, order.index(harm.kind)))
+    return sorted(failing, key=lambda harm: (not harm.is_bug, _HARM_BY_IMPORTANCE.index(harm.kind)))
 
 
-def apply_ending(report: Report, facts: RunFacts, required: Collection[str]) -> Report:
+def apply_ending(report: Report, facts: RunFacts, required: Collection[str] = ()) -> Report:
     """Return `report`, the checks of one run, with the harm and the doubts at the run's end.
 
     `required` has the guarantees that the user has asked for. They apply under any faults.
     """
-    if facts.tolerance is None or (ending := facts.tolerance.ending) is None:
-        return report
-    harm = find_failing_harm(ending)
+    ending = facts.ending
+    harm = next(iter(list_failing_harm(facts)), None)
     # In an unchanged test, the course's script says how much evidence is enough.
     doubt = ending.doubts[0] if ending.doubts and not facts.is_course_test else None
     is_only_slow = doubt is not None and doubt.kind == "timeout"
@@ -93,8 +90,12 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str]) -> 
         ]
         unchecked = [check.id for check in checks if not check.applies]
         report = replace(report, properties=checks, unchecked=unchecked)
-    outcome = verdict_of([report])
-    if harm and outcome != "failed":
+    # Lost points do not stand for the harm, because official runs of C++ may replace them.
+    has_failed = any(
+        check.passed is False and check.owner == facts.run and check.applies
+        for check in report.properties
+    )
+    if harm and not has_failed:
         return _with_survival_check(report, facts, False, harm.text)
     # If no check applies at all, the result is undecided too, but no check says why.
     if doubt and deciding_check(report) is None:
@@ -153,6 +154,15 @@ class Result(NamedTuple):
     harm: FinalHarm | None = None
     doubt: FinalDoubt | None = None
 
+    @property
+    def worst_harm(self) -> FinalHarm | None:
+        """The harm to name first. Damaged keys matter more than a bug that has other effects."""
+        if self.cause == "bug" and self.facts:
+            for harm in list_failing_harm(self.facts):
+                if harm.kind in ("code", "data", "unreadable"):
+                    return harm
+        return self.harm
+
     @classmethod
     def of(cls, reports: Sequence[Report]) -> "Result":
         """Return the result of `reports`, which has one report for each seed."""
@@ -166,15 +176,18 @@ class Result(NamedTuple):
 
 
 def _explain_pass(report: Report) -> Result:
-    results = [_explain_pass_of_run(report, facts) for facts in report.facts]
+    runs = [facts for facts in report.facts if facts.has_points or not report.is_course_grade]
+    results = [explain_pass_of_run(report, facts) for facts in runs]
     results.append(Result("passed", "course", report))
     return min(results, key=lambda result: _PASSES_BY_INTEREST.index(result.cause))
 
 
-def _explain_pass_of_run(report: Report, facts: RunFacts) -> Result:
+def explain_pass_of_run(report: Report, facts: RunFacts) -> Result:
+    """Return the result of one run of a `report` that has passed."""
     ending = facts.ending
     if facts.is_course_test:
-        harm = find_failing_harm(ending)
+        harms = (harm for harm in ending.harms if harm.is_bug or harm.kind in _FAILING_HARM)
+        harm = next(harms, None)
         return Result("passed", "missed-harm" if harm else "course", report, None, facts, harm)
     if not ending.faults:
         return Result("passed", "no-fault", report, None, facts)
@@ -189,7 +202,10 @@ def _explain_failure(report: Report) -> Result:
             return Result("failed", "build", report, check)
     for check in failed:
         if check.kind == "code":
-            return Result("failed", "code", report, check, _find_facts(report, check))
+            facts = _find_facts(report, check)
+            return Result("failed", "code", report, check, facts, _find_excused_crash(facts))
+    if report.is_course_grade and failed[0].max:
+        return Result("failed", "points", report, failed[0])
     harmed = sorted(_list_harmed_runs(report, failed[0]), key=lambda found: found.cause != "bug")
     # Wrong member lists are not required in every situation, but the course's checks are.
     if harmed and not (harmed[0].cause == "lists" and failed[0].max):
@@ -198,11 +214,20 @@ def _explain_failure(report: Report) -> Result:
     return Result("failed", cause, report, failed[0], _find_facts(report, failed[0]))
 
 
+def _find_excused_crash(facts: RunFacts | None) -> FinalHarm | None:
+    """Return the crash of the code if it has happened beyond the limits of the assignment."""
+    for harm in facts.ending.harms if facts else ():
+        if harm.kind == "code" and not harm.is_bug:
+            return harm
+    return None
+
+
 def _list_harmed_runs(report: Report, check: Check) -> list[Result]:
+    """Return a result for each run with failing harm. `check` is the first failed check."""
     results = []
     for facts in report.facts:
-        harm = find_failing_harm(facts.ending)
-        if harm is None or (facts.is_course_test and not facts.requires_all):
+        harm = next(iter(list_failing_harm(facts)), None)
+        if harm is None:
             continue
         cause: ResultCause = "bug"
         if not harm.is_bug:

@@ -1,20 +1,23 @@
 """Collect the checks of a single run, and give its verdict. `decision` has the rule.
 
-A plain course test has its points, and a check for an error of the user's code. Any other run also
-has a check for each property, such as linearizability.
+A plain course test has its points, and a check for an error of the user's code or for harm. Any
+other run also has a check for each property, such as linearizability.
 """
 
 from collections.abc import Sequence
+from contextlib import closing
+from functools import partial
 from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.checking.audit.ending import FinalHarm
+from ringscope.checking.audit.experiments import NotReadyError, Steps, advance
 from ringscope.checking.audit.report import FaultTolerance, ToleranceReport
 from ringscope.checking.course.counted_mp1 import CountedLog
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import (
-    EMPTY,
     GRADED_PEERS,
     course_test,
     evaluate_rules,
@@ -28,6 +31,7 @@ from ringscope.checking.course.stopped_run import POINTS_SO_FAR, explain_stop, w
 from ringscope.checking.course.subject import (
     Subject,
     is_changed_test,
+    is_correct_store,
     list_changed_settings,
     subject_of,
 )
@@ -39,12 +43,12 @@ from ringscope.checking.result.decision import (
     is_missing_run,
     list_failing_harm,
 )
-from ringscope.checking.result.text import ResultLine, list_answers, summary_of
+from ringscope.checking.result.text import ResultLine, list_answers
 from ringscope.checking.result.verdict import GradingVerdict, deciding_check, verdict_of
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.observed_run import EventObserver
-from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.observed_run import EventDispatcher, EventObserver
+from ringscope.simulation.scenario import Scenario, ScenarioError
 
 if TYPE_CHECKING:
     from ringscope.checking.course.live_checks import LiveChecks
@@ -53,13 +57,8 @@ if TYPE_CHECKING:
     from ringscope.peers.cpp.review import Review
     from ringscope.support.summary import Summary
 
-#: The note on points of C++ that only live runs have earned.
-PROVISIONAL = (
-    "These points are not confirmed with the course's driver. To confirm them, run `ringscope "
-    "grade` on the folder."
-)
-#: The note on a run of C++ that Ringscope has stopped at one of its limits.
-_HOW_TO_DECIDE = "To get the course's grade, run `ringscope grade` on the folder."
+#: The note on a test of the course that has run C++ with Ringscope's driver.
+_SINGLE_RUN = "This is one run with Ringscope's driver, and not the grade of the folder."
 _NO_LOSS = "The test has lost no message, because MSG_DROP_PROB is 0. Set it, for example to 0.1."
 
 _REPLICAS = 3
@@ -75,7 +74,6 @@ class RunVerdict(msgspec.Struct, frozen=True):
         summary: The result and its cause in one line.
         check: The first failed check, or else the first undecided one. Null if the run passed. If a
             limit has stopped C++, it is the check that says so.
-        of_properties: The outcome if every property has to hold, and the points do not count.
         fault_tolerance: Whether the peers have survived the faults of the run.
         tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
             stored, if the run cannot be repeated.
@@ -87,70 +85,45 @@ class RunVerdict(msgspec.Struct, frozen=True):
         inapplicable: The names of the guarantees that do not apply, because the faults have removed
             what they assume, or a limit has stopped C++. It is null in a grade that an older
             release stored.
+        harm: The harm that the result names first, if it names any.
     """
 
     outcome: GradingVerdict
     summary: str
     check: Check | None
-    of_properties: GradingVerdict
     fault_tolerance: FaultTolerance = "unchecked"
     tolerance: ToleranceReport | None = None
     answers: tuple[ResultLine, ...] = ()
     subject: Subject | None = None
     cause: ResultCause | None = None
     inapplicable: tuple[str, ...] | None = None
+    harm: FinalHarm | None = None
 
     @classmethod
     def of(
-        cls,
-        run: RunInputs,
-        points: tuple[Section, Section],
-        properties: "Sequence[PropertySummary]",
-        errors: NodeErrors,
-        tolerance: ToleranceReport | None = None,
+        cls, run: RunInputs, report: Report, properties: "Sequence[PropertySummary]"
     ) -> "RunVerdict":
-        """Compute the verdict from a run's (MP1, MP2) sections, properties and node errors.
-
-        Without `tolerance`, which `RunChecker` computes, the fault tolerance is "unchecked".
-        """
-        if find_cpp_stop(run, errors):
-            tolerance = None
-        report = run_report(run, points, properties, errors, tolerance)
-        return cls._of_report(run, report, properties, tolerance)
-
-    @classmethod
-    def _of_report(
-        cls,
-        run: RunInputs,
-        report: Report,
-        properties: "Sequence[PropertySummary]",
-        tolerance: ToleranceReport | None,
-    ) -> "RunVerdict":
+        """Return the verdict on `run`, given the `report` on it and its final `properties`."""
         result = Result.of([report])
-        summary = summary_of([report])
         first, *details = list_answers([report])
-        is_cpp_test = run.scenario.capabilities.is_remote and course_test(run.scenario)
-        is_stopped = any(map(is_missing_run, report.properties))
-        if is_stopped or (is_cpp_test and result.outcome == "passed"):
-            note = _HOW_TO_DECIDE if is_stopped else PROVISIONAL
-            summary += f" {note}"
-            first = replace(first, parts=(*first.parts, note))
-        facts = _collect_facts(run, tolerance, requires_all=True)
-        alone = _with_guarantees(Report(run.seed, EMPTY, EMPTY), run, properties, facts)
+        if run.scenario.capabilities.is_remote and course_test(run.scenario):
+            first = replace(first, parts=(*first.parts, _SINGLE_RUN))
+        tolerance = report.facts[0].tolerance if report.facts else None
         inapplicable = _list_inapplicable(result, properties, tolerance)
+        is_stopped = any(map(is_missing_run, report.properties))
         if is_stopped:  # The stop itself violates them, because it crashes all peers.
             inapplicable = tuple(sorted(found.name for found in properties if not found.passed))
         return cls(
             result.outcome,
-            summary,
+            first.summary,
             result.check if is_stopped else deciding_check(report),
-            "undecided" if is_stopped else verdict_of([alone]),
             tolerance.result if tolerance else "unchecked",
             tolerance,
             (first, *details),
             report.subjects[0],
             result.cause,
             inapplicable,
+            result.worst_harm,
         )
 
     @property
@@ -190,8 +163,9 @@ def _list_inapplicable(
         else:
             names.add(check.guarantee)
     # The result names only the worst harm, but any other of these would fail the run, too.
-    if result.outcome == "failed" and tolerance and tolerance.ending:
-        names -= {harm.guarantee for harm in list_failing_harm(tolerance.ending)}
+    if result.outcome == "failed":
+        for facts in result.report.facts:
+            names -= {harm.guarantee for harm in list_failing_harm(facts)}
     return tuple(sorted(names))
 
 
@@ -274,9 +248,11 @@ def run_report(
     elif errors.events:
         is_cpp = scenario.capabilities.kind == "C++"
         report = replace(report, properties=[*checks, _check_errors(facts, errors, is_cpp=is_cpp)])
-    elif unexercised:
-        checks.append(_check_property(unexercised, facts, applies=True))
-        report = replace(report, properties=checks, unchanged=unexercised.unchanged)
+    else:
+        if unexercised:
+            checks.append(_check_property(unexercised, facts, applies=True))
+            report = replace(report, properties=checks, unchanged=unexercised.unchanged)
+        report = apply_ending(report, facts, required=["invariant"])
     if tolerance and _is_worth_reporting(tolerance, run, report):
         report = replace(report, tolerance={run.name: tolerance})
     return report
@@ -333,6 +309,7 @@ def _collect_facts(
         warning=_NO_LOSS if _loses_no_message(run.scenario) else "",
         listed=tuple(run.scenario.capabilities.listed_properties),
         changed_settings=list_costly_settings(run.scenario),
+        has_points=course_test(run.scenario) is not None,
     )
 
 
@@ -469,23 +446,34 @@ class RunChecker:
 
     def verdict(self, properties: "Sequence[PropertySummary]") -> RunVerdict:
         """Return the verdict, given the run's property results. The run must have ended."""
-        tolerance = self.tolerance(properties, self._run.ticks)
-        points = self.points(self.results())
-        return RunVerdict.of(self._run, points, properties, self.errors, tolerance)
+        return RunVerdict.of(self._run, self.report(properties, self.results()), properties)
 
     def report(
         self,
         properties: "Sequence[PropertySummary]",
         results: Sequence[OfficialResult],
+        tolerance: ToleranceReport | None = None,
         *,
         requires_all: bool = False,
     ) -> Report:
-        """Return all checks of the finished run. For `requires_all`, see `run_report`."""
+        """Return all checks of the finished run.
+
+        Args:
+            tolerance: The answer on faults at the end of the run, if the caller has it already.
+            requires_all: See `run_report`.
+        """
         points = self.points(results)
-        tolerance = self.tolerance(properties, self._run.ticks)
-        return run_report(
+        tolerance = tolerance or self.tolerance(properties, self._run.ticks)
+        report = run_report(
             self._run, points, properties, self.errors, tolerance, requires_all=requires_all
         )
+        result = Result.of([report])
+        is_unproven = result.outcome == "failed" and result.harm and not result.harm.is_bug
+        if result.facts and is_unproven and (built_in := _with_built_in_store(self._run)):
+            start = partial(_find_outcome_in_steps, built_in)
+            outcome = self._tolerance._experiments.get("built-in", start)
+            return replace(report, facts=[replace(result.facts, built_in_outcome=outcome)])
+        return report
 
     def points(self, results: Sequence[OfficialResult]) -> tuple[Section, Section]:
         """Return the finished run's (MP1, MP2) sections, with each check's `changed_premise`."""
@@ -496,6 +484,50 @@ class RunChecker:
         changes = self._tolerance._run.list_changes(ticks)
         live_mp1, live_mp2 = self._checks.annotate((mp1, mp2), results, changes, ticks)
         return _with_premises(mp1, live_mp1), _with_premises(mp2, live_mp2)
+
+
+def _with_built_in_store(run: RunInputs) -> RunInputs | None:
+    """Return `run` with the built-in store in place of its code, or None if they do not compare."""
+    from ringscope.simulation.scenario.settings import SETTINGS
+    from ringscope.simulation.scenario.with_node import can_be_graded
+
+    scenario = run.scenario
+    has_other_purpose = scenario.code is not None and not can_be_graded(scenario)
+    if has_other_purpose or is_correct_store(subject_of(scenario)):
+        return None
+    constants = {name.lower(): None for name, _ in scenario.constants if name not in SETTINGS}
+    try:
+        if scenario.code:
+            scenario = scenario.with_(node=None, membership=None, **constants)
+        else:
+            scenario = scenario.with_(store=None)
+        built_in = replace(RunInputs.of(scenario, run.seed), lines=run.lines)
+        built_in.parse_ahead()
+    except ScenarioError:  # The scenario uses something that only the node has.
+        return None
+    return built_in
+
+
+def _find_outcome_in_steps(run: RunInputs) -> Steps[GradingVerdict]:
+    """Compute and check `run`, in steps that are short enough for a server."""
+    from ringscope.checking.properties import new_monitor, summarize_properties
+
+    checker = RunChecker(run)
+    monitor, observers = new_monitor(run.scenario)
+    checker.follow(monitor.changes)
+    dispatcher = EventDispatcher([*observers, *checker.observers])
+    with closing(run.cluster()) as cluster:
+        yield from advance(cluster, run.ticks, dispatcher.dispatch)
+    properties = summarize_properties(monitor.changes)
+    experiments = checker._tolerance._experiments
+    while True:
+        try:
+            with experiments.deferred():
+                return verdict_of([checker.report(properties, checker.results())])
+        except NotReadyError:
+            pass
+        while experiments.step():
+            yield 1.0
 
 
 def _with_premises(section: Section, annotated: Section) -> Section:

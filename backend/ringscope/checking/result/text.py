@@ -1,11 +1,12 @@
 """Put the result of a run or a grading into words, once for the shell, REST, notebook and page.
 
-The text has one word, its cause, and advice on what to do next:
+The text has one word, the facts that it rests on, and advice on what to do next:
 
     Failed. 7 of 100 keys are lost (see key tea) and 93 are intact.
-    This is a bug in your code, because the faults do not explain it. Fix it: ...
+    This is a bug in your code. To see what happened, use ...
 
-The advice accuses a user's code only if the faults do not explain the harm, and never acquits it.
+One run cannot show that code is right, so the text never acquits it. `tests/facts` checks each kind
+of sentence against the events of the run, and fails for a kind that it does not know.
 """
 
 from collections import Counter
@@ -17,15 +18,10 @@ import msgspec
 from ringscope.checking.audit.ending import DoubtKind, FinalHarm
 from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, RunFacts
-from ringscope.checking.course.subject import Subject, describe_subjects, is_correct_store
-from ringscope.checking.result.decision import Result, is_missing_run, list_failing_harm
-from ringscope.checking.result.verdict import (
-    GradingVerdict,
-    list_applying_checks,
-    unexercised_invariants,
-    verdict_of,
-)
-from ringscope.support.phrasing import capitalize, join_words, pluralize, quoted, verb
+from ringscope.checking.course.subject import Subject, describe_subjects
+from ringscope.checking.result.decision import Result, explain_pass_of_run, is_missing_run
+from ringscope.checking.result.verdict import GradingVerdict, list_applying_checks, verdict_of
+from ringscope.support.phrasing import capitalize, join_words, pluralize, verb
 
 WORDS: dict[GradingVerdict, str] = {
     "passed": "Passed",
@@ -39,32 +35,25 @@ _ASK_WHY = "To see what happened, use `ringscope why`, or “Why?” in the dash
 _FROM_OFFICIAL_RUN = (
     "This result is from a run with the course's driver, which Ringscope cannot show tick by tick."
 )
-_USE_MILDER_FAULTS = "use fewer or milder faults"
-_NO_CHANGE = "This run gives no reason to change the code."
 #: How to get the missing evidence, for each kind of doubt.
 _ADVICE_ON_DOUBTS: dict[DoubtKind, str] = {
-    "no-effect": f"{_NO_CHANGE} Change the fault so that it takes effect, and run again.",
-    "active-fault": (
-        f"{_NO_CHANGE} End the fault earlier, with UNTIL or HEAL, and leave time to recover."
-    ),
-    "too-early": f"{_NO_CHANGE} Raise TICKS, so that the peers have time to recover.",
-    "too-many-down": f"{_NO_CHANGE} Crash fewer peers, or restart them before the run ends.",
-    "timeout": (
-        "It is not known whether the code has to change. To find out, examine this operation with "
-        "`ringscope why`, or “Why?” in the dashboard. If it is only slow, raise OPERATION_TIMEOUT."
-    ),
-    "removal": (
-        "It is not known whether the code has to change. To find out, replace the fault with a "
-        "pause of a few ticks, which no detector may take for a crash."
-    ),
-    "suspicion": (
-        "It is not known whether the code has to change. To find out, run `ringscope hunt`, which "
-        "looks for faults that make a client see the problem."
-    ),
+    "no-effect": "Change the tick or the target of the fault, and run again.",
+    "active-fault": "End the fault earlier, with UNTIL or HEAL, and leave time to recover.",
+    "too-early": "Raise TICKS, or move the fault to an earlier tick.",
+    "too-many-down": "Crash fewer peers, or restart them before the run ends.",
+    "timeout": _ASK_WHY,
+    "removal": "To test the detector, replace the fault with a pause of a few ticks.",
+    "suspicion": "To look for faults that make a client see this, run `ringscope hunt`.",
     "values": "Fix the code if it should return the written value. Otherwise give it a workload.",
-    "outside": f"{_NO_CHANGE} Use only faults that the node's assumptions allow.",
-    "too-large": "It is not known whether the code has to change. Use fewer peers or keys.",
-    "unchecked": f"{_NO_CHANGE} Extend the scenario so that it tests this, and run again.",
+    "outside": "Use only faults that the node's assumptions allow.",
+    "too-large": "Use fewer peers or keys.",
+    "unchecked": "Extend the scenario to test this, and run again.",
+}
+_BUILT_IN_OUTCOMES: dict[GradingVerdict | None, str] = {
+    "passed": "The built-in store passes the same scenario.",
+    "failed": "The built-in store fails the same scenario, too.",
+    "undecided": "For the built-in store, the same scenario is not decided.",
+    None: "",
 }
 
 
@@ -79,8 +68,8 @@ class ResultLine(msgspec.Struct, frozen=True):
         parts: Further lines, such as the answer for each added fault, and the tested code.
         brief: The headline without the points, for a page that shows them elsewhere. It is empty
             if `headline` has no points.
-        advice: Whether the code has to change, and what to do next. It is empty for a detail, and
-            for the result of unchanged tests, whose `detail` has everything.
+        advice: Whether the harm is a bug, and what to do next. It is empty for a detail, and for
+            the result of unchanged tests without harm, whose `detail` has everything.
     """
 
     label: Literal["", "Faults", "Course points", "Guarantees"]
@@ -102,26 +91,38 @@ class ResultLine(msgspec.Struct, frozen=True):
         lines += (f"  {part}" for part in self.parts)
         return "\n".join(filter(None, lines))
 
+    @property
+    def summary(self) -> str:
+        """The whole text in one line."""
+        return _join(f"{self.title}.", self.detail, self.advice, *self.parts)
+
 
 def describe_result(reports: Sequence[Report]) -> ResultLine:
     """Return the result of `reports`, which has one report for each seed."""
     result = Result.of(reports)
     report = result.report
     headline = _name_outcome(result, reports)
-    cause = " ".join(filter(None, [_describe_cause(result), *list_notes(reports, result)]))
+    cause = _join(_describe_cause(result), *_list_notes(result))
     advice = _advise(result)
-    tested = name_subjects(reports)
-    if not has_only_course_tests(report):
-        parts = [*_list_details(result), *tested]
-        return ResultLine("", headline, cause, tuple(parts), advice=advice)
+    parts = list(_list_details(result))
     graded = [*report.mp1.checks, *report.mp2.checks]
+    has_full_points = bool(graded) and all(check.passed for check in graded)
+    # The course gives nothing for code that does not build, whatever its runs have earned here.
+    has_void_points = result.cause == "build" and any(check.points for check in graded)
+    is_course_grade = report.is_course_grade and not has_void_points
+    is_failed_grade = is_course_grade and result.outcome == "failed"
     brief = ""
-    if graded:
+    if has_full_points and (is_failed_grade or result.cause in ("bug", "code")):
+        headline += f", although the tests give {_count_points(report)}"
+    elif is_course_grade:
         brief = _count_passed_checks(graded) if headline == WORDS["passed"] else headline
-        headline = _with_points(headline, result)
-    if result.cause == "missed-harm":
-        return ResultLine("", headline, cause, tuple(tested), brief, advice)
-    return ResultLine("", headline, " ".join(filter(None, [cause, advice, *tested])), brief=brief)
+        headline += f" ({_count_points(report)})"
+    elif graded and not has_void_points:
+        parts.append(_describe_checks(report).text)
+    parts += _name_subjects(reports)
+    if report.is_course_grade and not (result.harm or result.doubt):
+        return ResultLine("", headline, _join(cause, advice, *parts), brief=brief)
+    return ResultLine("", headline, cause, tuple(parts), brief, advice)
 
 
 def list_answers(reports: Sequence[Report]) -> list[ResultLine]:
@@ -132,29 +133,25 @@ def list_answers(reports: Sequence[Report]) -> list[ResultLine]:
         lines.append(describe_faults(result.facts.tolerance))
     elif result.report.tolerance:
         lines.append(describe_faults(next(iter(result.report.tolerance.values()))))
-    if not has_only_course_tests(result.report):
+    if not result.report.is_course_grade:
         lines.append(_describe_checks(result.report))
     return lines
 
 
 def summary_of(reports: Sequence[Report]) -> str:
-    """Return the result of `reports` in one line, with the first word that programs expect."""
-    line = describe_result(reports)
-    word = "Not confirmed" if Result.of(reports).cause == "unconfirmed" else "Undecided"
-    headline = line.headline.replace(WORDS["undecided"], word, 1)
-    return " ".join(filter(None, [f"{headline}.", line.detail, line.advice, *line.parts]))
+    """Return the result of `reports` in one line."""
+    return describe_result(reports).summary
 
 
-def has_only_course_tests(report: Report) -> bool:
-    """Return whether the course's points alone decide all runs of `report`."""
-    return all(facts.is_course_test and not facts.requires_all for facts in report.facts)
-
-
-def name_subjects(reports: Sequence[Report]) -> list[str]:
+def _name_subjects(reports: Sequence[Report]) -> list[str]:
     """Return the text that names the tested code, or nothing for reports of an older release."""
     first = reports[0]
     text = describe_subjects(first.subjects, first.changed_scenarios, first.replaced_scenarios)
     return [text] if text else []
+
+
+def _join(*sentences: str) -> str:
+    return " ".join(filter(None, sentences))
 
 
 # --- the headline ---------------------------------------------------------------------------------
@@ -167,19 +164,14 @@ def _name_outcome(result: Result, reports: Sequence[Report]) -> str:
         text += f" with {alike:,} of {pluralize(len(reports), 'seed')}"
         if result.outcome != "passed":
             text += f", for example seed {result.report.seed}"
-    if result.cause == "missed-harm":
-        text += " the course's test"
     return text
 
 
-def _with_points(headline: str, result: Result) -> str:
-    sections = [section for section in (result.report.mp1, result.report.mp2) if section.checks]
+def _count_points(report: Report) -> str:
+    sections = [section for section in (report.mp1, report.mp2) if section.checks]
     earned = " + ".join(str(section.total) for section in sections)
     maximum = " + ".join(str(section.max) for section in sections)
-    points = f"{earned} of {maximum} points"
-    if result.check and result.outcome == "failed" and earned == maximum:
-        return f"{headline} on the check “{result.check.title}”, although the tests give {points}"
-    return f"{headline} ({points})"
+    return f"{earned} of {maximum} points"
 
 
 def _count_passed_checks(checks: Sequence[Check]) -> str:
@@ -196,35 +188,38 @@ def _count_passed_checks(checks: Sequence[Check]) -> str:
 # --- the cause ------------------------------------------------------------------------------------
 
 
+def _is_pass_of_several(result: Result) -> bool:
+    is_plain_pass = result.cause in ("survived", "excused", "no-fault")
+    return is_plain_pass and result.facts is not None and result.facts.is_one_of_several
+
+
 def _describe_cause(result: Result) -> str:
+    if _is_pass_of_several(result):
+        return "All checks hold in every scenario."
     facts = result.facts
-    if facts and result.cause in ("survived", "excused"):
-        return _describe_survival(result, facts)
+    if facts and (text := _describe_run(result)):
+        return f"In {facts.scenario}: {text}" if facts.is_one_of_several else text
+    if result.outcome == "passed":
+        return ""
+    return describe_check(result.report, result.check) if result.check else "No check applies."
+
+
+def _describe_run(result: Result) -> str:
+    """Return what was measured in the run of `result`, or "" if a check says everything."""
+    assert result.facts is not None
+    ending = result.facts.ending
     if result.cause == "no-fault":
         return "All checks hold, and the run had no fault."
-    if result.outcome == "passed" and result.harm is None:
-        return ""
-    problem = result.harm or result.doubt
-    if problem is None or facts is None:
-        if result.check is None:
-            return "No check applies."
-        return describe_check(result.report, result.check)
-    text = problem.text
+    if result.cause in ("survived", "excused"):
+        code = capitalize(_name_code(result.facts.subject))
+        text = f"{code} survived {ending.faults}. {capitalize(ending.evidence)}"
+        if result.harm and result.harm.limit:
+            return f"{text} {result.harm.text} This is allowed: {result.harm.limit}."
+        return text
     if result.doubt and result.doubt.kind == "too-early":
-        text = f"The run has ended too early. {text}"
-    if facts.is_one_of_several:
-        text = f"In {facts.scenario}: {text}"
-    return f"But the test misses a problem. {text}" if result.cause == "missed-harm" else text
-
-
-def _describe_survival(result: Result, facts: RunFacts) -> str:
-    ending = facts.ending
-    code = capitalize(_name_code(facts.subject))
-    where = f" in {facts.scenario}" if facts.is_one_of_several else ""
-    text = f"{code} survived {ending.faults}{where}. {capitalize(ending.evidence)}"
-    if result.harm and result.harm.limit:
-        return f"{text} {result.harm.text} That is allowed, because {result.harm.limit}."
-    return text
+        return f"The run has ended too early. {result.doubt.text}"
+    problem = result.worst_harm or result.doubt
+    return problem.text if problem else ""
 
 
 def _name_code(subject: Subject) -> str:
@@ -239,35 +234,23 @@ def describe_check(report: Report, check: Check) -> str:
     is_ambiguous = any(c.title == check.title and c.id != check.id for c in report.mp1.checks)
     name = f"{check.title} ({check.id})" if is_ambiguous else check.title
     if check.changed_premise:
-        return f"{name}: This check does not apply, because it {check.changed_premise}."
+        return f"{name}: This check does not apply. It {check.changed_premise}."
     reason = check.reason.rstrip()
     return f"{name}: {reason}" if reason.endswith((".", "?", "!")) else f"{name}: {reason}."
 
 
-def list_notes(reports: Sequence[Report], result: Result) -> Iterator[str]:
-    """Yield sentences on what a pass has not checked. There are none for other outcomes."""
+def _list_notes(result: Result) -> Iterator[str]:
+    """Yield sentences on what a pass has not tested. There are none for other outcomes."""
     if result.outcome != "passed":
         return
     report = result.report
-    unexercised = unexercised_invariants(reports)
-    if unexercised:
-        yield f"But {quoted(unexercised)} {verb(len(unexercised), 'was', 'were')} never exercised."
-    # The runs with the course's driver have replaced any missing run.
-    untested = [c for c in report.properties if c.passed is None and not is_missing_run(c)]
-    # An audit has checked what the guarantees on keys and answers have not.
     tolerance = result.facts.tolerance if result.facts else None
     is_audited = bool(tolerance and tolerance.keys and result.cause in ("survived", "excused"))
-    if not is_audited:
-        named = ("faults", "invariant") if unexercised else ("faults",)
-        others = [check for check in untested if check.guarantee not in named]
-        # An id also names the scenario, which matters only if there are several.
-        is_several = len(report.facts) != 1
-        if names := [check.id if is_several else check.guarantee or check.id for check in others]:
-            yield f"Not checked: {join_words(names, 6)}."
-    is_only_code = all(check.kind == "code" for check in list_applying_checks(report))
-    if is_only_code and not (unexercised or is_audited):
+    if not is_audited and all(check.kind == "code" for check in list_applying_checks(report)):
         yield ONLY_CODE_CHECKED
-    yield from [check.reason for check in untested if check.guarantee == "faults"][:1]
+    idle_faults = [c for c in report.properties if c.guarantee == "faults" and c.passed is None]
+    if idle_faults:
+        yield idle_faults[0].reason
     yield from dict.fromkeys(facts.warning for facts in report.facts if facts.warning)
 
 
@@ -276,29 +259,27 @@ def list_notes(reports: Sequence[Report], result: Result) -> Iterator[str]:
 
 def _advise(result: Result) -> str:
     facts = result.facts
-    subjects = [facts.subject] if facts else result.report.subjects
-    is_users_code = any(subject.kind == "user" for subject in subjects)
     if result.cause in ("code", "points") and (change := _find_framework_change(result.report)):
-        return f"But the run has used your changed framework, which may be the cause. {change}"
+        return f"The run has used your changed framework. {change}"
     match result.cause:
         case "course":
             return ""
         case "no-fault":
-            return "No code has to change. To test fault tolerance, add a fault, such as a crash."
+            return "To test fault tolerance, add a fault, such as a crash."
         case "survived" | "excused":
-            return "No code has to change. To test more, try other faults or seeds."
+            return "To test more, try other faults or seeds."
         case "unconfirmed" if result.check and is_missing_run(result.check):
-            return "It is not known whether the code has to change."
+            return ""
         case "build" | "unconfirmed":
             return "Fix this, and grade again."
-        case "code":
+        case "code" if result.harm is None:
             return "This is a bug under any faults. Fix the code, and run again."
         case "points":
-            return _advise_on_points(result, is_users_code=is_users_code)
+            return _advise_on_points(result)
         case "too-early" if result.doubt is None:
-            return "It is not known whether the code has to change. Raise TICKS, or remove it."
+            return "Raise TICKS, or remove it."
     if facts and result.harm:
-        return _advise_on_harm(result.harm, facts)
+        return _advise_on_harm(result, result.harm, facts)
     if result.doubt:
         return _ADVICE_ON_DOUBTS[result.doubt.kind]
     if facts is None or result.check is None:
@@ -306,17 +287,17 @@ def _advise(result: Result) -> str:
     return _advise_on_guarantee(result.check, facts)
 
 
-def _advise_on_points(result: Result, *, is_users_code: bool) -> str:
+def _advise_on_points(result: Result) -> str:
     how_to_see = _FROM_OFFICIAL_RUN if result.check and result.check.owner else _ASK_WHY
     runs = result.report.facts
     changed = dict.fromkeys(name for facts in runs for name in facts.changed_settings)
-    if changed:
-        return (
-            f"The course's test has {verb(len(changed), 'another value', 'other values')} for "
-            f"{join_words(changed)}. That can cost correct code points, too, so also try the "
-            f"course's settings. {how_to_see}"
-        )
-    return f"Fix your code. {how_to_see}" if is_users_code else how_to_see
+    if not changed:
+        return how_to_see
+    values = verb(len(changed), "another value", "other values")
+    return (
+        f"The course's test has {values} for {join_words(changed)}. Also try the course's "
+        f"settings. {how_to_see}"
+    )
 
 
 def _find_framework_change(report: Report) -> str | None:
@@ -331,93 +312,45 @@ def _find_framework_change(report: Report) -> str | None:
     return None
 
 
-def _advise_on_harm(harm: FinalHarm, facts: RunFacts) -> str:
-    subject = facts.subject
-    code = _name_code(subject)
+def _advise_on_harm(result: Result, harm: FinalHarm, facts: RunFacts) -> str:
+    code = _name_code(facts.subject)
+    if harm.is_bug and harm == result.worst_harm:
+        return f"This is a bug in {code}. {_ASK_WHY}"
     if harm.is_bug:
-        reason = "the faults do not explain it" if facts.ending.faults else "the run had no fault"
-        if harm.kind == "code":
-            reason = "no fault may crash the code"
-        action = "Fix it. " if subject.kind == "user" else ""
-        return f"This is a bug in {code}, because {reason}. {action}{_ASK_WHY}"
-    if not harm.limit:
-        return f"This run cannot tell whether {code} has a bug. {_ASK_WHY}"
-    limits = f"The faults are beyond the limits, because {harm.limit}."
-    action = _USE_MILDER_FAULTS
-    if facts.changed_settings:
-        action = "use the course's settings, and fewer or milder faults"
-    if not facts.ending.faults:
-        limits = f"The settings are beyond the limits, because {harm.limit}."
-        action = "use the default settings"
-    if is_correct_store(subject):
-        return f"{limits} So no code has to change. To get a pass, {action}."
-    if harm.kind == "lists" and subject.kind == "user":
-        return (
-            f"{limits} The assignment does not require this, so you need not handle it. To test "
-            f"the rest of your code, {action}."
-        )
-    return f"{limits} So this run cannot tell whether {code} has a bug. To find out, {action}."
+        return f"The run also shows a bug in {code}. {harm.text} {_ASK_WHY}"
+    blame = f"This run cannot tell whether {code} has a bug."
+    if harm.limit:
+        subject = "The faults are" if facts.ending.faults else "The scenario is"
+        blame = f"{subject} beyond the limits: {harm.limit}."
+    return _join(blame, _BUILT_IN_OUTCOMES[facts.built_in_outcome], _ASK_WHY)
 
 
 def _advise_on_guarantee(check: Check, facts: RunFacts) -> str:
-    if check.passed is None:
-        advice = f"{_NO_CHANGE} Raise TICKS, or extend the scenario so that it tests this."
-        if facts.requires_all:
-            return f"{advice} It counts because --properties asks for every guarantee."
-        if check.guarantee in facts.listed:
-            return (
-                f"Your class lists {check.guarantee} in `properties`, so a pass needs evidence for "
-                "it. Change the scenario or the code to give that evidence, or remove it there."
-            )
+    name = check.guarantee
+    is_exempt = facts.tolerance is not None and name in facts.tolerance.exempt
+    advice = _ASK_WHY if check.passed is False else "Raise TICKS, or extend the scenario."
+    if check.passed is False and not is_exempt:
         return advice
-    is_exempt = facts.tolerance is not None and check.guarantee in facts.tolerance.exempt
-    if not is_exempt:
-        return _ASK_WHY
+    # Ringscope itself would not count this guarantee here.
     if facts.requires_all:
-        conditions = "under these faults" if facts.ending.faults else "with these settings"
-        return (
-            f"{capitalize(check.guarantee)} does not apply {conditions}, so the code may be right. "
-            "It counts only because --properties asks for every guarantee. For the result without "
-            "that, use `ringscope grade`."
-        )
-    if not facts.ending.faults:
-        return "The settings can explain this. To get a pass, use the default settings."
-    return (
-        f"The faults can explain this, but it counts because the node lists {check.guarantee} in "
-        f"`properties`. Remove it there, or {_USE_MILDER_FAULTS}."
-    )
+        return f"The option --properties asks for every guarantee. {advice}"
+    if name in facts.listed:
+        return f"The node lists {name} in `properties`. {advice}"
+    return advice
 
 
 # --- the details ----------------------------------------------------------------------------------
 
 
 def _list_details(result: Result) -> Iterator[str]:
-    facts = result.facts
-    if facts and facts.tolerance:
-        # A bug comes first, but it must not hide that keys are damaged.
-        for harm in list_failing_harm(facts.ending):
-            if harm.kind in ("data", "unreadable"):
-                if harm != result.harm:
-                    yield harm.text
-                break
-        if len(facts.tolerance.faults) > 1:
-            yield from describe_faults(facts.tolerance).parts
-        elif result.outcome == "failed" and result.harm and facts.ending.faults:
-            yield from _attribute_harm(result.harm, facts.tolerance, facts.ending.faults)
-    checks = _describe_checks(result.report)
-    if checks.label == "Course points":
-        yield checks.text
-
-
-def _attribute_harm(harm: FinalHarm, tolerance: ToleranceReport, faults: str) -> Iterator[str]:
-    if (tolerance.result == "broken") != harm.is_bug or tolerance.guarantee != harm.guarantee:
-        return  # The run without the user's faults was compared for other harm.
-    if tolerance.blame == "added":
-        yield f"Without {faults}, the run has less of this harm, or none."
-    elif tolerance.blame == "other":
-        yield f"The run has this harm without {faults}, too."
-    elif tolerance.blame == "uncertain":
-        yield f"Without {faults}, the run has a little less of this harm, which may be chance."
+    """Yield a line for each scenario of a pass, or else for each of several added faults."""
+    report = result.report
+    if _is_pass_of_several(result):
+        for facts in report.facts:
+            if text := _describe_run(explain_pass_of_run(report, facts)):
+                yield f"In {facts.scenario}: {text}"
+    elif result.facts and result.facts.tolerance and len(result.facts.tolerance.faults) > 1:
+        yield from describe_faults(result.facts.tolerance).parts
 
 
 def describe_faults(tolerance: ToleranceReport) -> ResultLine:

@@ -64,15 +64,3 @@ def worst_of(reports: Sequence[Report]) -> Report:
         return _WORST_FIRST.index(verdict_of([report])), not has_bug, points
 
     return min(reports, key=rank)
-
-
-def unexercised_invariants(reports: Sequence[Report]) -> list[str]:
-    """Return the user's invariants that prove nothing, because the state they read never changed.
-
-    An invariant is listed, by its description, if this is so in every report that has property
-    checks.
-    """
-    per_report = [report.unchanged for report in reports if report.properties]
-    if not per_report:
-        return []
-    return [name for name in per_report[0] if all(name in names for names in per_report)]

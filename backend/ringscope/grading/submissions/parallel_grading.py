@@ -18,13 +18,11 @@ from ringscope.simulation.scenario import Scenario
 _THREADS = min(4, os.cpu_count() or 1)
 
 
-def grade_at_once(
-    scenarios: Sequence[Scenario], seed: int, *, audited_seed: int | None = None
-) -> Report:
+def grade_at_once(scenarios: Sequence[Scenario], seed: int) -> Report:
     """Run the scenarios in parallel threads with `seed`, and return one report for all of them.
 
     The result is the same as if they ran one after another. Use this only for C++ solutions, whose
-    peers run in a separate process. For `audited_seed`, see `grade_seed`.
+    peers run in a separate process.
     """
     cancelled = Event()
 
@@ -34,8 +32,6 @@ def grade_at_once(
 
     with deferred_gc(), ThreadPoolExecutor(_THREADS) as threads:
         try:
-            return grade_seed(
-                scenarios, seed, threads.map, raise_if_cancelled, audited_seed=audited_seed
-            )
+            return grade_seed(scenarios, seed, threads.map, raise_if_cancelled)
         finally:  # Cancel the remaining runs after an error or Ctrl-C.
             cancelled.set()

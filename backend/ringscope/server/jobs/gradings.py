@@ -49,7 +49,7 @@ def grade_seeds(
         # Check the node for nondeterminism. The result is cached, and appears in the grade.
         first_complaint(scenario)
     for seed in range(first, last + 1):
-        yield grade_seed(parsed, seed, audited_seed=first)
+        yield grade_seed(parsed, seed)
 
 
 class Decided(msgspec.Struct, frozen=True):

@@ -132,7 +132,7 @@ def test_stopped_run_without_official_runs_is_undecided(invoke: Invoke, tmp_path
     assert (code, report["verdict"], report["cause"]) == (1, "undecided", "unconfirmed")
     assert False not in [check["passed"] for check in report["mp2"]["checks"]]
     verdict = rs.run("delete", node=folder).verdict
-    assert (verdict.outcome, verdict.of_properties) == ("undecided", "undecided")
+    assert verdict.outcome == "undecided"
     assert verdict.check.id == "delete.code"
     assert "Fix next" not in repr(rs.grade(folder))
 
