@@ -374,3 +374,21 @@ def test_new_property_can_be_added_as_a_single_class(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr("ringscope.checking.properties.PROPERTIES", (*PROPERTIES, Calm))
     calm = check_properties(f"{SETTLED}AT 100 FAIL 4\n")["calm"]
     assert (Calm.rule, calm.text, calm.violated_at) == ("No peer ever crashes.", "One did.", 100)
+
+
+class Forgets(rs.Node):
+    """It lists every peer, also a crashed one, except for a moment in ticks 90 to 94."""
+
+    def tick(self):
+        self.send(self.peers, "ping")
+        self.members = {1, 2} if 90 <= self.now < 95 else {1, 2, 3}
+
+    def on_ping(self, sender):
+        pass
+
+
+def test_the_text_of_a_later_violation_names_the_tick_of_the_first():
+    scenario = rs.load("MAX_NNB: 3\nTICKS: 200\nAT 10 FAIL 3", node=Forgets)
+    [found] = [summary for summary in rs.judge_run(scenario) if summary.name == "completeness"]
+    assert 10 < found.violated_at < 90
+    assert found.text.endswith(f"An earlier violation began at tick {found.violated_at}.")

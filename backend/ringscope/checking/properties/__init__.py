@@ -209,7 +209,8 @@ class PropertyMonitor:
         self._due: set[Property] = set()  # These have received an event in this tick.
         self._open: dict[Property, int] = {}  # Each is checked again after this tick.
         self._last: dict[str, Verdict] = {}
-        self._violated: set[str] = set()
+        self._first_violations: dict[str, int] = {}  # The tick, by the name of the property.
+        self._interrupted: set[str] = set()  # The properties whose first violation has ended.
         self._counts_along = counts_along
         self._uncounted: dict[str, Verdict] = {}  # Unrecorded verdicts with only a new count.
         self._activity: ActivityWatcher | None = None  # Set until the user's code has acted.
@@ -408,6 +409,12 @@ class PropertyMonitor:
     ) -> None:
         self._last[name] = verdict
         self._uncounted.pop(name, None)
+        # Reports show this text beside the tick of the first violation, which it may not be about.
+        if verdict.standing == "violated" and name in self._interrupted:
+            earlier = f"An earlier violation began at tick {self._first_violations[name]}."
+            verdict = verdict._replace(text=f"{verdict.text} {earlier}")
+        elif verdict.standing != "violated" and name in self._first_violations:
+            self._interrupted.add(name)
         # After a plain kill, the peers would have run other code. So the power cut is also
         # mentioned in the verdict that no handler has raised an exception.
         is_problem = verdict.standing != "holds" and verdict.kind not in ("unchecked", "outside")
@@ -421,8 +428,8 @@ class PropertyMonitor:
         if suggested_fixes and verdict.standing == "open":
             mark = new_mark(tick, "wait", phrase=verdict.text, detail=name, brief=verdict.brief)
             self._marks.append(mark)
-        if verdict.standing == "violated" and name not in self._violated:
-            self._violated.add(name)
+        if verdict.standing == "violated" and name not in self._first_violations:
+            self._first_violations[name] = tick
             self._marks.append(_violation_mark(tick, name, verdict))
 
 

@@ -126,7 +126,7 @@ class Convergence(QuietProperty):
             return unchecked("No peer has had a key in `self.store` yet.")
         if not (keys := len(self._equal)):
             where = " at its replicas" if self.context.scenario.capabilities.uses_ring else ""
-            return unchecked(f"No key has two copies{where}, so there is nothing to compare.")
+            return unchecked(f"No key has two copies{where}.")
         return holds(keys, f"All copies of each key are equal. {were_checked(keys, 'key')}")
 
     def cases(self, now: int) -> int:

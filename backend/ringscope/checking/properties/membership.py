@@ -109,9 +109,7 @@ class Agreement(_ListProperty):
     def verdict_if_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
         if count < 2:
-            return unchecked(
-                f"There are fewer than two live members, so there are no {self._noun}s to compare."
-            )
+            return unchecked("There are fewer than two live members.")
         if self.context.lists_are_idle:
             return unchecked(IDLE)
         return holds(count, f"All {count:,} live members have the same {self._noun}.")
@@ -171,9 +169,7 @@ class Accuracy(Property):
             return self._violation
         self._lists = max(self._lists, len(self.context.membership.rings().members))
         if not self._has_entries or self._lists < 2:
-            return unchecked(
-                "No live member has listed another member, so no member could be removed."
-            )
+            return unchecked("No live member has listed another member.")
         if self.context.lists_are_idle and not self._has_removals:
             return unchecked(IDLE)
         return holds(

@@ -33,12 +33,12 @@ from ringscope.simulation.faults.peers import Churn, Skew
 
 
 def describe_relapse(now: int, since: int) -> str:
-    """Return a sentence that says a problem came back in tick `now` without a cause.
+    """Return a sentence that says a problem came back in tick `now` without a new fault.
 
     `since` is the tick of the last fault or other possible cause.
     """
     return (
-        f"This problem came back at tick {now}, although there has been no fault or other cause "
+        f"This problem came back at tick {now}, although there has been no fault "
         f"since tick {since}."
     )
 

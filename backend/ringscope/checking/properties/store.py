@@ -76,7 +76,7 @@ class Replicas(LivenessProperty):
         if not copies.stored() and (copies.lost() or not keys):
             return unchecked(self._explain_missing_keys())
         if not (keys and self.context.membership.rings().members):
-            return unchecked("The group has no members, so no key has a replica set.")
+            return unchecked("The group has no members.")
         text = "The newest version of each key is stored on all its replicas, and on no other peer."
         return holds(keys, f"{text} {phrasing.were_checked(keys, 'key')}")
 
@@ -179,9 +179,7 @@ class Durability(Property):
             return self._verdict_if_on_disks(next(iter(writes.on_disks.values())))
         if early := writes.unstored:
             write = f"A write to key {early.key} was acknowledged at tick {early.tick}"
-            return unchecked(
-                f"{write}, but no peer had it in its store at that time, so it may be lost."
-            )
+            return unchecked(f"{write}, but no peer had it in its store at that time.")
         if not writes.count:
             return unchecked("No write has been stored and acknowledged.")
         text = "Each acknowledged write is stored on a running peer."

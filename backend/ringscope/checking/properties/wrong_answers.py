@@ -41,7 +41,7 @@ class WrongAnswer(NamedTuple):
             return self.reason[0].lower() + self.reason[1:]
         clauses = [self._describe_other(other, quote) for other in self.others]
         if not self.call.rule.exists and self.call.outcome == "success":
-            return f"the key existed, because {join_words(clauses)}."
+            return f"the key existed. {capitalize(join_words(clauses))}."
         never = "written that value" if self.call.returns else "created the key"
         return f"{join_words(clauses) or f'no client had {never}'}."
 
