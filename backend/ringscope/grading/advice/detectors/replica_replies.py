@@ -343,7 +343,7 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
         stored = f" The key was stored at {peer_set(creators)}."
         return stored, rings or [wording.RINGS_DIFFER, wording.wrong_targets_reason(lost.names)]
     return "", [
-        f"{lost.names.stabilise} does not run when the ring changes",
+        wording.OfCpp(f"{lost.names.stabilise} does not run when the ring changes"),
         f"{lost.names.stabilise} does not send the key to every new replica",
         "the new replica does not keep the copy",
         *rings,

@@ -8,6 +8,7 @@ from ringscope.grading.advice.lost_check import LossCause, peer_cause
 from ringscope.grading.advice.steps.journey import OperationTrace
 from ringscope.grading.advice.steps.messages import find_refusal, is_readable
 from ringscope.grading.advice.steps.placement import diagnose_stale_ring
+from ringscope.grading.advice.wording import OfCpp
 from ringscope.support.phrasing import peer_set
 
 #: A failed peer should have left the ring after this many ticks.
@@ -128,9 +129,12 @@ class _Repair:
         if function.is_empty:
             finding += f" {function.name} is empty."
             reasons = []
+        elif not (function.location or self.run.names.is_cpp):
+            finding += f" Your class has no method {function.name}."
+            reasons = []
         else:
             reasons = [
-                f"{function.name} is not called {when}",
+                OfCpp(f"{function.name} is not called {when}"),
                 f"{function.name} does not detect that this key needs a new replica",
             ]
         return LossCause(
