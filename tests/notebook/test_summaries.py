@@ -153,3 +153,21 @@ def test_long_comparison_is_folded(extra_crash):
     shown, folded = comparison._repr_html_().split("<details>")
     assert shown.count("\n") < 12
     assert escape(repr(comparison).splitlines()[-1]) in folded
+
+
+@pytest.mark.slow
+def test_grade_takes_a_node_as_run_does():
+    assert set(rs.grade("create", node="store")["scenario"]) == {"create"}
+    graded = rs.grade(node="store")
+    assert set(graded["scenario"]) >= {"create", "delete", "read", "update"}
+    assert all("store.py" in subject for subject in graded["subject"])
+
+
+@pytest.mark.slow
+def test_advice_for_a_store_without_members_changed_says_that_it_is_missing(tmp_path):
+    source = rs.load("store").code.sources.modules
+    [text] = source.values()
+    (tmp_path / "mine.py").write_text(text.replace("def members_changed", "def _unused"), "utf-8")
+    shown = " ".join(repr(rs.grade("read", node=tmp_path / "mine.py")).split())
+    assert "Your class has no method members_changed." in shown
+    assert "is not called" not in shown

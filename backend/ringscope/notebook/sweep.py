@@ -339,6 +339,7 @@ def _distinct(values: Any) -> list[Any]:
 
 def grade(
     *scenarios: ScenarioSource,
+    node: PathLike[str] | str | type | None = None,
     seeds: Iterable[int] | str | None = None,
     executor: Executor | None = None,
 ) -> Any:
@@ -353,6 +354,8 @@ def grade(
         *scenarios: Scenarios or nodes, in any form that `load` accepts. The default is the seven
             scenarios of the course. A node is graded on the scenarios of the assignments that it
             implements. Your own node also runs each of the other scenarios that names no code.
+        node: Your own code to run in the `scenarios`, as in `run`. Without scenarios, the node is
+            graded on those of its assignments.
         seeds: The seeds, as numbers or as a string such as `"1-20"`. None uses each scenario's own
             seed.
         executor: A `concurrent.futures` executor. None uses all cores of this machine, unless there
@@ -369,7 +372,11 @@ def grade(
     """
     refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
     check_executor(executor)
-    given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
+    given: Sequence[ScenarioSource] = scenarios
+    if node is not None:
+        given = [load(scenario, node=node) for scenario in scenarios] or [node]
+    elif not scenarios:
+        given = [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
     columns = ("scenario", "seed", *CHECKS, "subject")
     rows = list[tuple[object, ...]]()

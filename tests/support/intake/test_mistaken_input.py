@@ -8,6 +8,7 @@ from tests.server.conftest import application
 from ringscope.peers.python.loading.code import from_source
 from ringscope.server.web.factory import Config
 from ringscope.simulation.scenario import ScenarioError, parse_scenario
+from ringscope.simulation.scenario.recorded import load_run
 
 NODE = 'import ringscope as rs\nSCENARIO = """\nMAX_NNB: 4\n"""\nclass D(rs.Node):\n    pass\n'
 NOTEBOOK = json.dumps({"cells": [{"cell_type": "code", "source": NODE.split("\n")}]}, indent=1)
@@ -39,3 +40,17 @@ def test_server_uses_the_given_run_name_and_refuses_an_unknown_message_kind(tmp_
         assert client.get(f"/api/runs/{run['id']}/messages?kind=Gossip").status_code == 200
     assert (run["name"], answer.status_code) == ("mine", 422)
     assert "did you mean gossip?" in answer.text
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("tests.toml", 'official = false\n[[test]]\nconf = "a.conf"\npoints = 5\n'),
+        ("tests.txt", '[[test]]\nconf = "a"\npoints = 5\ntext = """\nMAX_NNB: 5\n"""\n'),
+        ("other.toml", "a = 1\nb = 2\n"),
+    ],
+)
+def test_a_toml_file_is_refused_in_one_line_that_names_the_option_for_tests(tmp_path, name, text):
+    (tmp_path / name).write_text(text)
+    with pytest.raises(ScenarioError, match=r"\A.*not a scenario.* --tests.*\Z"):
+        load_run(tmp_path / name)

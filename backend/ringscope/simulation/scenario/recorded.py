@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.simulation.scenario.rules import NEWEST_RULES, rules_of
 from ringscope.simulation.scenario.run_id import run_to_conf
-from ringscope.simulation.scenario.scenario import Scenario, parse_scenario, read_conf
+from ringscope.simulation.scenario.scenario import Scenario, find_errors, parse_scenario, read_conf
 from ringscope.simulation.scenario.stored_text import as_stored
 from ringscope.support.intake.decoding import read_lines
 from ringscope.support.intake.files import DiskFile, head_of
@@ -90,6 +90,11 @@ def load_run(
         name = path.stem
         conf = read_conf(path)
     source = path.name or str(path)
+    if path.suffix.lower() == ".toml" and kind != "lesson" and find_errors(conf, name):
+        raise ScenarioError(
+            f"{source}: this is a TOML file, not a scenario; if it lists tests, use "
+            f"`ringscope grade-program DIR --tests {source}`"
+        )
     if node is not None:
         from ringscope.simulation.scenario.with_node import node_code, parse_with_node
 

@@ -78,7 +78,7 @@ def is_recording(text: str) -> bool:
 
 
 def describe_if_code(text: str) -> str | None:
-    """Return an error message if `text` is Python code or a notebook instead of a scenario.
+    """Return an error message if `text` is Python code, a notebook or a list of tests.
 
     The message is worded to follow the file's name. Returns None for any other text.
     """
@@ -89,6 +89,8 @@ def describe_if_code(text: str) -> str | None:
         )
     if re.search(_CONTENT_PATTERNS["node"], text, re.MULTILINE):
         return "is Python code, not a scenario; to run it, give the file a name that ends in .py"
+    if re.search(r"^[ \t]*+\[\[ ?test ?\]\]", text, re.MULTILINE):
+        return "is a list of tests, not a scenario; pass it to `ringscope grade-program --tests`"
     return None
 
 
