@@ -116,9 +116,24 @@ def test_class_report_has_each_result_and_a_summary(invoke: Invoke) -> None:
     assert "    error in MP2Node.cpp" in result.output
     assert "read.1 (0/1), read.2 (0/1)" in result.output
     assert (
-        "3 submissions, 2 of them built successfully. Points of each submission's median run: "
-        "90 (1×), 50 (1×), 0 (1×)" in (result.output)
+        "3 submissions, 2 of them built successfully. Points: 90 (1×), 50 (1×), 0 (1×)"
+        in result.output
     )
+    assert not any(word in result.output for word in ("interval", "Different logs", "median"))
+
+
+@pytest.mark.slow
+@NEEDS_MAKE
+def test_cpp_class_is_refused_if_all_tests_are_for_python(invoke: Invoke) -> None:
+    hand_in("ann")
+    hand_in("bob")
+    Path("t.conf").write_text("MAX_NNB: 4\nTICKS: 70\nAT 20 CREATE a b\nAT 35 READ a\n")
+    Path("t.toml").write_text(
+        'official = false\n[[test]]\nconf = "t.conf"\npoints = 5\nnodes = true\n'
+    )
+    result = invoke("class", "--tests", "t.toml")
+    assert (result.exit_code, "only for Python" in result.stderr) == (2, True)
+    assert not list(Path().glob("**/grades.csv"))
 
 
 @NEEDS_MAKE
@@ -251,7 +266,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
     hand_in("=Bob_12_assignsubmission_file_", makefile=BROKEN)
     Path("class/Cid_13_assignsubmission_file_essay.txt").write_text("sorry")
     shutil.make_archive("class", "zip", "class")
-    assert "The grade is based on the median of 1 run." in invoke("class.zip", "--runs", "1").output
+    assert "The grade is based on 1 run." in invoke("class.zip", "--runs", "1").output
     assert rows("student", "id", "mp1", "mp2", "total") == [
         ("'=Bob", "12", "", "0", "0"),
         ("Ann Lee", "11", "90", "90", "180"),

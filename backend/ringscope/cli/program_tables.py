@@ -71,7 +71,9 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
         console.print()
         return
     print_fixes(console, list_defects_to_fix(grade.checks))
-    if grade.scenarios:  # There are no scenarios if the student handed in logs.
+    if len(grade.totals) == 1 and grade.scenarios:
+        console.print(_table_of_one_run(grade.scenarios))
+    elif grade.scenarios:  # There are no scenarios if the student handed in logs.
         console.print(_scenario_table(grade.scenarios))
         console.print(
             _check_table([check for scenario in grade.scenarios for check in scenario.checks])
@@ -100,6 +102,17 @@ def _verdict(grade: "ProgramGrade") -> str:
     if grade.lacks_mp1:
         return f"{text}, without an MP1"
     return text
+
+
+def _table_of_one_run(scenarios: "Sequence[ScenarioRates]") -> Table:
+    table = Table("Check", "Points", "", "Ended with", "Failure")
+    for scenario in scenarios:
+        [ended] = scenario.ended
+        for check in scenario.checks:
+            points = f"{_spread(check.points)} of {check.max}"
+            verdict = f"[{COLOURS[check.verdict]}]{check.verdict}[/]"
+            table.add_row(check.id, points, verdict, escape(ended), escape(check.reason))
+    return table
 
 
 def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:
@@ -146,9 +159,9 @@ def _show_class(console: Console, book: "GradeBook") -> None:
     )
     spread = ", ".join(f"{points:g} ({n}×)" for points, n in sorted(counts.items(), reverse=True))
     built = sum(grade.built for grade in grades)
+    counted = f" of each submission's {grades[0].counted} run" if book.runs > 1 else ""
     console.print(
-        f"{len(grades)} submissions, {built} of them built successfully. Points of each "
-        f"submission's {grades[0].counted} run: {spread}"
+        f"{len(grades)} submissions, {built} of them built successfully. Points{counted}: {spread}"
     )
 
 

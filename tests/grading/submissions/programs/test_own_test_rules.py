@@ -20,6 +20,7 @@ from ringscope.support.intake.files import IntakeError
 OF_MP1 = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nDROP_MSG: 0\nMSG_DROP_PROB: 0.1\n"
 OF_MP2 = "MAX_NNB: 10\nCRUD_TEST: CREATE\n"
 WITHOUT_RUBRIC = "MAX_NNB: 4\nTICKS: 70\nAT 20 CREATE a b\nAT 35 READ a\n"
+PROGRESS = 'properties = ["progress"]\n'
 TEST = OwnTest("big.conf", 7)
 
 
@@ -126,12 +127,29 @@ def test_scenario_with_a_rubric_takes_no_requirements(read, field):
 @pytest.mark.parametrize(("fields", "demands"), [
     ("succeed = [35, 20]", Demands(("consistency",), (20, 35))),
     ('succeed = "all"\nproperties = []', Demands((), (20, 35))),
-    ('succeed = []\ntolerates = "Minority"', Demands(("consistency",), (), "minority")),
-    ("succeed = [35]\ntolerates = 1\nrecovers_within = 9", Demands(("consistency",), (35,), 1, 9)),
+    (PROGRESS + 'succeed = []\ntolerates = "Minority"', Demands(("progress",), (), "minority")),
+    (PROGRESS + "tolerates = 1\nrecovers_within = 9", Demands(("progress",), (20, 35), 1, 9)),
     ('assignment = "mp1"', Demands(("completeness", "accuracy", "agreement"))),
 ])  # fmt: skip
 def test_fields_of_a_test_become_its_requirements(read, fields, demands):
     assert read(WITHOUT_RUBRIC, f"nodes = true\n{fields}").demands == demands
+
+
+@pytest.mark.parametrize("field", ["recovers_within = 40", "tolerates = 1"])
+@pytest.mark.parametrize("properties", ["", 'properties = ["replicas"]'])
+def test_field_that_affects_no_required_property_is_refused(read, field, properties):
+    with pytest.raises(IntakeError, match=f"`{field.split()[0]}` applies only to"):
+        read(WITHOUT_RUBRIC, f"nodes = true\n{properties}\n{field}")
+
+
+@pytest.mark.parametrize(("lines", "name"), [
+    ("AT 20 CREATE a b\nAT 40 FAIL REPLICAS 2 a\nAT 41 READ a\n", "consistency"),
+    ("AT 20 CREATE a b\n", "consistency"),
+    ("AT 20 READ a\n", "durability"),
+])  # fmt: skip
+def test_property_that_the_scenario_cannot_check_for_correct_code_is_refused(read, lines, name):
+    with pytest.raises(IntakeError, match=f"requires {name}, but its scenario does not check"):
+        read(f"MAX_NNB: 5\nTICKS: 70\n{lines}", f'nodes = true\nproperties = ["{name}"]')
 
 
 def test_operation_must_succeed_by_default_if_the_built_in_store_succeeds_with_five_seeds(
@@ -140,7 +158,8 @@ def test_operation_must_succeed_by_default_if_the_built_in_store_succeeds_with_f
     seeds = []
 
     def report_of(scenario, seed):
-        seeds.append(seed)
+        if scenario.code is None:
+            seeds.append(seed)
         return NodeReport([], [20] if seed == 3 else [20, 35])
 
     monkeypatch.setattr(NodeReport, "of", report_of)

@@ -159,6 +159,7 @@ class Batch:
         self._starter = StarterCode(self._skeleton)
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)
         check_assignment(options.kind, options.maxima, self._skeleton)
+        self._check_has_tests()
         self._is_class = is_whole_class(submissions)
         self._numbers: dict[Student, list[int]] = defaultdict(list)  # Indexes of `submissions`.
         for number, submission in enumerate(submissions):
@@ -184,6 +185,21 @@ class Batch:
         self._objects = ObjectCache(self.base / "objects")
         self._sanitized = ObjectCache(self.base / "sanitized")
         self._supervisor = Supervisor(self._sandboxes, self.base, jobs)
+
+    def _check_has_tests(self) -> None:
+        """Raise `IntakeError` if all programs are C++, and all their tests are for Python nodes."""
+        programs = [work for work in self._submissions if not work.problem]
+        if any(work.is_node for work in programs):
+            return
+        options = self._options
+        kinds = {options.kind or work.kind for work in programs}
+        if any(program_tests(kind, False, options.edition, options.tests) for kind in kinds):
+            return
+        if any(test.assignment in kinds for test in options.tests.test):
+            raise IntakeError(
+                "the submissions are C++, but their tests in the file passed to --tests have nodes "
+                "= true, which is only for Python; add a test without it, or write official = true"
+            )
 
     def _list_secrets(self) -> set[Path]:
         """Return the files and folders to hide from the programs."""

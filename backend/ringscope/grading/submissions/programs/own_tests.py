@@ -5,7 +5,7 @@ Each `[[test]]` in the file names a scenario and the points that it is worth.
 
 import re
 import tomllib
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Annotated, Any, Literal
@@ -41,8 +41,10 @@ _DEFAULT_PROPERTIES: Mapping[Assignment, tuple[str, ...]] = {
     "mp1": ("completeness", "accuracy", "agreement"),
     "mp2": ("consistency",),
 }
-#: If a test does not list the operations that must succeed, we require those that succeed on the
-#: built-in store with all of these seeds.
+#: The properties that the fields `tolerates` and `recovers_within` affect.
+_OF_RECOVERY = "progress", "convergence", "durability"
+#: The built-in store runs each test with these seeds. If a test does not list the operations that
+#: must succeed, we require those that succeed in all of these runs.
 _SEEDS = range(1, 6)
 _FLAG = "true or false"
 #: A description of the valid values of each field, for error messages.
@@ -270,11 +272,45 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
         properties = tuple(read_choice(name, known) for name in named)
     except UnreadableError as error:
         raise IntakeError(f"{test.conf}: each item in the field `properties` {error}") from None
-    ticks = _find_required_ticks(test, scenario, kind)
+    has_recovery = test.tolerates or test.recovers_within
+    if has_recovery and not set(properties) & set(_OF_RECOVERY):
+        field = "recovers_within" if test.recovers_within else "tolerates"
+        raise IntakeError(
+            f"{test.conf}: the field `{field}` applies only to the properties "
+            f"{join_words(_OF_RECOVERY)}; list one of them in `properties`, or remove the field"
+        )
+    of_built_in = [NodeReport.of(scenario, seed) for seed in _SEEDS]
+    ticks = _find_required_ticks(test, scenario, kind, of_built_in)
+    _check_is_testable(test, properties, of_built_in, "the built-in store")
+    if "consistency" in properties and scenario.code is None:
+        # The built-in store repeats its requests, so it answers more often than a student's must.
+        example = scenario.with_(node="store")
+        of_example = [NodeReport.of(example, seed) for seed in _SEEDS]
+        _check_is_testable(test, ["consistency"], of_example, "Ringscope's example store.py")
     return replace(test, properties=properties, succeed=tuple(sorted(ticks)))
 
 
-def _find_required_ticks(test: OwnTest, scenario: Scenario, kind: Assignment) -> set[int]:
+def _check_is_testable(
+    test: OwnTest, properties: Collection[str], reports: Sequence[NodeReport], code: str
+) -> None:
+    """Raise `IntakeError` if the scenario leaves a required property of correct code unchecked.
+
+    Students lose the points for such a property. A store that answers when it must not would get
+    them, because only its answer can be checked. `reports` are the runs of the correct `code`.
+    """
+    for report in reports:
+        for summary in report.properties:
+            if summary.name in properties and summary.is_unchecked:
+                raise IntakeError(
+                    f"{test.conf}: this test requires {summary.name}, but its scenario does not "
+                    f"check that property of {code}. {summary.text} Correct code "
+                    "could get 0 points. Extend the scenario, or change the field `properties`"
+                )
+
+
+def _find_required_ticks(
+    test: OwnTest, scenario: Scenario, kind: Assignment, of_built_in: Sequence[NodeReport]
+) -> set[int]:
     """Return the ticks at which the operations begin that must succeed."""
     ticks = set(operation_ticks(scenario))
     if test.succeed == "all":
@@ -288,8 +324,8 @@ def _find_required_ticks(test: OwnTest, scenario: Scenario, kind: Assignment) ->
         return set(test.succeed)
     if kind == "mp1":
         return set()
-    for seed in _SEEDS:
-        ticks -= set(NodeReport.of(scenario, seed).failed_ticks(scenario))
+    for report in of_built_in:
+        ticks -= set(report.failed_ticks(scenario))
     if not ticks and test.properties is None:
         raise IntakeError(
             f"{test.conf}: this test does not require any operation to succeed, so a node that "
