@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import ringscope as rs
 from ringscope.checking.history.copies import CopyTracker
 from ringscope.checking.history.marks import Mark
 from ringscope.checking.history.membership_matrix import MembershipMatrix

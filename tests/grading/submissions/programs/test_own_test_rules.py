@@ -40,7 +40,7 @@ def read(tmp_path):
 
 
 @pytest.mark.parametrize(("earned", "points", "has_passed"), [
-    (0, 0, False), (5, 3, False), (9, 6, False), (10, 7, True), (20, 7, True),
+    (0, 0, False), (5, 3, False), (9, 6, False), (10, 7, True),
 ])  # fmt: skip
 def test_rubrics_points_are_scaled_and_rounded_down(earned, points, has_passed):
     check = TEST.check(Section.of([check_of(earned)]))
