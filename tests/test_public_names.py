@@ -103,7 +103,8 @@ EVENTS = {
     "NodePrinted": "peer text",
     "NodeSaid": "observed peer place text",
     "OperationAnsweredLate": "logged outcome transaction value",
-    "OperationEnded": "accepted answered coordinator key kind line logged outcome transaction value",
+    "OperationEnded": """accepted answered coordinator key kind line logged outcome transaction
+        value""",
     "OperationForwarded": "source target transaction",
     "OperationStarted": """coordinator is_uncounted key kind operands quorum reads replicas request
         transaction value""",

@@ -14,6 +14,7 @@ from ringscope.peers.python.node import Node
 from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.scenario.conf_syntax import normalize_text, with_final_newline
+from ringscope.simulation.scenario.framework_limits import check_scenario
 from ringscope.support.testcases import Named
 from ringscope.support.tracebacks import brief
 
@@ -43,6 +44,7 @@ def load_with_notes(
     try:
         original = name.scenario
         scenario = original.with_(**settings) if settings else original
+        check_scenario(scenario, known=original)
     except ScenarioError as error:
         AddedLines(original).relocate_setting_error(error)
         raise
@@ -98,6 +100,7 @@ def with_lines(scenario: Scenario, lines: str, label: str) -> tuple[Scenario, tu
     text = with_final_newline(normalize_text(scenario.text)) + with_final_newline(lines)
     try:
         extended = parse_scenario(text, scenario.name, rules=scenario.rules)
+        check_scenario(extended, known=scenario)
     except ScenarioError as error:
         added.relocate_action_error(error)
         raise

@@ -45,6 +45,7 @@ from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import refuse_empty_name
 from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, ScenarioError, shipped
+from ringscope.simulation.scenario.framework_limits import check_scenario
 from ringscope.simulation.scenario.rules import OLDEST_RULES
 from ringscope.simulation.scenario.run_id import run_id
 from ringscope.simulation.scenario.settings import MAX_SEED, ScenarioSettings
@@ -258,6 +259,7 @@ class _Plan:
     def _load(self, scenario: ScenarioSource, settings: dict[str, Any]) -> Scenario:
         timeline = settings.pop("timeline", "")
         loaded, parser_notes = load_quietly(scenario, timeline, settings)
+        check_scenario(loaded)  # A saved run is not exempt, because a table has no room for this.
         notes = dict.fromkeys([*parser_notes, *note_varied(loaded, self._varied)])
         new_notes = tuple(note for note in notes if note not in self._logged_notes)
         NotedText(loaded.text, new_notes).log_notes(loaded.name)

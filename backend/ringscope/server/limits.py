@@ -10,6 +10,7 @@ from ringscope.simulation.faults.peers import Join
 from ringscope.simulation.faults.registry import VERBS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import MAX_FILE, Scenario, ScenarioError
+from ringscope.simulation.scenario.framework_limits import check_added
 from ringscope.simulation.scenario.run_id import parse_all_injected
 from ringscope.support.intake.values import RANGE_SIGN, normalize
 from ringscope.support.lazy import lazy_pattern
@@ -208,6 +209,7 @@ class ServerLimits:
             # would not see that warning, and a typo would crash the peer that handles the action.
             for action in actions:
                 inputs.scenario.capabilities.check_choices(action)
+            check_added(inputs.scenario, inputs.seed, inputs.actions, actions)
         if any(isinstance(action, Join) and action.peer > self.peers for action in actions):
             raise too_many(f"a run on this server can have at most {self.peers} peers", "too-large")
         size = len(inputs.conf.encode()) + len("\n".join(map(str, actions)).encode())

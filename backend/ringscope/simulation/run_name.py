@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.scenario.framework_limits import check_unless_saved, fit_shipped
 from ringscope.simulation.scenario.recorded import load_run
 from ringscope.simulation.scenario.rules import NEWEST_RULES
 from ringscope.simulation.scenario.settings import SETTINGS
@@ -80,7 +81,8 @@ class RunName:
     @cached_property
     def scenario(self) -> Scenario:
         """The scenario with all overrides applied, except for the seed, which `inputs` applies."""
-        scenario = self._with_node()
+        scenario = fit_shipped(self._with_node())
+        check_unless_saved(scenario)  # After the overrides, every text may have a RULES line.
         for key, value in ("MEMBERSHIP", self.membership), ("RULES", self.rules):
             if value is not None:
                 setting = SETTINGS[key]

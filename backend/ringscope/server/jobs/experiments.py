@@ -13,6 +13,7 @@ from ringscope.server.problems import invalid
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.scenario.framework_limits import check_scenario
 from ringscope.support.intake.decoding import NotedText
 
 _MEASURES = (*COMPARED, staleness)
@@ -97,6 +98,7 @@ def _varied(scenario: Scenario, values: Mapping[str, str], limits: ServerLimits)
         fields: dict[str, Any] = {known[k].field: known[k].read(v) for k, v in values.items()}
         varied = scenario.with_(**fields)
         limits.check(varied)
+        check_scenario(varied)
         check_determinism(varied)
     except ScenarioError as error:
         tried = " and ".join(f"{setting} {value}" for setting, value in values.items())

@@ -18,10 +18,12 @@
   const kinds = $derived(run.node?.operations ?? OPERATION_KINDS);
   const workload = $derived(run.node?.workload);
   const key = $derived(quote(run.followedKey ?? "x"));
+  // The course's C++ cannot create a key twice, so each example has a new key.
+  const newKey = $derived(run.node?.language === "C++" ? `tea${(run.info?.actions.length ?? 0) + 1}` : "coffee");
   const example = $derived(
     workload
       ? exampleOf(workload, kinds[0]!, key).join(" ")
-      : `${kinds[0]} coffee${OPERATIONS[kinds[0] as OperationKind]?.stores ? " black" : ""}`,
+      : `${kinds[0]} ${newKey}${OPERATIONS[kinds[0] as OperationKind]?.stores ? " black" : ""}`,
   );
   // Submitting an empty field sends the example that the placeholder shows.
   const line = $derived(text.trim() || example);

@@ -28,6 +28,7 @@ from ringscope.simulation.faults.network import Cut, Drop, Duplicate
 from ringscope.simulation.faults.peers import Crash, Fail
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.framework_limits import list_errors
 from ringscope.support.phrasing import join_words
 
 _LOSSES = (Drop, Cut, DropMessage, DropMessages)
@@ -93,7 +94,12 @@ class CppProfile(SearchProfile):
         return (*RELIED_ON, "operation_timeout")
 
     def may_shrink_to(self, variant: Scenario) -> bool:
-        """Return False if `variant` introduces concurrent operations on the same key."""
+        """Return False if `variant` introduces concurrent operations on the same key.
+
+        Nor may it exceed the framework's limits, as by dropping the delete between two creates.
+        """
+        if len(list_errors(variant)) > len(list_errors(self.scenario)):
+            return False
         return not assignment.is_contended(variant) or assignment.is_contended(self.scenario)
 
     def explain(self, seed: int, broken: Violation) -> ViolationNotes:
