@@ -9,16 +9,19 @@ from operator import attrgetter
 from types import SimpleNamespace
 
 from ringscope import events as e
-from ringscope.actions.operations import ClientOperation
+from ringscope.actions.operations import ClientOperation, Read
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import grade_run
 from ringscope.checking.properties import new_monitor
+from ringscope.checking.properties.fault_free import recovery_ticks
 from ringscope.peers.python.runner import NodeRunner
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.faults.network import Heal
 from ringscope.simulation.observed_run import EventDispatcher
 
 OUTCOMES = {1: "lost", 2: "cut off"}
 NEVER = 10**9
+_asked = attrgetter("tick", "kind", "key", "operands", "value")
 
 
 class Spy(NodeRunner):
@@ -68,6 +71,8 @@ class SimulatedRun:
 
     def __init__(self, inputs, without=(), keep=(), timeout=None, spies=True):
         self.inputs, self.scenario, self.calls = inputs, inputs.scenario, defaultdict(list)
+        self._without = without
+        self._reads = {}
         is_itself = not (without or keep or timeout)
         scenario = inputs.scenario.with_(operation_timeout=timeout) if timeout else inputs.scenario
         with closing(Cluster(scenario, seed=inputs.seed, actions=inputs.actions)) as cluster:
@@ -161,6 +166,68 @@ class SimulatedRun:
                 held.pop(event.peer, None)
         return held
 
+    def final_reads(self, key, tick):
+        """The ends of reads of a key through each peer, once the faults up to a tick are over."""
+        if (key, tick) not in self._reads:
+            self._reads[key, tick] = list(self._read_after_recovery(key, tick))
+        return self._reads[key, tick]
+
+    def _read_after_recovery(self, key, tick):
+        scenario, inputs = self.scenario, self.inputs
+        longer = scenario._with_attributes(ticks=scenario.ticks + 5_000)
+        with closing(Cluster(longer, seed=inputs.seed, actions=inputs.actions)) as cluster:
+
+            def wait(ticks):
+                until, events = cluster.tick + ticks, []
+                while cluster.tick < until:
+                    events += cluster.advance(until)
+                return events
+
+            cluster.trace = False
+            due = [entry.action for entries in cluster._due.values() for entry in entries]
+            cluster.cancel_actions([action for action in due if str(action) in self._without])
+            wait(tick + 1)
+            cluster.cancel_later_actions()
+            last_request = max(op.tick for op in self.started.values() if op.tick <= tick)
+            wait(last_request + scenario.operation_timeout + 2 - cluster.tick)
+            cluster.inject(Heal(cluster.tick))
+            wait(recovery_ticks(scenario) + scenario.operation_timeout + 2)
+            cluster.hosting.await_slow_answers()
+            for peer in cluster.unpaused_members():
+                workload = scenario.workload
+                read = workload.final_read(0, key, peer) if workload else Read(0, key, None, peer)
+                cluster.inject(read)
+                ends = []
+                for _ in range(10 * scenario.operation_timeout):
+                    if not ends:
+                        ends = [event for event in wait(1) if type(event) is e.OperationEnded]
+                yield from ends
+
+    def is_wrong(self, end):
+        """Whether the property "consistency" is violated by the time an operation has ended."""
+        found = self.violation("consistency")
+        if found is None or found.tick - 1 > end.tick:
+            return False
+        if self.scenario.workload:
+            return found.transaction == end.transaction
+        from tests.analysis.why.answer_checker import Result, is_wrong
+
+        results = {}
+        for number, op in self.started.items():
+            if op.key == end.key:
+                results[number] = Result(number, op.kind, op.value, op.tick)
+                if other := self.ended.get(number):
+                    about = {"ended": other.tick, "outcome": other.outcome, "value": other.value}
+                    results[number] = results[number]._replace(**about)
+        return bool(is_wrong(results[end.transaction], results.values()))
+
+    def lines_of(self, started):
+        """The scenario lines that ask for an operation."""
+        with closing(self.inputs.cluster()) as cluster:
+            actions = [entry.action for entry in cluster._due.get(started.tick, ())]
+        requests = (action for action in actions if isinstance(action, ClientOperation))
+        return tuple(str(request) for request in requests if _asked(request) == _asked(started))
+
     def ticks_of(self, kind, observer, member):
         """The ticks of the changes of one entry of a list."""
         pairs = (
@@ -196,14 +263,13 @@ class SimulatedRun:
         return other.ended.get(twin.transaction) if type(twin) is e.OperationStarted else None
 
     def _requests_like(self, started):
-        asked = attrgetter("tick", "kind", "key", "operands", "value")
         every = (
             event.action if type(event) is e.ActionRejected else event for event in self.events
         )
         requests = (
             item for item in every if isinstance(item, e.OperationStarted | ClientOperation)
         )
-        return [request for request in requests if asked(request) == asked(started)]
+        return [request for request in requests if _asked(request) == _asked(started)]
 
     @cached_property
     def verdicts(self):

@@ -14,7 +14,8 @@ from shutil import which
 from typing import get_args
 
 from tests.analysis.why import answer_checker
-from tests.analysis.why.fact_checks import check
+from tests.analysis.why.fact_checks import check, check_headline
+from tests.analysis.why.fact_checks.headlines import CAUSAL_WORD, EFFECTS, HEADLINES_MET
 from tests.analysis.why.observed import SimulatedRun
 from tests.checking.history.runs import FAULTS
 
@@ -55,6 +56,11 @@ NODES = (
     ("benchmark/backup.py", "", ""),
     ("benchmark/abd.py", "// 2", "// 4"),
 )
+#: These facts name lines that a repeated run has tested, or they quote the text of a checker.
+WITH_CAUSAL_WORDS = {
+    "MemberSilent", "DetectionJudged", "StillInForce",
+    "CheckJudged", "DefectFound", "PropertyViolated", "StoreWaits", "WrongResult",
+}  # fmt: skip
 _READ, _CRASH = "CRUD_TEST: READ\nKEYS: 3\nTICKS: 300", "SINGLE_FAILURE: 1\nTICKS: 155"
 _NEEDS_ALL = "Coordinators do not log success although a quorum succeeded"
 #: Edits that cost points in a test of the course, with the titles of the defects that fit them.
@@ -219,6 +225,7 @@ def explanations(run, random):
         pair = random.sample(range(1, run.scenario.peers + 1), 2)
         asked.append(WhyListed(*pair, random.choice(ticks)))
     asked += [WhyKey(event.key, random.choice(ticks)) for event in some(run.of(e.CopyStored), 1)]
+    asked += [WhyKey(op.key) for op in some([op for op in run.started.values() if op.writes], 1)]
     incidents = [*run.of(e.PeerFailed), *run.of(e.FaultBegan), *run.of(e.FaultEnded)]
     asked += [WhyIncident(event.tick) for event in some(incidents, 1)]
     for query in asked:
@@ -251,8 +258,14 @@ def false_facts(explanation, run, kinds):
         kinds[type(fact).__name__] += 1
         try:
             check(fact, run, refs)
+            assert type(fact).__name__ in WITH_CAUSAL_WORDS or not CAUSAL_WORD.search(fact.text)
         except (AssertionError, AttributeError, LookupError) as error:
             yield f"{fact.text}\n{fact}\n{traceback.extract_tb(error.__traceback__)[-1].line}"
+    try:
+        check_headline(explanation, run)
+    except (AssertionError, AttributeError, LookupError, ValueError) as error:
+        line = traceback.extract_tb(error.__traceback__)[-1].line
+        yield f"{explanation.headline}\n{error!r}\n{line}"
 
 
 def check_facts(kind, seed, kinds):
@@ -282,4 +295,6 @@ if __name__ == "__main__":
         if checked.total() >= wanted:
             break
     print(f"{wrong} of {dict(checked)} are false; {facts.total()} facts of {len(facts)} kinds")
+    print("Headlines:", dict(HEADLINES_MET))
+    print("Never a headline:", *(n for n in EFFECTS if not {n, f"so {n}"} & {*HEADLINES_MET}))
     print("Never stated:", *sorted({cls.__name__ for cls in get_args(AnyFact)} - {*facts}))

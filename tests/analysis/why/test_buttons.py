@@ -4,7 +4,7 @@ import random
 from pathlib import Path
 
 import pytest
-from tests.analysis.why.fact_checks import check
+from tests.analysis.why.fact_checks import check, check_headline
 from tests.analysis.why.observed import SimulatedRun
 
 from ringscope.analysis.why.check import explain_check
@@ -69,6 +69,7 @@ def test_lost_check_names_the_clicked_fault_button_and_the_mechanism(name):
             assert explanation.headline.startswith(deed.format(peer)), (line, explanation.headline)
             assert names_a_mechanism(explanation), (line, explanation.question)
             check(explanation.facts[0], simulated)
+            check_headline(explanation, simulated)
             assert len(explanation.headline.split()) <= 28, explanation.headline
             assert words_in(repr(explanation)) <= SCREEN_WORDS + 10
     assert explained
@@ -94,7 +95,7 @@ def test_headline_says_it_takes_both_only_if_both_crashes_are_needed():
         return explain_check(course_run("read", *lines), "read.1", 200).headline
 
     assert headline("AT 140 FAIL 8", "AT 144 FAIL 10") == (
-        "You crashed two of banut's three replicas (the problem needs both causes), so the read "
-        "got 1 answer and needed 2."
+        "You crashed peers 8 and 10 (the problem needs both causes), so the check failed. The "
+        "read got 1 answer and needed 2."
     )
     assert "the problem needs" not in headline("AT 140 FAIL 8", "AT 142 FAIL 5", "AT 144 FAIL 10")

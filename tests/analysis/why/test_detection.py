@@ -87,7 +87,7 @@ def test_suspected_peer_gets_no_gossip_and_suspects_the_others() -> None:
     line = "AT 40 CUT FROM 3 TO OTHERS UNTIL 120"
     explanation = explain(f"{line}\n", observer=3, member=1)
     assert "was wrong: peer" in explanation.answer
-    assert "So these peers sent no gossip to" in repr(explanation)
+    assert "These peers sent no gossip to" in repr(explanation)
     assert roots(explanation) == [root_text(line)]
 
 

@@ -29,12 +29,12 @@ def explain(text, query, *clicks):
         (
             f"{TEN}AT 70 READ tea",
             WhyOperation(1),
-            "No client ever wrote tea, so the read found nothing.",
+            "The read found nothing. No client had ever written key tea.",
         ),
         (
             f"{COFFEE}AT 69 FAIL REPLICAS 2 coffee\nAT 70 READ coffee",
             WhyOperation(2),
-            "Two of coffee's three replicas crashed, so the read got 1 answer and needed 2.",
+            "Peers 6 and 9 crashed, so the read got 1 answer and needed 2.",
         ),
         (
             f"{TEN}AT 40 PAUSE 3 UNTIL 90",
@@ -45,8 +45,8 @@ def explain(text, query, *clicks):
             f"{TEN}AT 40 CREATE k v\nAT 45 PARTITION 1-5 UNTIL 119\nAT 90 DELETE k VIA 6\n"
             "AT 100 READ k VIA 1",
             WhyOperation(3),
-            "The scenario split the network, so a replica missed a delete, and peer 1 wrongly "
-            "answered “read k” with 'v'.",
+            "The scenario split the network, so peer 1 wrongly answered “read k” with 'v' after a "
+            "confirmed delete.",
         ),
     ],
 )

@@ -47,8 +47,8 @@ def test_the_two_rounds_of_a_write_are_followed_message_by_message() -> None:
         )
     )
     assert query == (
-        "Peer 1 sent peer 4 a query for the receiver's copy of key tea, because operation 1 needs "
-        "to create the key. Peer 4 replied: no copy."
+        "Peer 1 sent peer 4 a query for the receiver's copy of key tea, for operation 1 "
+        "(create). Peer 4 replied: no copy."
     )
     assert reply == (
         "Peer 2 sent peer 1 its reply to operation 1 on key tea: no copy. "
@@ -76,14 +76,11 @@ def test_a_message_that_did_not_arrive_changed_nothing() -> None:
     rerun = run_of(SIX + faults)
     lost = WhyMessage(ids(rerun, first=40, until=41, source=2)[0]).answer(rerun)
     assert lost.answer.endswith(
-        "lost, because starting at tick 40, 100 % of the messages are lost (AT 40 DROP 1 UNTIL 42)."
+        "lost. Starting at tick 40, 100 % of the messages are lost (AT 40 DROP 1 UNTIL 42)."
     )
     assert lost.steps[-1].part == "missing"
     cut = WhyMessage(ids(rerun, first=42, until=43, source=2)[0]).answer(rerun)
-    assert (
-        "The message was cut off, because starting at tick 42, no message gets through"
-        in cut.answer
-    )
+    assert "The message was cut off. Starting at tick 42, no message gets through" in cut.answer
     unheard = WhyMessage(ids(rerun, first=51, until=56, target=3)[0]).answer(rerun)
     assert "The receiver was down: peer 3 crashed at tick 50" in unheard.answer
 
@@ -111,7 +108,7 @@ def test_lost_message_names_only_the_drop_fault_that_hit_it() -> None:
 def test_a_late_message_names_the_fault_that_held_it(line: str) -> None:
     rerun = run_of(f"{SIX}{line}\n")
     held = WhyMessage(ids(rerun, first=41, target=2)[0]).answer(rerun).steps[1].text
-    assert held.startswith("The message was held back, because")
+    assert held.startswith("The message was held back. Starting")
     assert held.endswith(f"({line}).")
 
 

@@ -20,7 +20,8 @@ def test_a_stale_read_is_followed_back_to_the_fault() -> None:
     )
     assert {step.text for step in explanation.steps} >= {
         "Operation 2 wrote 'new' to peers 3 and 4.",
-        "Peer 2 missed 'new': according to peer 3, the key belonged to peers 1, 3 and 4.",
+        "Peer 3 did not send 'new' to peer 2. According to its member list, the key belonged to "
+        "peers 1, 3 and 4.",
         "Peer 1 missed 'new': the message was cut off (AT 22 CUT FROM 3 TO 1 UNTIL 25).",
         "Peer 2 copied 'old' from peer 1 at tick 26.",
     }
@@ -48,7 +49,7 @@ def test_stale_read_is_explained_by_quorums_that_need_not_overlap() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nREAD_QUORUM: 1\nAT 20 CREATE tea hot\nAT 30 PARTITION 3\n"
     rerun = run_of(f"{text}AT 30 UPDATE tea cold VIA 1\nAT 36 READ tea VIA 3\n")
     assert (
-        "The quorum sizes are 2 and 1, so the two quorums do not always have a replica in common."
+        "The quorum sizes are 2 and 1. Two such quorums do not always have a replica in common."
     ) in repr(WhyOperation(3).answer(rerun))
 
 
@@ -64,7 +65,7 @@ ALONE_WITH_A_NEWCOMER = {
     "behind a partition": (
         "AT 50 PARTITION 2-4\nAT 100 UPDATE tea cold VIA 2\n",
         "Only peers 2, 3 and 4 had 'cold'. But peer 1 had continued without peers 2, 3 and 4, "
-        "because the store does not",
+        "The store does not",
     ),
     "while all holders are down": (
         "AT 60 FAIL 2\nAT 60 FAIL 3\nAT 60 FAIL 4\n",

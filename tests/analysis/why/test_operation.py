@@ -66,7 +66,7 @@ def test_write_is_explained_by_its_query_round_and_write_round() -> None:
 def test_a_read_has_one_round_if_the_copies_are_equal() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 40 READ tea\n", 2)
     assert explanation.answer == (
-        "All 3 replicas replied with the same copy, and the quorum is 2. So the operation "
+        "All 3 replicas replied with the same copy, and the quorum is 2. The operation "
         "succeeded at tick 42."
     )
 
@@ -79,7 +79,7 @@ def test_a_read_has_a_write_round_if_the_copies_differ() -> None:
     )
     assert explanation.answer.startswith(
         "The newest copy needed a repair: in the write round, 2 of 3 replicas confirmed the "
-        "newest copy, and the quorum is 2. So the operation succeeded at tick 46."
+        "newest copy, and the quorum is 2. The operation succeeded at tick 46."
     )
     texts = [step.text for step in explanation.steps]
     assert f"Peer {first} replied: warm." in texts
@@ -109,7 +109,7 @@ def test_an_operation_times_out_if_too_many_listed_replicas_are_down() -> None:
 def test_failed_read_is_explained_by_a_key_that_was_never_written() -> None:
     explanation = explain("AT 30 READ tea\n", 1)
     assert explanation.answer.startswith(
-        "The operation failed at tick 32, because a quorum of replies showed that key"
+        "The operation failed at tick 32: a quorum of replies showed that key"
     )
     assert roots(explanation) == ["No client had ever written key tea."]
 
@@ -122,8 +122,7 @@ def test_failed_read_names_the_operation_that_deleted_the_key() -> None:
 def test_failed_create_is_explained_by_the_existing_key() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 35 UPDATE tea warm\nAT 40 CREATE tea cold\n", 3)
     assert (
-        explanation.answer
-        == "The operation failed at tick 42, because key tea existed after operation 1."
+        explanation.answer == "The operation failed at tick 42: key tea existed after operation 1."
     )
     assert explanation.notes == ("Nothing was written.",)
 
@@ -135,7 +134,7 @@ def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> Non
         f"AT 30 CREATE tea hot\nAT 40 UPDATE tea cold VIA {REST[0]}\n{crashes}", 2
     )
     assert explanation.answer.startswith("In the write round, only 1 of 3 replicas confirmed")
-    assert explanation.notes == (f"Peer {TEA[0]} stored the write, so it may still take effect.",)
+    assert explanation.notes == (f"Peer {TEA[0]} stored the write. It may still take effect.",)
     [absent] = [step.text for step in explanation.steps if step.part == "missing"]
     assert f"no reply from peers {first} and {second}: they went down before" in absent
 
@@ -143,7 +142,7 @@ def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> Non
 def test_a_write_that_timed_out_may_have_been_replaced_already() -> None:
     text = load_scenario(shipped()["jitter"]).text
     explanation = WhyOperation(2).answer(run_of(f"RULES: 6\n{text}"))
-    assert "rejected the copy, because it had already received the query of a newer write" in repr(
+    assert "rejected the copy: it had already received the query of a newer write" in repr(
         explanation
     )
     assert "Peer 8 stored the write, but no peer has it any more." in explanation.notes
@@ -163,7 +162,7 @@ def test_a_copy_may_be_stored_long_after_the_timeout() -> None:
     line = f"AT 42 CLOG FROM {via} TO OTHERS UNTIL 80\n"
     explanation = explain(f"AT 30 CREATE tea hot\nAT 40 UPDATE tea cold VIA {via}\n{line}", 2)
     assert (
-        "No peer had stored the write yet, but it was on its way, so it may still"
+        "No peer had stored the write yet, but it was on its way. It may still"
         in explanation.notes[0]
     )
 
@@ -175,8 +174,7 @@ def test_writer_waits_for_the_lease_of_another_writer() -> None:
     lines = f"AT 30 CREATE tea hot VIA {REST[0]}\nAT 30 CREATE tea cold VIA {REST[1]}\n"
     explanation = explain(lines, 2)
     assert (
-        explanation.answer
-        == "The operation failed at tick 34, because key tea existed after operation 1."
+        explanation.answer == "The operation failed at tick 34: key tea existed after operation 1."
     )
     lease = "Peers 4, 5 and 2 did not reply at first: operation 1 had a lease on the key."
     assert lease in missing(explanation)
@@ -345,7 +343,7 @@ def test_a_partition_explains_replicas_without_a_copy() -> None:
     others = ",".join(str(peer) for peer in sorted([*TEA, REST[2]]))
     lines = f"AT 30 CREATE tea hot\nAT 40 PARTITION {second} | {others} UNTIL 120\n"
     explanation = explain(f"{lines}AT 90 READ tea VIA {REST[0]}\n", 2)
-    assert "Peers 1 and 3 missed 'hot': according to peer" in repr(explanation)
+    assert "did not send 'hot' to peers 1 and 3. According to its" in explanation.in_full()
     assert roots(explanation) == [root_text(f"AT 40 PARTITION {second} | {others} UNTIL 120")]
 
 
@@ -422,10 +420,10 @@ def test_a_delete_is_named_when_all_its_tombstones_are_gone() -> None:
     text = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE k a VIA 1\nAT 80 DELETE k VIA 1\n"
     rerun = run_of(f"{text}AT 120 FAIL REPLICAS 3 k\nAT 200 READ k VIA 1\n")
     assert WhyOperation(3).answer(rerun).answer == (
-        "The operation failed at tick 202, because operation 2 had deleted key k."
+        "The operation failed at tick 202: operation 2 had deleted key k."
     )
     decided = operation.outcome_causes(rerun, [3])[3].decided
-    assert decided == ["The key did not exist, because a client had deleted it."]
+    assert decided == ["The key did not exist: a client had deleted it."]
 
 
 def test_a_slow_success_does_not_blame_a_fault_without_which_it_fails() -> None:

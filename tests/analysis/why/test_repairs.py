@@ -16,18 +16,18 @@ UNASKED = "a new version, in a repair that no client asked for."
 CASES = {
     "rules 10": (
         load("refused-create", rules=10),
-        f"{UNASKED} Operation 2 (create tea, refused) had reserved the key. So the repair had to "
-        "override that reservation.",
+        f"{UNASKED} Operation 2 (create tea, refused) had reserved the key. The repair "
+        "overrode that reservation.",
     ),
     "beside a promise on the other side": (
         load("refused-before-delete", rules=10),
-        f"{UNASKED} Operation 3 (create tea, refused) had reserved the key. So the repair had to "
-        "override that reservation.",
+        f"{UNASKED} Operation 3 (create tea, refused) had reserved the key. The repair "
+        "overrode that reservation.",
     ),
     "today": (
         parse_scenario(EXAMPLES[0], "limit"),
-        f"{UNASKED} Operation 2 (create tea, refused) had reserved the key. So the repair had to "
-        "override that reservation.",
+        f"{UNASKED} Operation 2 (create tea, refused) had reserved the key. The repair "
+        "overrode that reservation.",
     ),
 }
 

@@ -105,9 +105,7 @@ def test_only_the_key_and_the_peers_that_disagree_are_shown():
         9,
         "Peer 1 has chosen['x'] = 'a'. Peer 3 has chosen['x'] = 'b'.",
     )
-    assert explanation.answer.endswith(
-        "No fault had happened, so the cause is in the code or the settings."
-    )
+    assert explanation.answer.endswith("No fault had happened.")
     run = rs.run("MAX_NNB: 3\nTICKS: 20\nAT " + "\nAT ".join(CHOICES), node=Chooser)
     shown = "Peer 1 has `chosen['x'] = a`. Peer 3 has `chosen['x'] = b`."
     assert any(shown in text for _, text in story(RunInputs.of(run.scenario).rerun()))

@@ -87,7 +87,8 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     """The answer to a *why* question: a sentence or two, and the steps in order of time.
 
     Attributes:
-        headline: A summary in about 20 words, with the cause first.
+        headline: A summary in about 20 words. It names a cause only if a run without that cause
+            has shown it.
         answer: The exact answer, including what would have happened without the root causes.
         faults: For a question about a message, scenario lines that you can try in order to lose,
             delay or duplicate only that message. Inject them in the tick of the first step.

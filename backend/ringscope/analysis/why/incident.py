@@ -6,13 +6,16 @@ from typing import NamedTuple
 
 import msgspec
 
+from ringscope.actions.action import Action
 from ringscope.analysis.why.alternatives import CallTracker
 from ringscope.analysis.why.causes import fault_fact, incident_steps, notice_facts
+from ringscope.analysis.why.damaged_keys import KeyAudits
 from ringscope.analysis.why.explanation import Explanation, in_order, new_explanation, new_step
 from ringscope.analysis.why.facts import AnyFact
 from ringscope.analysis.why.facts.clients import ClientGot, CopiesRestored
 from ringscope.analysis.why.facts.counterfactuals import OperationsUnchanged
 from ringscope.analysis.why.facts.incidents import FaultOver, IncidentOrigin
+from ringscope.analysis.why.facts.keys import KeysOtherwise
 from ringscope.analysis.why.minimal_causes import Actions, actions_of
 from ringscope.checking.history.incidents import Incident, IncidentTracker
 from ringscope.checking.properties.fault_free import recovery_ticks
@@ -56,18 +59,27 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
             )
         ends = [new_step(FaultOver(self.tick, (), fault_fact(fault)), "root") for fault in over]
         answer: list[AnyFact] = [_origin(rerun, self.tick, [*begun, *over])]
+        notes: list[AnyFact] = []
         effects = list(_reactions(begun, later, incidents))
         actions = actions_of(begun)
         if actions and calls.ids:
+            answer += _find_cost(rerun, actions, last + 1)
             others = _other_outcomes(rerun, calls, frozenset(actions), self.tick)
             numbers = [got.transaction for got in others]
-            answer.append(OperationsUnchanged(last, (), tuple(map(str, actions)), numbers))
+            comparison = OperationsUnchanged(last, (), tuple(map(str, actions)), numbers)
+            # Without this condition, a run whose clients have finished would seem unharmed.
+            if len(answer) == 1 and _has_later_operation(calls, self.tick):
+                answer.append(comparison)
+            elif others:
+                notes.append(comparison)
             effects += others[:_MAX_OPERATION_STEPS]
         steps = in_order(
             incident_steps(begun), ends, (new_step(effect, "effect") for effect in effects)
         )
         question = f"What caused the change at tick {self.tick}?"
-        return new_explanation(rerun, question, answer, steps, tick=self.tick, without=actions)
+        return new_explanation(
+            rerun, question, answer, steps, notes, tick=self.tick, without=actions
+        )
 
     def _record(self, rerun: Rerun) -> _Recording:
         incidents = IncidentTracker()
@@ -84,6 +96,28 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
                     e for e in span.events if type(e) in _REACTION_EVENTS and e.tick >= self.tick
                 ]
         return _Recording(incidents, calls, later, last)
+
+
+def _find_cost(rerun: Rerun, actions: Sequence[Action], recovered: int) -> list[KeysOtherwise]:
+    """Return a fact on the keys that are damaged with `actions` and intact without, or [].
+
+    Later faults may damage the same keys again. So if the run's last tick shows no difference, we
+    also compare after `recovered` ticks, when the peers have had their time to recover.
+    """
+    without = frozenset(actions)
+    for until in dict.fromkeys([rerun.until, recovered]):
+        audits = KeyAudits(rerun, until)
+        damaged = audits.damaged_keys()
+        if not damaged:
+            break
+        if keys := [key for key in damaged if audits.is_intact_without(key, without)]:
+            return [audits.describe_cost(keys, tuple(map(str, actions)))]
+    return []
+
+
+def _has_later_operation(calls: CallTracker, tick: int) -> bool:
+    found = map(calls.find, calls.ids.values())
+    return any(call and call.ended is not None and call.ended >= tick for call in found)
 
 
 def _origin(rerun: Rerun, tick: int, incidents: Sequence[Incident]) -> IncidentOrigin:
@@ -162,7 +196,7 @@ def _other_outcomes(
         other = others.find(request)
         if not actual or not actual.outcome or actual.ended is None:
             continue
-        if other is None or other.outcome != actual.outcome:
+        if other is None or (other.outcome, other.value) != (actual.outcome, actual.value):
             name = rerun.cache.operations[number].asked
             found.append(
                 ClientGot(actual.ended, (actual.client,), number, actual.outcome, name=name)

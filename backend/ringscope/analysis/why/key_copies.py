@@ -1,31 +1,63 @@
-"""Explain where a key is: which peers stored or lost its newest copy, and what repair did."""
+"""Explain a key: which peers stored or lost its copies, what repair did, and what a read gets."""
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 import msgspec
 
-from ringscope.analysis.why.causes import CauseTracker, incident_steps, merge_facts, notice_facts
+from ringscope.analysis.why.causes import (
+    CauseTracker,
+    incident_steps,
+    lines_of,
+    merge_facts,
+    notice_facts,
+)
+from ringscope.analysis.why.damaged_keys import KeyAudits
 from ringscope.analysis.why.explanation import (
     Explanation,
     ExplanationStep,
+    as_essential,
     in_order,
     new_explanation,
     new_step,
 )
-from ringscope.analysis.why.facts.clients import CopiesChanged, CopiesNow, NoCopySent
+from ringscope.analysis.why.facts import AnyFact
+from ringscope.analysis.why.facts.clients import (
+    ClientGot,
+    CopiesChanged,
+    CopiesNow,
+    KeyHolders,
+    NoCopySent,
+)
+from ringscope.analysis.why.facts.keys import (
+    DAMAGE_WORDS,
+    AuditRead,
+    CopiesUnseen,
+    KeyDamaged,
+    name_key,
+)
+from ringscope.analysis.why.minimal_causes import Actions, actions_of, minimal_causes, takes_all
 from ringscope.analysis.why.missing_messages import MissingMessages, naming_key, trace_messages
 from ringscope.analysis.why.nodes import has_handlers
 from ringscope.analysis.why.nodes.handler_calls import HandlerTracker
 from ringscope.analysis.why.nodes.handler_steps import call_steps
 from ringscope.checking.history.copies import CopyTracker
-from ringscope.checking.history.incidents import ABSENCES, Incident
+from ringscope.checking.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.checking.history.membership_matrix import MembershipMatrix
 from ringscope.checking.history.message_tracker import TracedMessage
-from ringscope.events import CopyDropped, CopyStored, MembersRemoved
+from ringscope.events import (
+    CopyDropped,
+    CopyStored,
+    MembersRemoved,
+    OperationEnded,
+    PeerFailed,
+    PeerLeft,
+)
 from ringscope.peers.store.messages import TRANSACTION, Version
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
+from ringscope.workloads.answers import shown_answer
 
 #: The most steps about changes of copies, about missing messages, and about handler calls.
 _CHANGES = 5
@@ -34,7 +66,7 @@ _CALLS = 2
 
 
 class WhyKey(msgspec.Struct, frozen=True, tag=True):
-    """Query: why do some peers have the newest copy of `key`, while others do not?
+    """Query: why is `key` damaged, or else why do only some peers have its newest copy?
 
     The answer describes the end of the run, or the state after tick `before` - 1 if that is given.
     """
@@ -43,8 +75,11 @@ class WhyKey(msgspec.Struct, frozen=True, tag=True):
     before: int | None = None
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain which peers have the key. Raises `QueryError` if no peer has stored it yet."""
+        """Explain the key. Raises `QueryError` if it is not damaged, and no peer has stored it."""
         until = rerun.until if self.before is None else min(self.before, rerun.until)
+        audits = KeyAudits(rerun, until)
+        if damage := audits.damaged_keys().get(self.key):
+            return _explain_damage(rerun, audits, KeyDamaged(until - 1, (), self.key, damage))
         copies = KeyCopies(rerun, self.key, until - 1)
         now = copies.now
         state = "not repaired" if now.lacking else "stored where it is"
@@ -52,6 +87,146 @@ class WhyKey(msgspec.Struct, frozen=True, tag=True):
         return new_explanation(
             rerun, question, [now], copies.between(), tick=now.tick, key=self.key
         )
+
+
+def _explain_damage(rerun: Rerun, audits: KeyAudits, damaged: KeyDamaged) -> Explanation:
+    key = damaged.key
+    history = _KeyHistory(rerun, key, damaged.tick)
+
+    def happens_without(actions: Actions) -> bool:
+        return not audits.is_intact_without(key, actions)
+
+    missed = history.missed_messages()
+    near = [*history.stops, *missed.incidents]
+    roots = minimal_causes(happens_without, near, history.incidents.all)
+    others = [incident for incident in history.stops_and_restarts() if incident not in roots]
+    steps = in_order(
+        history.copy_steps(),
+        history.write_steps(),
+        list(missed.steps())[-_MISSING:],
+        incident_steps(roots),
+        as_essential(incident_steps(others, "cause")),
+    )
+    steps += as_essential([new_step(history.holders())])
+    read = _describe_read(rerun, damaged, audits.checked_keys()[key].read)
+    answer: list[AnyFact] = [damaged]
+    if roots:
+        answer.append(audits.describe_cost([key], lines_of(roots)))
+    return new_explanation(
+        rerun,
+        f"Why is {name_key(key)} {DAMAGE_WORDS[damaged.damage]}?",
+        answer,
+        [*steps, new_step(read, "effect")],
+        key=key,
+        without=lines_of(roots),
+        takes_all=takes_all(happens_without, actions_of(roots)),
+    )
+
+
+def _describe_read(rerun: Rerun, damaged: KeyDamaged, read: OperationEnded | None) -> AuditRead:
+    if read is None:
+        return AuditRead(damaged.tick, (), damaged.key, None)
+    got = ""
+    if read.outcome == "success" and read.value is not None:
+        got = shown_answer(read.value) if rerun.scenario.workload else f"'{read.value}'"
+    return AuditRead(damaged.tick, (read.coordinator,), damaged.key, read.outcome, got, read.logged)
+
+
+class _KeyHistory:
+    """What happened to all copies of `key`, old or new, up to and including tick `last`.
+
+    Attributes:
+        stops: The crashes and leaves of peers while they had a copy.
+    """
+
+    def __init__(self, rerun: Rerun, key: str, last: int) -> None:
+        self.incidents = CauseTracker()
+        self.stops: list[Incident] = []
+        self._rerun = rerun
+        self._key = key
+        self._last = last
+        self._changes: list[CopyStored | CopyDropped] = []
+        self._held: dict[int, str | None] = {}
+        self._last_write: OperationEnded | None = None  # It is the last one that was confirmed.
+        for span in rerun.spans(last + 1):
+            self.incidents.on_tick(span)
+            for event in span.events:
+                if isinstance(event, PeerFailed | PeerLeft):
+                    self._on_stop(event)
+                elif isinstance(event, CopyStored | CopyDropped) and event.key == key:
+                    self._on_change(event)
+                elif isinstance(event, OperationEnded) and event.key == key:
+                    is_write = rerun.cache.operations[event.transaction].writes
+                    if is_write and event.outcome == "success":
+                        self._last_write = event
+
+    def _on_stop(self, event: PeerFailed | PeerLeft) -> None:
+        if event.peer in self._held:
+            del self._held[event.peer]
+            if stop := self.incidents.last(event.peer, event.tick, *ABSENCES):
+                self.stops.append(stop)
+
+    def _on_change(self, event: CopyStored | CopyDropped) -> None:
+        self._changes.append(event)
+        if isinstance(event, CopyStored):
+            self._held[event.peer] = event.value
+        else:
+            self._held.pop(event.peer, None)
+
+    @property
+    def _write_ticks(self) -> range:
+        """The ticks from the start to the end of the last confirmed write."""
+        if self._last_write is None:
+            return range(0)
+        started = self._rerun.cache.operations[self._last_write.transaction]
+        return range(started.tick, self._last_write.tick + 1)
+
+    def write_steps(self) -> list[ExplanationStep]:
+        """Return a step for the last confirmed write, which the audit expects to find."""
+        write = self._last_write
+        if write is None:
+            return []
+        name = self._rerun.cache.operations[write.transaction].asked
+        got = ClientGot(write.tick, (write.coordinator,), write.transaction, "success", name=name)
+        return as_essential([new_step(got)])
+
+    def copy_steps(self) -> list[ExplanationStep]:
+        """Return the last change before that write, the write's changes, and the latest changes."""
+        ticks = self._write_ticks
+        facts = merge_facts(map(CopiesChanged.of, self._changes))
+        before = [fact for fact in facts if fact.tick < ticks.start]
+        during = [fact for fact in facts if fact.tick in ticks]
+        after = [fact for fact in facts if fact.tick >= ticks.stop]
+        return [
+            *map(new_step, before[-1:]),
+            *as_essential(map(new_step, during[:_CHANGES])),
+            *as_essential(map(new_step, after[-_CHANGES:])),
+        ]
+
+    def stops_and_restarts(self) -> Iterator[Incident]:
+        """Yield the latest `stops`, each with the restart that followed it."""
+        for stop in self.stops[-2 * _CHANGES :]:
+            yield stop
+            if stop.peer and stop.ended is not None:
+                yield from filter(None, [self.incidents.last(stop.peer, stop.ended, *STARTS)])
+
+    def missed_messages(self) -> MissingMessages:
+        """Return the messages about the key that were sent during that write, but not received."""
+        # One more tick shows whether the messages of the write's last tick have arrived.
+        ticks = range(self._write_ticks.start, min(self._write_ticks.stop, self._last) + 1)
+        sent, received = trace_messages(self._rerun, ticks, naming_key(self._key))
+        missed = [message for message in sent if message.id not in received]
+        return MissingMessages(missed, self.incidents, ticks[-1])
+
+    def holders(self) -> KeyHolders | CopiesUnseen:
+        """State which running peers have which value at the end."""
+        if self._rerun.scenario.code and not self._changes:
+            return CopiesUnseen(self._last, (), self._key)
+        holders: dict[str, list[int]] = defaultdict(list)
+        for peer, value in sorted(self._held.items()):
+            if value is not None:
+                holders[value].append(peer)
+        return KeyHolders(self._last, (), self._key, 0, dict(holders))
 
 
 class KeyCopies:

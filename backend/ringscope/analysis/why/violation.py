@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property, partial
+from shlex import quote
 from typing import NamedTuple
 
 import msgspec
@@ -17,6 +18,7 @@ from ringscope.analysis.why.causes import (
     lines_of,
     merge_facts,
 )
+from ringscope.analysis.why.damaged_keys import KeyAudits
 from ringscope.analysis.why.detection import WhyDetection
 from ringscope.analysis.why.explanation import (
     Explanation,
@@ -30,6 +32,7 @@ from ringscope.analysis.why.facts import AnyFact
 from ringscope.analysis.why.facts.clients import ClientAsked, CopiesChanged
 from ringscope.analysis.why.facts.counterfactuals import PropertyOtherwise, ViolatedAnyway
 from ringscope.analysis.why.facts.incidents import NoFaultYet
+from ringscope.analysis.why.facts.keys import DAMAGE_WORDS, name_key
 from ringscope.analysis.why.facts.store import WriteLost
 from ringscope.analysis.why.facts.verdicts import PropertyViolated
 from ringscope.analysis.why.key_copies import KeyCopies
@@ -55,6 +58,7 @@ from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
 from ringscope.simulation.scenario.course_driver import INTRODUCER
+from ringscope.support.phrasing import pluralize
 
 #: The properties that a node's author defines: invariants and liveness conditions.
 CONDITION_PROPERTIES = ("invariant", "eventually")
@@ -74,7 +78,22 @@ class WhyProperty(msgspec.Struct, frozen=True, tag=True):
 
         Raises `QueryError` if the run has no such property, or never violates it.
         """
-        return ExplainedViolation(rerun, self.name).explanation()
+        try:
+            violation = ExplainedViolation(rerun, self.name)
+        except QueryError as error:
+            # Durability holds while a crashed peer has the key on its disk, but the audit cannot
+            # read it there.
+            damaged = self.name == "durability" and KeyAudits(rerun, rerun.until).damaged_keys()
+            if not damaged:
+                raise
+            lost = [key for key, damage in damaged.items() if damage == "lost"]
+            key = min(lost or damaged)
+            raise QueryError(
+                f"{error}; but the audit finds {pluralize(len(damaged), 'damaged key')}. To see "
+                f"why {name_key(key)} is {DAMAGE_WORDS[damaged[key]]}, ask about that key: --key "
+                f"{quote(key)}"
+            ) from None
+        return violation.explanation()
 
 
 class _Subject(NamedTuple):
@@ -310,9 +329,14 @@ class ExplainedViolation:
             for incident in disturbances(self._incidents, self.tick)
             if not (incident.error and incident.began == self.tick)
         ]
-        if lines := lines_of(every):
-            return [ViolatedAnyway(self.tick, (), lines, self._name)]
-        return [] if every else [NoFaultYet(self.tick, ())]
+        if not every:
+            return [NoFaultYet(self.tick, ())]
+        # The search also finds no cause if the property is only undecided without the faults.
+        if actions := actions_of(every):
+            change, _ = self._check_property(self._rerun.spans_without(actions, 0, until))
+            if change and change.standing == "violated":
+                return [ViolatedAnyway(self.tick, (), lines_of(every), self._name)]
+        return []
 
     def _check_property(
         self, spans: Iterable[ComputedTick], incidents: CauseTracker | None = None

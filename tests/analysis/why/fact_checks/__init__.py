@@ -5,6 +5,7 @@ reasons that only a peer's memory shows, such as a lease, are checked for their 
 received what, and who sent nothing.
 
 Each module checks the facts of the module with the same name in `ringscope.analysis.why.facts`.
+`check_headline(explanation, run)` checks the headline of a whole explanation.
 """
 
 # Importing a module registers its checks.
@@ -13,6 +14,7 @@ from tests.analysis.why.fact_checks import (  # noqa: F401
     code,
     counterfactuals,
     incidents,
+    keys,
     membership,
     messages,
     programs,
@@ -20,5 +22,6 @@ from tests.analysis.why.fact_checks import (  # noqa: F401
     verdicts,
 )
 from tests.analysis.why.fact_checks.common import check
+from tests.analysis.why.fact_checks.headlines import check_headline
 
-__all__ = ["check"]
+__all__ = ["check", "check_headline"]

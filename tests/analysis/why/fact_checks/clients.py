@@ -72,10 +72,12 @@ def _(fact, run, refs=()):
 
 @of(clients.KeyHolders)
 def _(fact, run, refs=()):
-    started = run.started[fact.transaction]
-    copies = run.copies(fact.key, fact.tick - 1)
-    crashed = run.of(e.PeerFailed, tick=fact.tick)
-    gone = {event.peer for event in crashed if run.events.index(event) < run.events.index(started)}
+    copies, gone = run.copies(fact.key, fact.tick), set()
+    if fact.transaction:
+        start = run.events.index(run.started[fact.transaction])
+        copies = run.copies(fact.key, fact.tick - 1)
+        crashed = run.of(e.PeerFailed, tick=fact.tick)
+        gone = {event.peer for event in crashed if run.events.index(event) < start}
     held = {peer: copy.value for peer, copy in copies.items() if copy.value is not None}
     reported = {peer: value for value, peers in fact.holders.items() for peer in peers}
     assert reported == {peer: value for peer, value in held.items() if peer not in gone}

@@ -192,6 +192,8 @@ def _(fact, run, refs=()):
 
 @of(code.ReplicasLogged)
 def _(fact, run, refs=()):
+    end = run.ended[fact.transaction]
+    assert (end.outcome, end.logged) == (fact.outcome, fact.logged)
     answers = run.of(e.ReplicaAnswered, transaction=fact.transaction)
     logged = {(answer.peer, answer.ok) for answer in answers if answer.tick <= fact.tick}
     assert {*((p, True) for p in fact.agreed), *((p, False) for p in fact.refused)} <= logged

@@ -24,7 +24,9 @@ def _(fact, run, refs=()):
     for number, end in run.ended.items():
         if end.tick <= fact.tick:
             there = run.end_in(without, number)
-            assert (number in fact.others) == (there is None or there.outcome != end.outcome)
+            assert (number in fact.others) == (
+                there is None or (there.outcome, there.value) != (end.outcome, end.value)
+            )
 
 
 @of(counterfactuals.PropertyOtherwise)
@@ -37,9 +39,7 @@ def _(fact, run, refs=()):
 
 @of(counterfactuals.ViolatedAnyway)
 def _(fact, run, refs=()):
-    without = run.other(tuple(fact.lines))
-    last = [verdict for verdict in without.verdicts if verdict.name == fact.name][-1]
-    assert without.violation(fact.name) or last.standing != "holds"
+    assert run.other(tuple(fact.lines)).violation(fact.name)
 
 
 @of(counterfactuals.ListOtherwise)

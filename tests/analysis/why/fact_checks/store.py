@@ -155,6 +155,7 @@ def _(fact, run, refs=()):
 @of(store.WriteMissed)
 def _(fact, run, refs=()):
     assert not {*fact.peers} & stored_by(run, fact.transaction, fact.until - 1)
+    assert run.sent(kind="write", transaction=fact.transaction, tick=fact.tick)
     for peer in fact.peers:
         sent = run.sent(kind="write", transaction=fact.transaction, target=peer)
         arrivals = [message.arrival for message in sent if message.arrival <= fact.until]
@@ -164,6 +165,7 @@ def _(fact, run, refs=()):
             assert any(run.may_be_down(peer, tick) == (fact.why == "down") for tick in arrivals)
         elif fact.why == "not-sent":
             assert peer not in fact.replicas
+            assert not [message for message in sent if message.tick <= fact.until]
 
 
 @of(store.WriteLost)

@@ -14,6 +14,7 @@ from ringscope.analysis.why.facts import (
     code,
     counterfactuals,
     incidents,
+    keys,
     membership,
     messages,
     programs,
@@ -52,6 +53,10 @@ AnyFact = (
     | clients.CopiesNow
     | clients.NoCopySent
     | clients.CopiesRestored
+    | keys.KeyDamaged
+    | keys.AuditRead
+    | keys.CopiesUnseen
+    | keys.KeysOtherwise
     | store.RoundBegan
     | store.ReplicasReplied
     | store.ReplicasDown

@@ -83,16 +83,14 @@ class ClientGot(Fact, frozen=True):
             return f"Operation {self.transaction} ({self.name}) {end}."
         if self.got:
             return f"The client got {self.got}."
+        if self.logged == "fail":
+            return "The log has a failure, although the state of the key allowed the operation."
         if self.logged:
-            if self.logged == "fail":
-                what = "a failure where a success was expected"
-            else:
-                what = "no clear result"
-            return f"The log has {what}. So the operation counts as timed out."
+            return "The log has no clear result."
         return {
             "success": "The client was told that the operation had succeeded.",
             "failure": "The client was told that the operation had failed.",
-            "timeout": "The client got no result, so the operation counts as timed out.",
+            "timeout": "The client got no result in time.",
             "lost": "The client got no answer, and will never get one.",
         }[self.outcome]
 
@@ -182,7 +180,7 @@ class KeyInTheWay(Fact, frozen=True):
     def caption(self) -> str:
         """A short sentence for the user on the key's state, such as "The key existed already." """
         is_deleted = self.writer and self.state == "absent"
-        return f"{self._state}{', because a client had deleted it' if is_deleted else ''}."
+        return f"{self._state}{': a client had deleted it' if is_deleted else ''}."
 
     @property
     def text(self) -> str:
@@ -193,7 +191,10 @@ class KeyInTheWay(Fact, frozen=True):
 
 
 class KeyHolders(Fact, frozen=True):
-    """The running peers that had a value for `key` when an operation began, grouped by value."""
+    """The running peers that had a value for `key` when an operation began, grouped by value.
+
+    If `transaction` is 0, the fact is about the end of `tick`.
+    """
 
     key: str
     transaction: int
@@ -203,7 +204,8 @@ class KeyHolders(Fact, frozen=True):
     def text(self) -> str:
         held = [f"{peer_set(peers)} had '{value}'" for value, peers in self.holders.items()]
         nobody = "no running peer had the key in its store"
-        return f"When the operation began, {join_words(held, NAMED) or nobody}."
+        when = "When the operation began" if self.transaction else f"After tick {self.tick}"
+        return f"{when}, {join_words(held, NAMED) or nobody}."
 
 
 class CopiesChanged(Fact, frozen=True):

@@ -111,7 +111,7 @@ class Unusual(msgspec.Struct, frozen=True):
         clauses = (
             _ODDITIES[reason].format(field=self.field, place=self.place) for reason in self.reasons
         )
-        return f"This step is suspicious, because {', and '.join(clauses)}."
+        return f"This step is suspicious: {', and '.join(clauses)}."
 
 
 class Sending(msgspec.Struct, frozen=True):
@@ -363,7 +363,7 @@ class ReplicasLogged(Fact, frozen=True):
     """What the replicas logged for an operation: success (`agreed`) or failure (`refused`).
 
     `lacking` lists the replicas in `refused` that had no copy of `key`. `silent` lists the replicas
-    that logged nothing.
+    that logged nothing. `outcome` and `logged` say how the operation ended, as in `ClientGot`.
     """
 
     transaction: int
@@ -373,6 +373,8 @@ class ReplicasLogged(Fact, frozen=True):
     lacking: Sequence[int]
     silent: Sequence[int]
     quorum: int
+    outcome: Outcome = "timeout"
+    logged: LoggedEnd = ""
 
     @property
     def text(self) -> str:
@@ -407,9 +409,7 @@ class PeerWaits(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        timers = (
-            "has no timer set, so its code runs only when a message or a client's request arrives"
-        )
+        timers = "has no timer set. Its code runs only when a message or a client's request arrives"
         if self.timers:
             named = join_words((timer for timer in self.timers if timer != "tick"), NAMED)
             clauses = [f"has a timer set for {named}"] if named else []

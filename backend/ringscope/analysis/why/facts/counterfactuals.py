@@ -10,7 +10,8 @@ from ringscope.support.phrasing import OUTCOME_WORDS, join_words, pluralize, ver
 _FEW = 4
 
 
-def _without(lines: Sequence[str], deeds: Deeds) -> str:
+def without_clause(lines: Sequence[str], deeds: Deeds) -> str:
+    """Return the start of a sentence about a run without `lines`, as in `Without AT 1 FAIL 2,`."""
     written, done = written_and_done(lines, deeds)
     # "Not" is repeated, because in "you had not A and B" it could apply to A alone.
     added = [deeds[line] for line in lines if line in deeds]
@@ -49,7 +50,7 @@ class OperationOtherwise(Fact, frozen=True):
         if self.took is not None:
             end = f"taken {self.took} ticks"
         rightly = ", which is correct" if self.is_right else ""
-        return f"{_without(self.lines, self.deeds)} the operation would have {end}{rightly}."
+        return f"{without_clause(self.lines, self.deeds)} the operation would have {end}{rightly}."
 
 
 class OperationsUnchanged(Fact, frozen=True):
@@ -66,12 +67,12 @@ class OperationsUnchanged(Fact, frozen=True):
         if not self.others:
             return (
                 f"Without this event, every operation up to tick {self.tick} would have had the "
-                "same outcome."
+                "same result."
             )
         operations = (
             f"{verb(len(self.others), 'operation', 'operations')} {join_words(self.others, NAMED)}"
         )
-        return f"Without this event, {operations} would have had a different outcome."
+        return f"Without this event, {operations} would have had a different result."
 
 
 class PropertyOtherwise(Fact, frozen=True):
@@ -90,7 +91,7 @@ class PropertyOtherwise(Fact, frozen=True):
     @property
     def text(self) -> str:
         until = "" if self.is_end else f" up to tick {self.tick}"
-        without = _without(self.lines, self.deeds)
+        without = without_clause(self.lines, self.deeds)
         return f"{without} the property would not have been violated{until}."
 
 
@@ -119,7 +120,7 @@ class ListOtherwise(Fact, frozen=True):
     def text(self) -> str:
         would = "would" if self.is_listed else "would not"
         return (
-            f"{_without(self.lines, self.deeds)} peer {self.peers[0]} {would} list peer "
+            f"{without_clause(self.lines, self.deeds)} peer {self.peers[0]} {would} list peer "
             f"{self.member}."
         )
 
@@ -135,7 +136,7 @@ class CheckOtherwise(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"{_without(self.lines, self.deeds)} the check would have passed."
+        return f"{without_clause(self.lines, self.deeds)} the check would have passed."
 
 
 class MaybeLuck(Fact, frozen=True):
@@ -224,11 +225,7 @@ class LongOver(Fact, frozen=True):
     @property
     def text(self) -> str:
         faults = verb(len(self.lines), "this fault", "these faults")
-        they = verb(len(self.lines), "It", "They")
-        return (
-            f"But {faults} had ended by tick {self.tick}. {they} left the peers in a bad state, "
-            "and the peers had not yet recovered from that state."
-        )
+        return f"But {faults} had ended by tick {self.tick}, long before the operation began."
 
 
 class CauseUnknown(Fact, frozen=True):

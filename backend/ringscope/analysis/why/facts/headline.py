@@ -1,6 +1,7 @@
-"""Build the headline of an explanation: one sentence of the form "<cause>, so <effect>."
+"""Build the headline of an explanation: its effect, and the cause if a repeated run has shown it.
 
-To keep it short, it avoids repeating ticks and peer numbers.
+The form "<cause>, so <effect>" means that this effect is gone in a run without that cause. Any
+other fact stands in a sentence of its own.
 """
 
 from collections import Counter
@@ -18,18 +19,22 @@ from ringscope.analysis.why.facts.clients import (
 )
 from ringscope.analysis.why.facts.code import NoResult, PeerAnswered, ReplicasLogged, Trigger
 from ringscope.analysis.why.facts.counterfactuals import (
+    CheckOtherwise,
     FailsAnyway,
-    LongOver,
+    OperationOtherwise,
+    PropertyOtherwise,
     ViolatedAnyway,
     WithMoreTime,
 )
 from ringscope.analysis.why.facts.fact import Fact
 from ringscope.analysis.why.facts.incidents import (
     FaultActive,
+    IncidentOrigin,
     LineApplied,
     NoFaultYet,
     PeersChanged,
 )
+from ringscope.analysis.why.facts.keys import KeyDamaged, KeysOtherwise
 from ringscope.analysis.why.facts.membership import (
     DetectionJudged,
     ListState,
@@ -42,16 +47,8 @@ from ringscope.analysis.why.facts.store import (
     RefusalDecided,
     RoundTally,
     StoreWaits,
-    WriteMissed,
 )
-from ringscope.analysis.why.facts.verdicts import (
-    OTHER_LINES,
-    CheckJudged,
-    CheckOutgrown,
-    DefectFound,
-    OperationBehind,
-    PropertyViolated,
-)
+from ringscope.analysis.why.facts.verdicts import CheckOutgrown, OperationBehind, PropertyViolated
 from ringscope.events import OperationStarted
 from ringscope.support.phrasing import (
     capitalize,
@@ -60,12 +57,16 @@ from ringscope.support.phrasing import (
     name_peers,
     number_word,
     pluralize,
-    verb,
 )
 
 #: A headline names at most this many causes, and counts the others.
 _NAMED = 3
 _DONE_TO_PEERS = {"returned": "restarted", "leaving": "shut down", "left": "shut down"}
+_FOUND = {
+    "absent": "nothing",
+    "exists": "that the key already existed",
+    "differs": "that the key had another value",
+}
 _VIOLATIONS = {
     "lost-write": "a confirmed write of {key} was lost",
     "misplaced": "{key} is not stored at its replicas",
@@ -95,26 +96,41 @@ class Headline(NamedTuple):
 
     @property
     def text(self) -> str:
-        """The headline, usually of the form "<cause>, so <effect>."
-
-        If `self.said[0]` cannot be worded as an effect, the headline is simply its text.
-        """
+        """The headline. If `self.facts[0]` is no effect, the headline is simply its text."""
         first = self.facts[0]
-        effect = self._effect(first.detail if isinstance(first, OperationBehind) else first)
+        fact = first.detail if isinstance(first, OperationBehind) else first
+        effect = self._effect(fact)
+        cause = capitalize(self._cause())
+        if cause and (tested := self._find_tested_effect(fact)):
+            detail = f" {capitalize(effect)}." if effect and effect != tested else ""
+            return f"{cause}, so {tested}.{detail}"
         if not effect:
             return first.text
-        if cause := self._faults():
-            return f"{capitalize(cause)}, so {effect}."
-        if defect := self._find(DefectFound):
-            return f"{defect.title}: {effect}."
-        if cause := self._other_cause():
-            return f"{capitalize(cause)}, so {effect}."
-        if self._find(NoFaultYet) or self._find(ViolatedAnyway):
-            return f"{capitalize(effect)}. No fault in the scenario caused this."
-        # The crashes of the course's test stay in every run that is compared for a check.
-        if (anyway := self._find(FailsAnyway)) and anyway.lines:
-            return f"{capitalize(effect)}. The added actions did not cause this."
-        return f"{capitalize(effect)}."
+        if cause and not self._may_happen_anyway(fact):
+            return f"{cause}, so {effect}."
+        return " ".join(filter(None, [f"{capitalize(effect)}.", self._circumstance()]))
+
+    def _find_tested_effect(self, fact: Fact) -> str | None:
+        """Return the failure that the repeated runs have tested, unless `fact` is that failure.
+
+        For example, a check may pass without the cause although its operation ends as before.
+        """
+        if self._find(CheckOtherwise):
+            is_compared = isinstance(fact, CheckOutgrown) and fact.how in ("quorum", "count")
+            return None if is_compared else "the check failed"
+        otherwise = self._find(PropertyOtherwise)
+        if otherwise is None or isinstance(fact, WrongResult):
+            return None
+        is_violation = isinstance(fact, PropertyViolated) and not self.operation
+        return None if is_violation else f"{otherwise.name} was violated"
+
+    def _may_happen_anyway(self, fact: Fact) -> bool:
+        """Return whether the operation may end like this without the cause, only earlier."""
+        if isinstance(fact, RoundTally):
+            return fact.outcome == "success"
+        otherwise = self._find(OperationOtherwise)
+        has_logged_failure = isinstance(fact, ReplicasLogged) and fact.logged == "fail"
+        return has_logged_failure and not (otherwise and otherwise.outcome == "success")
 
     def _find[FactT: Fact](self, kind: type[FactT]) -> FactT | None:
         return next((fact for fact in (*self.facts, *self.steps) if isinstance(fact, kind)), None)
@@ -124,16 +140,28 @@ class Headline(NamedTuple):
     @property
     def _incidents(self) -> list[PeersChanged | FaultActive | LineApplied]:
         kinds = PeersChanged | FaultActive | LineApplied
-        return [fact for fact in self.roots if isinstance(fact, kinds)]
+        return [fact for fact in self.roots if isinstance(fact, kinds) and fact.line]
 
     @property
     def _changes(self) -> list[PeersChanged]:
-        return [fact for fact in self.roots if isinstance(fact, PeersChanged)]
+        return [fact for fact in self._incidents if isinstance(fact, PeersChanged)]
+
+    def _cause(self) -> str:
+        """Return a clause for what a repeated run has shown to be the cause, or ""."""
+        if self._incidents:
+            return self._faults()
+        for fact in self.roots:
+            if isinstance(fact, KeyInTheWay):
+                return _earlier_write(fact)
+        # The run with more time shows nothing about a property.
+        if (short := self._find(WithMoreTime)) and not self._find(PropertyViolated):
+            return f"the timeout (OPERATION_TIMEOUT: {short.timeout}) is too short"
+        return ""
 
     def _faults(self) -> str:
-        """Return the root causes as a clause, or an empty string if there are none.
+        """Return the root causes as a clause.
 
-        For example: `you split the network, and peer 3 crashed (it takes both)`.
+        For example: `you split the network, and peer 3 crashed (the problem needs both causes)`.
         """
         clauses = []
         slots_left = _NAMED
@@ -144,8 +172,6 @@ class Headline(NamedTuple):
         text = ", and ".join(clauses)
         if slots_left < 0:
             text += f", with {pluralize(-slots_left, 'more cause')}"
-        if text and self._find(LongOver):
-            text += " much earlier"
         return text + self._all_causes_note()
 
     def _causes_by_subject(self) -> dict[str, list[str]]:
@@ -190,38 +216,23 @@ class Headline(NamedTuple):
             combined = replace(
                 alike[0], peers=peers, lost_disk=all(fact.lost_disk for fact in alike)
             )
-            found.setdefault(self._name(peers), []).append(combined)
+            found.setdefault(name_peers(peers), []).append(combined)
         return found
 
-    def _name(self, peers: Sequence[int]) -> str:
-        """Return a name for `peers`, such as `peer 3`.
-
-        Replicas of the operation's key, say x, are usually called `two of x's three replicas`.
-        """
-        asked = self.operation
-        if asked and set(peers) <= set(asked.replicas) and not self._find(CoordinatorLost):
-            replicas = count(len(asked.replicas), "replica")
-            return f"{number_word(len(peers))} of {asked.key}'s {replicas}"
-        return name_peers(peers)
-
-    def _other_cause(self) -> str:
-        """Return a clause for a cause of an operation's outcome that is not a fault, or "".
-
-        Such a cause is an exception, an earlier or missing write, or a timeout that is too short.
-        """
-        if not self.operation:
-            return ""
-        for fact in self.steps:
-            if isinstance(fact, PeersChanged) and fact.error:
-                return f"{name_peers(fact.peers)} raised an exception in {fact.handler}"
+    def _circumstance(self) -> str:
+        """Return a sentence to put beside an effect that has no known cause, or ""."""
+        if self.operation:
+            for fact in self.steps:
+                if isinstance(fact, PeersChanged) and fact.error:
+                    peers = capitalize(name_peers(fact.peers))
+                    return f"{peers} had raised an exception in {fact.handler}."
         if (earlier := self._find(KeyInTheWay)) and earlier.writer:
-            did = OPERATIONS[earlier.operation].participle
-            return f"operation {earlier.writer} {did} {earlier.key} at tick {earlier.tick}"
-        if never := self._find(NeverWritten):
-            return f"no client ever wrote {never.key}"
-        if short := self._find(WithMoreTime):
-            return f"the timeout (OPERATION_TIMEOUT: {short.timeout}) is too short"
-        return ""
+            return f"{capitalize(_earlier_write(earlier))}."
+        # The crashes of the course's test stay in every run that is compared for a check.
+        if (anyway := self._find(FailsAnyway)) and anyway.lines:
+            return "The check also fails without the added actions."
+        found = self._find(NeverWritten) or self._find(NoFaultYet) or self._find(ViolatedAnyway)
+        return found.text if found else ""
 
     # --- the effect ------------------------------------------------------------------------------
 
@@ -235,11 +246,6 @@ class Headline(NamedTuple):
                 peers.update(fact.named)
         return peers
 
-    @property
-    def _are_stops(self) -> bool:
-        changes = [getattr(fact, "change", "") for fact in self._incidents]
-        return bool(changes) and set(changes) <= {"crashed", "leaving", "left"}
-
     def _peer(self, peer: int) -> str:
         """Return `peer N`, or `it` if the headline's first half names just this peer."""
         return "it" if self._named == {peer} and not self.operation else f"peer {peer}"
@@ -251,16 +257,13 @@ class Headline(NamedTuple):
     def _effect(self, fact: Fact) -> str:
         """Return `fact` as a clause that can follow "so", or "" if it describes no effect."""
         match fact:
-            case CheckOutgrown(how="removals") if self._are_stops:
-                them = verb(len(self._named), "it", "them")
-                return (
-                    f"the other peers correctly removed {them}, but the test does not expect "
-                    "extra crashes"
-                )
-            case CheckOutgrown():
+            case CheckOutgrown() if fact.how:
                 return fact.clause
-            case CheckJudged() if self._incidents:
-                return OTHER_LINES
+            case KeyDamaged():
+                return fact.clause
+            case IncidentOrigin():
+                cost = self._find(KeysOtherwise)
+                return cost.clause if cost else ""
             case PropertyViolated():
                 return self._violation(fact)
             case ListState():
@@ -278,9 +281,9 @@ class Headline(NamedTuple):
             lists = f"removed {member} and later added it again"
         else:
             lists = f"removed {member} again"
-        since = "because" if fact.is_listed == fact.is_up else "although"
+        joint = "and" if fact.is_listed == fact.is_up else "although"
         state = "up" if fact.is_up else "down"
-        return f"{self._peer(fact.peers[0])} {lists}, {since} {member} is {state}"
+        return f"{self._peer(fact.peers[0])} {lists}, {joint} {member} is {state}"
 
     def _detection(self, is_wrong: bool) -> str:
         """Describe the explanation's last suspicion or removal, as in `peer 1 removed peer 2`.
@@ -326,13 +329,17 @@ class Headline(NamedTuple):
         match fact:
             case RoundTally():
                 return self._tally(fact)
-            case ReplicasLogged():
-                agreed = pluralize(len(fact.agreed), "replica")
-                return f"{agreed} reported success for {asked}, and the quorum is {fact.quorum}"
+            case ReplicasLogged() if fact.outcome == "failure" or fact.logged == "fail":
+                return f"the coordinator reported a failure for {asked}"
+            case NoResult(is_over=False):
+                return f"{asked} has no answer yet"
+            case ReplicasLogged() | NoResult() | PeerAnswered(outcome="timeout"):
+                return f"{asked} got no valid answer in time"
             case WrongResult():
-                return self._wrong_result(fact)
+                after = f" after a confirmed {fact.after}" if fact.after else ""
+                return f"peer {fact.peers[0]} wrongly {fact.deed}{after}"
             case RefusalDecided():
-                return self._refusal(fact)
+                return f"{asked} found {_FOUND[fact.state]}"
             case CoordinatorLost():
                 return f"the coordinator stopped, and {asked} got no answer"
             case NoTimeLeft():
@@ -340,38 +347,9 @@ class Headline(NamedTuple):
             case OperationSlow():
                 return f"{asked} took {fact.took:,} ticks rather than {fact.usual:,}"
             case PeerAnswered():
-                did = {"success": "answered", "failure": "refused"}.get(
-                    fact.outcome, "stopped working on"
-                )
+                did = "answered" if fact.outcome == "success" else "refused"
                 return f"peer {fact.peers[0]} {did} {asked} {_when(fact.trigger)}"
-            case NoResult():
-                return self._no_result(fact)
         return ""
-
-    def _wrong_result(self, fact: WrongResult) -> str:
-        did = f"peer {fact.peers[0]} wrongly {fact.deed}"
-        if missed := self._find(WriteMissed):
-            write = "delete" if missed.value is None else "write"
-            return f"a replica missed a {write}, and {did}"
-        return f"{did} after a confirmed {fact.after}" if fact.after else did
-
-    def _refusal(self, fact: RefusalDecided) -> str:
-        asked = self._asked
-        if self._incidents and self._find(NeverWritten):
-            return f"{fact.key} was never written, and {asked} found nothing"
-        if fact.state == "absent":
-            return f"{asked} found nothing"
-        if fact.state == "exists":
-            return f"{asked} found that the key already existed"
-        return f"{asked} found that the key had another value"
-
-    def _no_result(self, fact: NoResult) -> str:
-        end = f"{self._asked} {'got no answer' if fact.is_over else 'has no answer yet'}"
-        if not (fact.trigger and fact.sent_nothing):
-            return end
-        if self._incidents or self._other_cause():
-            return end  # The headline already has a cause.
-        return f"peer {fact.peers[0]} sent nothing {_when(fact.trigger)}, and {end}"
 
     def _tally(self, fact: RoundTally) -> str:
         asked = self._asked
@@ -381,18 +359,12 @@ class Headline(NamedTuple):
         if fact.outcome is None:
             return f"{asked} has not ended: it has {got} and needs {fact.quorum}"
         if (waits := self._find(StoreWaits)) and waits.peers:
-            whom = name_peers(waits.peers)
-            awaited = set(waits.peers)
-            if awaited == self._named:
-                whom = verb(len(awaited), "it", "them")
-            elif awaited < self._named:
-                whom = f"{number_word(len(awaited))} of them"
-            return f"the store waited for {whom}, and {asked} timed out"
+            return f"the store waited for {name_peers(waits.peers)}, and {asked} timed out"
         tally = f"{asked} got {got} and needed {fact.quorum}"
         if fact.outcome == "timeout":
             return tally
         if fact.outcome == "success" and replies >= fact.quorum:
-            return f"{tally}, so it succeeded"
+            return f"{tally}, and it succeeded"
         reported = "a success" if fact.outcome == "success" else "a failure"
         return f"{tally}, but the store reported {reported}"
 
@@ -400,6 +372,11 @@ class Headline(NamedTuple):
 def _did(changes: Sequence[PeersChanged]) -> str:
     deeds = [change.verb + change.manner for change in changes]
     return ", and ".join(deeds) if any(change.within for change in changes) else join_words(deeds)
+
+
+def _earlier_write(fact: KeyInTheWay) -> str:
+    did = OPERATIONS[fact.operation].participle
+    return f"operation {fact.writer} {did} {fact.key} at tick {fact.tick}"
 
 
 def _when(trigger: Trigger) -> str:

@@ -143,7 +143,7 @@ class NoFaultYet(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return "No fault had happened, so the cause is in the code or the settings."
+        return "No fault had happened."
 
 
 class IncidentOrigin(Fact, frozen=True):
@@ -166,7 +166,7 @@ class IncidentOrigin(Fact, frozen=True):
     @property
     def text(self) -> str:
         if self.by == "code":
-            return "An error in the peers' code caused this."
+            return "The peers' code had an error."
         if self.by == "settings":
             return "This event comes from the scenario's settings, not from an AT line."
         origins = {

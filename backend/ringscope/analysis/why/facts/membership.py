@@ -67,13 +67,13 @@ class NoHeartbeat(Fact, frozen=True):
         delivery_outcomes = self.fates.clause if self.fates else ""
         shun = (
             f"peers with a {newer} suspected {observer} or did not have it in their member "
-            f"lists. So these peers sent no gossip to {observer}"
+            f"lists. These peers sent no gossip to {observer}"
         )
         text = {
             "hindered": f"no {newer} reached {observer}: {delivery_outcomes}",
             "stopped": f"{member} did not increase its heartbeat",
             "unlisted": (
-                f"{member} did not have {observer} in its member list, so it sent no heartbeat to "
+                f"{member} did not have {observer} in its member list, and sent no heartbeat to "
                 f"{observer}"
             ),
             "far": (

@@ -22,13 +22,10 @@ type ListUpdate = Literal["newer", "added", "trusted", "removed"]
 _MEMBERS_NAMED = 12
 _CONTENTS = {
     "settle": (
-        "a query for the receiver's copy of {key}. The reason is that operation {number} left a "
+        "a query for the receiver's copy of {key}. Operation {number} had left a "
         "contested copy. A contested copy does not count until it is repaired"
     ),
-    "query": (
-        "a query for the receiver's copy of {key}, because operation {number} needs to {kind} the "
-        "key"
-    ),
+    "query": "a query for the receiver's copy of {key}, for operation {number} ({kind})",
     "repair": "the newest copy of {key} ({copy}), to repair the replicas",
     "write": "the new copy of {key} ({copy}), in the write round of operation {number}",
     "reply": "its reply to operation {number} on {key}: {copy}",
@@ -52,12 +49,12 @@ _REACTIONS: dict[Reaction, str] = {
     "handed-over": (
         "{who} handed over the part of the ring for which the two peers' member lists agree."
     ),
-    "lists-differ": "{who} did not reply, because the two peers' member lists do not agree yet.",
+    "lists-differ": "{who} did not reply. The two peers' member lists did not agree yet.",
     "still-waits": "{who} was still waiting for a hand-over of that range of the ring.",
     "waits-no-more": "{who} was no longer waiting for a hand-over of that range of the ring.",
     "passed-on": "{who} passed the message on to peer {other}.",
     "unwrapped": "{who} handled the message as if peer {other} had sent it directly.",
-    "refused-leaving": "{who} refused the copies, because it was also leaving.",
+    "refused-leaving": "{who} refused the copies. It was also leaving.",
     "later-term": "{who} replied only with its own term, which is later than the sender's term.",
     "in-term": "{who} was in term {other} after it handled the message.",
     "replied": "{who} replied.",
@@ -123,7 +120,7 @@ class MessageMoved(Fact, frozen=True):
 
 
 class MessageHindered(Fact, frozen=True):
-    """The message with the id `message` was lost or delayed. `faults` are the known causes.
+    """The message with the id `message` was lost or delayed. `faults` have hit it.
 
     `fate` is its delivery outcome in words, such as "cut off".
     """
@@ -134,10 +131,7 @@ class MessageHindered(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        because = join_words(fault.clause for fault in self.faults)
-        if because:
-            return f"The message was {self.fate}, because {because}."
-        return f"The message was {self.fate}."
+        return " ".join([f"The message was {self.fate}.", *(fault.text for fault in self.faults)])
 
 
 class TargetDown(Fact, frozen=True):
@@ -234,7 +228,7 @@ class MessagesMissed(Fact, frozen=True):
         delivery_outcome = self.fate + in_brackets(self.lines)
         if self.fate == "down":
             had = "{} at tick {}".format(*self.down) if self.down else "not started"
-            delivery_outcome = f"not received, because the receiver had {had}"
+            delivery_outcome = f"not received: the receiver had {had}"
         route = f"from {peer_set(self.sources)} to {peer_set(self.peers)}"
         return (
             f"{pluralize(self.count, 'message')}{whose} {route} ({join_words(self.names, NAMED)}) "

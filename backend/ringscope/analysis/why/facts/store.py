@@ -17,10 +17,8 @@ type NextRound = Literal[
 
 REJECTIONS: dict[Rejection, str] = {
     "newer-copy": "kept a newer copy",
-    "newer-query": "rejected the copy, because it had already received the query of a newer write",
-    "replica-gone": (
-        "rejected the copy, because another replica had agreed to the write but was now gone"
-    ),
+    "newer-query": "rejected the copy: it had already received the query of a newer write",
+    "replica-gone": "rejected the copy: another replica had agreed to the write but was now gone",
 }
 
 
@@ -36,19 +34,19 @@ class RoundBegan(Fact, frozen=True):
     def text(self) -> str:
         peer = peer_list(self.peers)
         name = "query" if self.round == "query" else "write"
-        again = f"So {peer} began the {name} round again"
+        again = f"Then {peer} began the {name} round again"
         unconfirmed = (
             f"No quorum had confirmed the newest copy. To repair that copy, {peer} began the "
             f"{name} round again."
         )
         if self.round == "repair":
-            sent = f"So {peer} sent this copy to all replicas"
+            sent = f"Then {peer} sent this copy to all replicas"
             unconfirmed = f"Write round: no quorum had confirmed the newest copy. {sent}."
         return {
             "replicas": f"The key's replicas had changed to {peer_list(self.replicas)}. {again}.",
             "allowed": (
-                f"Write round: the replicas' replies showed that the write was allowed, so {peer} "
-                "sent the new copy to all replicas."
+                f"Write round: the replicas' replies showed that the write was allowed. Then "
+                f"{peer} sent the new copy to all replicas."
             ),
             "unconfirmed": unconfirmed,
             "declined": f"A replica rejected the repair. {again}.",
@@ -194,7 +192,7 @@ class RepliesUseless(Fact, frozen=True):
         if self.why == "disagreement":
             return (
                 f"{self.who} replied, but the replicas disagreed about which peers store the key. "
-                f"So {verb(len(self.peers), 'this reply', 'these replies')} did not count towards "
+                f"{verb(len(self.peers), 'This reply', 'These replies')} did not count towards "
                 "the quorum."
             )
         writer = f" (from operation {self.writer})" if self.writer else ""
@@ -261,7 +259,7 @@ class RoundTally(Fact, frozen=True):
         # Only a buggy store succeeds without a quorum.
         if self.outcome == "success" and len(self.replied) < self.quorum:
             return (
-                f"The operation had no quorum by tick {self.tick}: {clause}. Even so, the store "
+                f"The operation had no quorum by tick {self.tick}: {clause}. But the store "
                 "reported that the operation had succeeded."
             )
         if self.same:
@@ -269,7 +267,7 @@ class RoundTally(Fact, frozen=True):
             clause = f"{same} replied with the same copy, and the quorum is {self.quorum}"
         if self.outcome == "success":
             repair = "the newest copy needed a repair: " if self.round == "repair" else ""
-            return f"{capitalize(repair + clause)}. So the operation succeeded {when}."
+            return f"{capitalize(repair + clause)}. The operation succeeded {when}."
         return f"{capitalize(clause)}. The operation timed out {when}."
 
 
@@ -300,7 +298,7 @@ class RefusalDecided(Fact, frozen=True):
             why = f"operation {self.writer} had deleted key {self.key}"
         else:
             why = f"key {self.key} {state[self.state]} after operation {self.writer}"
-        return f"The operation failed at tick {self.tick}, because {why}."
+        return f"The operation failed at tick {self.tick}: {why}."
 
 
 class NoTimeLeft(Fact, frozen=True):
@@ -350,11 +348,10 @@ class WriteState(Fact, frozen=True):
     def text(self) -> str:
         return {
             "unsent": "Nothing was written.",
-            "stored": f"{self.who} stored the write, so it may still take effect.",
+            "stored": f"{self.who} stored the write. It may still take effect.",
             "replaced": f"{self.who} stored the write, but no peer has it any more.",
             "in-flight": (
-                "No peer had stored the write yet, but it was on its way, so it may still take "
-                "effect."
+                "No peer had stored the write yet, but it was on its way. It may still take effect."
             ),
             "unstored": "No peer had stored the write.",
         }[self.state]
@@ -416,7 +413,7 @@ class WriteStored(Fact, frozen=True):
         text += f"{peer_list(self.peers)}."
         if self.quorums:
             text += (
-                f" The quorum sizes are {join_words(self.quorums)}, so the two quorums do not "
+                f" The quorum sizes are {join_words(self.quorums)}. Two such quorums do not "
                 "always have a replica in common."
             )
         return text
@@ -441,14 +438,15 @@ class WriteMissed(Fact, frozen=True):
     @property
     def text(self) -> str:
         name = name_copy(self.value)
-        belonged = (
-            f"according to peer {self.coordinator}, the key belonged to {peer_set(self.replicas)}"
-        )
+        if self.why == "not-sent":
+            return (
+                f"Peer {self.coordinator} did not send {name} to {peer_set(self.peers)}. According "
+                f"to its member list, the key belonged to {peer_set(self.replicas)}."
+            )
         did = {
-            "not-sent": f"missed {name}: {belonged}",
             "not-yet": f"did not have {name} yet at tick {self.until}",
             "network": f"missed {name}: {self.fates.clause if self.fates else ''}",
-            "down": f"{verb(len(self.peers), 'was', 'were')} down, and so missed {name}",
+            "down": f"{verb(len(self.peers), 'was', 'were')} down, and missed {name}",
             "ignored": f"received {name}, but did not store it",
         }
         return f"{self.who} {did[self.why]}."
@@ -470,7 +468,7 @@ class WriteLost(Fact, frozen=True):
         name = name_copy(self.value)
         did = {
             "crashed": f"crashed while holding {name}",
-            "left": f"left the group and so lost {name}",
+            "left": f"left the group while holding {name}",
             "dropped": f"handed the key over and dropped {name}",
         }.get(
             self.how, f"replaced {name} with {name_copy(self.by)}, which had a {self.how} version,"
@@ -495,9 +493,8 @@ class HoldersUnlisted(Fact, frozen=True):
         where = disks if self.down == self.holders else ""
         return (
             f"Only {peer_set(self.holders)} had {name_copy(self.value)}{where}. But "
-            f"{peer_list(self.peers)} had continued without {peer_set(self.holders)}, because the "
-            "store does not wait for peers that it considers dead. If the store waited, the last "
-            "surviving peer could never serve clients again."
+            f"{peer_list(self.peers)} had continued without {peer_set(self.holders)}. The "
+            "store does not wait for peers that it considers dead."
         )
 
 
@@ -558,7 +555,7 @@ class CopyRepaired(Fact, frozen=True):
         end = ends.get(self.promised_outcome or "", "")
         return (
             f"{text} Operation {self.promised_to} ({self.promised_kind} {self.key}{end}) had "
-            "reserved the key. So the repair had to override that reservation."
+            "reserved the key. The repair overrode that reservation."
         )
 
 

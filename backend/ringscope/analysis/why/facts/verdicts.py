@@ -7,7 +7,7 @@ from ringscope.analysis.why.facts.clients import CoordinatorLost, WrongResult
 from ringscope.analysis.why.facts.code import NoResult, PeerAnswered, ReplicasLogged
 from ringscope.analysis.why.facts.fact import Fact
 from ringscope.analysis.why.facts.store import NoTimeLeft, OperationSlow, RefusalDecided, RoundTally
-from ringscope.support.phrasing import peer_list, pluralize
+from ringscope.support.phrasing import join_words, peer_list, pluralize
 
 #: The facts that say what decided an operation.
 type OutcomeFact = (
@@ -21,9 +21,6 @@ type OutcomeFact = (
     | RefusalDecided
     | RoundTally
 )
-
-#: The fallback clause for a failed check when we did not find out how it came to fail.
-OTHER_LINES = "the log's lines differ from the lines that the test expects"
 
 
 class PropertyViolated(Fact, frozen=True):
@@ -104,8 +101,8 @@ class LogLine(Fact, frozen=True):
 class CheckOutgrown(Fact, frozen=True):
     """States that a grading check failed because the course's test does not expect some actions.
 
-    `lines` has these actions as scenario lines. The protocol seems correct, since the `properties`
-    hold so far. `how` says what was unexpected:
+    `lines` has these actions as scenario lines. The `properties` hold so far.
+    `how` says what was unexpected:
 
     - `joins`, `removals`: the log has different joins or removals than the test expects.
     - `quorum`: an `operation` that should fail still had a quorum. `peers` are its new replicas.
@@ -140,11 +137,13 @@ class CheckOutgrown(Fact, frozen=True):
                 f"the test expects different {self.how} in the log, although the logged "
                 f"{self.how} are correct"
             )
-        return OTHER_LINES
+        return "the log's lines differ from the lines that the test expects"
 
     @property
     def text(self) -> str:
-        return f"The protocol behaved correctly, but {self.clause}."
+        return (
+            f"There is no violation of {join_words(self.properties, last='or')}, but {self.clause}."
+        )
 
 
 class DefectFound(Fact, frozen=True):

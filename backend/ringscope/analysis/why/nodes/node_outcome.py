@@ -179,6 +179,8 @@ class NodeOutcome(ExplainedOutcome):
             [peer for peer in refused if traced.stored and not self._holds(peer)],
             sorted(set(started.replicas) - set(reports)),
             started.quorum,
+            self._ended.outcome,
+            self._ended.logged,
         )
 
     def _holds(self, peer: int) -> bool:

@@ -35,8 +35,7 @@ def keep_causes_of_wrong_value(
     """Keep the calls that show how a wrong answer, a false invariant or an exception came about."""
     affected = _keep_affected(selection, affected, may_be_idle=False)
     _keep_races(selection, affected)
-    if selection.is_short:
-        _keep_blocked_sender(selection, blocked)
+    _keep_disturbed_sender(selection, blocked)
 
     dependencies = list(selection.flow.distances(selection.essential))
     _keep_unusual_suspects(selection, dependencies)
@@ -157,6 +156,26 @@ def _keep_races(selection: Selection, affected: Iterable[HandlerCall]) -> None:
             selection.keep_best_new(rivals)
         if selection.is_short:  # The rival may have taken the last spare step.
             selection.keep(find_sender(late))
+
+
+def _keep_disturbed_sender(selection: Selection, blocked: Sequence[SentMessage]) -> None:
+    """Keep a call whose messages a root cause stopped, and the changes that its others made.
+
+    Without these calls, the story would not show what the root cause did.
+    """
+    if not blocked:
+        return
+    senders = [message.sender for message in blocked]
+    dependencies = selection.flow.distances(selection.essential)
+    sender = next((call for call in senders if call in selection.essential), None)
+    sender = sender or next((call for call in reversed(senders) if call in dependencies), None)
+    sender = sender or selection.find_best(senders)
+    if sender:
+        selection.keep(sender)
+        receivers = (message.receiver for message in sender.sent if message.receiver)
+        used = [call for call in receivers if call in dependencies]
+        if not selection.has_essential(used):
+            selection.keep(*used[:1])
 
 
 def _keep_blocked_sender(

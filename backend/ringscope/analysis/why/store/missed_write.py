@@ -114,7 +114,10 @@ class MissedWrite:
         for fact in merge_facts(link.fact for link in links):
             alike = (link for link in links if replace(link.fact, peers=fact.peers) == fact)
             messages = {message.id: message for link in alike for message in link.messages}
-            part: Part = "cause" if isinstance(fact, CopyObtained | CopyRepaired) else "missing"
+            # A peer that was no replica at that time was not meant to get the write.
+            was_no_replica = isinstance(fact, WriteMissed) and fact.why == "not-sent"
+            is_usual = was_no_replica or isinstance(fact, CopyObtained | CopyRepaired)
+            part: Part = "cause" if is_usual else "missing"
             yield new_step(fact, part, messages.values())
 
     def unlisted_holders(self) -> Iterator[HoldersUnlisted]:
