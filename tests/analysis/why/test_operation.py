@@ -39,7 +39,7 @@ def test_write_is_explained_by_its_query_round_and_write_round() -> None:
     explanation = explain(f"AT 30 CREATE tea hot VIA {REST[0]}\n", 1)
     assert explanation.question.endswith("succeed?")
     assert explanation.answer == (
-        "In the write round, all 3 replicas confirmed the new copy, and the quorum is 2. So the "
+        "In the write round, all 3 replicas confirmed the new copy, and the quorum is 2. The "
         "operation succeeded at tick 34."
     )
     assert [(step.tick, step.text.split(":")[0]) for step in explanation.steps] == [
