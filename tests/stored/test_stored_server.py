@@ -49,10 +49,13 @@ def seen(client: FlaskClient, run: str) -> dict[str, Any]:
             for op in get("/history")["operations"]
             if op["kind"] != "create" or op["outcome"] != "success"
         ],
-        "points": [
-            grade[assignment] and grade[assignment]["total"] for assignment in ("mp1", "mp2")
-        ],
+        "points": [count_final_points(grade[assignment]) for assignment in ("mp1", "mp2")],
     }
+
+
+def count_final_points(section: Any) -> int:
+    """Earlier releases left the provisional points of an unfinished run out of its total."""
+    return section["total"] - sum(check["provisional_points"] for check in section["checks"])
 
 
 def as_then(today: Any, then: Any) -> Any:

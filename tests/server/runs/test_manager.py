@@ -475,7 +475,7 @@ def test_a_verdict_stored_without_an_audit_gets_it_and_keeps_its_outcome(
     text = "MAX_NNB: 4\nTICKS: 60\nAT 20 FAIL 3\n"
     grade = runs.start(new_run(RunInputs("crash", text, 1), tick=60)).grade()
     old = replace(grade.verdict, outcome=outcome, fault_tolerance="unchecked", answers=())
-    old = replace(old, subject=None, cause=None)
+    old = replace(old, subject=None, cause=None, revision=0)
     runs._storage.save_grade(replace(grade, verdict=old))
     verdict = open_runs().grade(grade.run).verdict
     assert (verdict.outcome, verdict.fault_tolerance) == (outcome, "survived")
@@ -492,7 +492,7 @@ def test_a_check_in_a_grade_of_release_0_14_applies_if_it_has_failed_the_run(
     [check] = today.mp2.checks
     assert (today.verdict.outcome, check.applies) == ("passed", False)
     counted = replace(today.mp2, checks=[replace(check, applies=True)])
-    given = replace(today.verdict, outcome=outcome, answers=(), cause=None)
+    given = replace(today.verdict, outcome=outcome, answers=(), cause=None, revision=0)
     runs._storage.save_grade(replace(today, mp2=counted, verdict=given))
     grade = open_runs().grade(today.run)
     assert (grade.verdict.outcome, grade.mp2.checks[0].applies) == (outcome, applies)
@@ -506,7 +506,7 @@ def test_a_grade_of_release_0_14_stays_as_it_was_given_when_its_run_is_opened(
     today = runs.start(new_run(RunInputs("pause", text, 1), tick=160)).grade()
     assert today.verdict.outcome == "passed"
     given = replace(today.verdict, outcome="failed", summary="Failed.", answers=(), cause=None)
-    runs._storage.save_grade(replace(today, verdict=given))
+    runs._storage.save_grade(replace(today, verdict=replace(given, revision=0)))
 
     restarted = open_runs()
     unopened = restarted.grade(today.run)
@@ -517,6 +517,22 @@ def test_a_grade_of_release_0_14_stays_as_it_was_given_when_its_run_is_opened(
         assert (grade.verdict.outcome, grade.verdict.summary) == ("failed", "Failed.")
     assert unopened.note == session.grade().note
     assert "Passed" in unopened.note
+
+
+@pytest.mark.parametrize("outcome", ["passed", "failed"])
+def test_a_grade_of_release_0_15_keeps_its_outcome_but_not_its_advice(
+    open_runs: Open, outcome: str
+) -> None:
+    runs, replace = open_runs(), msgspec.structs.replace
+    text = "MAX_NNB: 4\nTICKS: 60\nAT 20 FAIL 3\n"
+    today = runs.start(new_run(RunInputs("crash", text, 1), tick=60)).grade()
+    words = replace(today.verdict.answers[0], advice="No code has to change.")
+    given = replace(today.verdict, outcome=outcome, answers=(words,), revision=0)
+    runs._storage.save_grade(replace(today, verdict=given))
+    verdict = open_runs().grade(today.run).verdict
+    assert verdict.outcome == outcome
+    assert "No code" not in verdict.answers[0].text
+    assert ("“Passed”" in verdict.answers[0].advice) == (outcome == "failed")
 
 
 def test_a_full_database_refuses_new_runs_but_lets_a_run_finish(

@@ -26,6 +26,9 @@ from ringscope.checking.result.verdict import (
     worst_of,
 )
 
+#: Raise this when a release decides differently. A server then checks its stored grades again.
+REVISION = 1
+
 #: The causes of a pass:
 #: - "course": An unchanged test of the course has given full points.
 #: - "missed-harm": It has, but the member lists stay wrong, in a way that is no proven bug.

@@ -37,6 +37,7 @@ from ringscope.checking.course.subject import (
 )
 from ringscope.checking.history.node_errors import NodeErrors
 from ringscope.checking.result.decision import (
+    REVISION,
     Result,
     ResultCause,
     apply_ending,
@@ -86,6 +87,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
             what they assume, or a limit has stopped C++. It is null in a grade that an older
             release stored.
         harm: The harm that the result names first, if it names any.
+        revision: The version of the rule that has decided. It is 0 up to release 0.15.
     """
 
     outcome: GradingVerdict
@@ -98,6 +100,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
     cause: ResultCause | None = None
     inapplicable: tuple[str, ...] | None = None
     harm: FinalHarm | None = None
+    revision: int = 0
 
     @classmethod
     def of(
@@ -124,6 +127,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
             result.cause,
             inapplicable,
             result.worst_harm,
+            REVISION,
         )
 
     @property

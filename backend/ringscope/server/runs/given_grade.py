@@ -4,12 +4,13 @@ from msgspec.structs import replace
 
 from ringscope.analysis.runs.engine import RunGrade
 from ringscope.checking.course.report import Section
+from ringscope.checking.result.decision import REVISION
 from ringscope.checking.result.text import WORDS
 
 
 def is_from_earlier_release(stored: RunGrade) -> bool:
-    """Return whether the grade of a finished run was `stored` by release 0.14 or earlier."""
-    return stored.verdict is None or stored.verdict.cause is None
+    """Return whether the grade of a finished run was `stored` under an earlier rule."""
+    return stored.verdict is None or stored.verdict.revision < REVISION
 
 
 def complete_given_grade(stored: RunGrade, computed: RunGrade) -> RunGrade:
@@ -33,6 +34,9 @@ def complete_given_grade(stored: RunGrade, computed: RunGrade) -> RunGrade:
         "An earlier release gave this grade. If you run the scenario again, its result is "
         f"“{WORDS[verdict.outcome]}”."
     )
+    if given.cause is not None:  # Its advice, such as "No code has to change", no longer holds.
+        first, *details = given.answers
+        given = replace(given, answers=(replace(first, advice=note), *details))
     return replace(stored, verdict=given, tolerance=computed.tolerance, note=note)
 
 

@@ -144,8 +144,8 @@ class RunManager:
             stored = self._storage.grade(run)  # Only finished runs have a stored grade.
             if stored and not is_from_earlier_release(stored):
                 return stored
-            # An older release stored this grade without a cause, and perhaps without an audit.
-            # Computing these can fail, because the run's code may no longer exist.
+            # An older release stored this grade, so it is compared with today's.
+            # Computing that can fail, because the run's code may no longer exist.
             if stored:
                 with suppress(ProblemError):
                     return self.get_viewable(run).grade()
