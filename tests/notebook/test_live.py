@@ -104,7 +104,7 @@ def test_the_output_has_the_ring_and_the_answer_of_the_newest_tick():
     live.inject("FAIL 10", "FAIL 5", "FAIL 2")
     live.step(29)
     still, _ = live._repr_html_().split("<iframe")
-    assert "Beyond the limits after your crash of peers 2, 5 and 10" in still
+    assert "are lost after your crash of peers 2, 5 and 10" in still
     [picture] = pictures_in(still)
     for shown in still, picture:
         assert "at tick 148" in shown

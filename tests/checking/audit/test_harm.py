@@ -193,16 +193,17 @@ NO_PROGRESS = status(150, "progress")
     ("parts", "result"),
     [
         (["AT 40 FAIL 1", NO_PROGRESS], "broken"),
-        (["AT 40 FAIL 1", "AT 150 RESTART 1", NO_PROGRESS], "unchecked"),
+        (["AT 40 FAIL 1", "AT 150 RESTART 1", NO_PROGRESS], "beyond_limits"),
         (["AT 40 FAIL 1", "AT 151 RESTART 1", NO_PROGRESS], "broken"),
-        (["AT 40 FAIL 1", "AT 39 JOIN 6", NO_PROGRESS], "unchecked"),
+        (["AT 40 FAIL 1", "AT 39 JOIN 6", NO_PROGRESS], "beyond_limits"),
         (["AT 40 FAIL 1", "AT 38 JOIN 6", NO_PROGRESS], "broken"),
         (["AT 40 FAIL 2", "AT 50 JOIN 6", NO_PROGRESS], "broken"),
         (["AT 40 FAIL 1", "AT 50 RESTART 1", status(150, "code")], "broken"),
     ],
 )
 def test_a_student_need_not_recover_without_the_introducer(parts, result):
-    assert outline(MadeUpRun(*parts, **STUDENT).period()) == [(result, None)]
+    limit = "no-introducer" if result == "beyond_limits" else None
+    assert outline(MadeUpRun(*parts, **STUDENT).period()) == [(result, limit)]
 
 
 @pytest.mark.parametrize("options", [ASSIGNMENT, {"node": WithOwnLists}])
@@ -213,23 +214,26 @@ def test_other_code_must_recover_after_a_restart_of_the_introducer(options):
 
 @pytest.mark.parametrize(
     ("member", "options", "result"),
-    [(5, STUDENT, "unchecked"), (4, STUDENT, "broken"), (5, {"node": WithOwnLists}, "broken")],
+    [(5, STUDENT, "beyond_limits"), (4, STUDENT, "broken"), (5, {"node": WithOwnLists}, "broken")],
 )
 def test_a_student_may_remove_a_peer_that_has_restarted(member, options, result):
     run = MadeUpRun("AT 40 FAIL 5", "AT 50 RESTART 5", false_removal(150, 2, member), **options)
-    assert outline(run.period()) == [(result, None)]
+    limit = "left-or-returned" if result == "beyond_limits" else None
+    assert outline(run.period()) == [(result, limit)]
 
 
 @pytest.mark.parametrize(
     ("exemption", "removal_at", "result"),
     [
-        ("removed-for-good", 99, "unchecked"),
-        ("left-or-returned", 99, "unchecked"),
+        ("removed-for-good", 99, "beyond_limits"),
+        ("left-or-returned", 99, "beyond_limits"),
         ("removed-for-good", 100, "broken"),
         ("active-fault", 99, "broken"),
     ],
 )
-def test_a_removal_may_be_no_bug_after_a_fault_has_divided_the_group(exemption, removal_at, result):
+def test_a_removal_is_beyond_limits_after_a_fault_has_divided_the_group(
+    exemption, removal_at, result
+):
     period = MadeUpRun().period()
     period.violations = [
         Violation("accuracy", removal_at, "", "Exempt.", "silence"),
@@ -297,7 +301,7 @@ def test_peers_that_miss_a_deadline_are_broken_until_they_recover():
     run = MadeUpRun("AT 40 FAIL 5", removed(120, 5), holding=None)
     results = [run.report(tick).result for tick in (80, 100, 200)]
     assert results == ["unchecked", "broken", "survived"]
-    assert "due by tick 88" in run.report().evidence
+    assert "removed by all in 80 ticks" in run.report().evidence
 
 
 def test_a_new_fault_does_not_hide_a_missed_deadline():
@@ -446,9 +450,9 @@ def test_an_error_in_the_audit_is_compared_with_an_audit_of_the_control():
     assert blame_of(MadeUpRun(audits=audits, control_audits=audits)) == ("other", 1)
 
 
-def test_an_error_in_the_audit_may_be_no_bug_after_a_restart_of_the_introducer():
+def test_an_error_in_the_audit_is_beyond_limits_after_a_restart_of_the_introducer():
     run = MadeUpRun("AT 40 FAIL 1", "AT 50 RESTART 1", audits={0: intact(error=ERROR)}, **STUDENT)
-    assert outline(run.period()) == [("unchecked", None)]
+    assert outline(run.period()) == [("beyond_limits", "no-introducer")]
 
 
 def test_a_read_of_a_failed_write_is_not_examined_in_a_run_with_too_many_events(monkeypatch):

@@ -145,8 +145,8 @@ def test_a_built_in_detector_is_trusted_to_have_waited_for_t_cleanup():
         (intact(), [], "copies not checked"),
         (intact(shows_copies=True), [], "copies not checked"),
         (intact(), [status(1, "replicas", "holds")], "copies not checked"),
-        (intact(shows_copies=True), [status(1, "replicas", "holds")], "all copies restored"),
-        (intact(shows_copies=True), [written(10)], "all copies restored"),
+        (intact(shows_copies=True), [status(1, "replicas", "holds")], "copies not checked"),
+        (intact(shows_copies=True), [written(10)], "repair not tested (no copy was lost)"),
         (intact(shows_copies=True), [written(10, peers=[2, 3])], "lacks a copy"),
         (intact(shows_copies=True, differing=1), [written(10)], "differ"),
     ],
@@ -231,7 +231,7 @@ def test_an_added_fault_is_survived_from_its_audit_on(fault, settled):
         (CRASH, "Survived your crash of peer 5"),
         ("AT 40 DROP 0.1 UNTIL 60", "Survived your message loss"),
         ("AT 40 DROP 0.1", "Survived your message loss so far"),
-        ("AT 199 FAIL 5", "Not decided after your crash of peer 5"),
+        ("AT 199 FAIL 5", "Too little evidence about your crash of peer 5"),
         ("AT 40 DROP MESSAGE reply NUMBER 999", "Fault tolerance was not tested"),
     ],
 )
@@ -290,7 +290,7 @@ def test_the_planned_timeout_stays_planned_if_the_user_crashes_one_of_its_replic
 def test_harm_after_the_last_answer_has_no_blame_and_names_no_fault():
     report = MadeUpRun(added(CRASH), audits={100: lost("tea")}).report()
     assert (report.result, report.blame, report.keys) == ("beyond_limits", "", KeyCounts(lost=1))
-    assert report.headline == "Beyond the limits"
+    assert report.headline == "1 key is lost"
     assert report.faults[0].keys == KeyCounts(intact=1)
 
 
@@ -387,11 +387,11 @@ def test_a_pause_long_before_a_removal_or_after_it_is_not_its_reason(pause):
             ["completeness", "accuracy", "progress"],
             "all member lists correct, no live peer removed.",
         ),
-        ([], ["consistency", "progress"], "no wrong answer, clients get answers."),
+        ([], ["consistency", "progress"], "no wrong answer."),
         (
             [status(60, "accuracy", kind="removed-alive", peers=(1, 5))],
             ["completeness"],
-            "unreachable peers were removed and taken back.",
+            "all member lists correct again after a live peer was removed.",
         ),
     ],
 )
@@ -427,18 +427,19 @@ def test_a_loss_stays_harm_if_no_restart_follows_it():
     ("without", "phrase"),
     [
         (0, "after your crash"),
-        (3, "perhaps not because of your crash"),
+        (3, "4 keys are lost after your crash"),
         (4, "also without your crash"),
     ],
 )
-def test_the_headline_says_how_sure_the_blame_is(without, phrase):
+def test_lost_keys_are_compared_with_the_run_without_the_fault(without, phrase):
     loss = "AT 20 DROP 0.1"
     control = lost(*"abcd"[:without]) if without else intact()
     run = MadeUpRun(
         loss, added(CRASH), audits={0: lost(*"abcd")}, control=[loss], control_audits={0: control}
     )
     assert phrase in run.report().headline
-    assert ("number is 3" in run.report().evidence) == (without == 3)
+    counts = f"{without} of {without} keys are lost" if without else "1 of 1 key is intact"
+    assert f"(see key a). Without your fault, {counts}." in run.report().evidence
 
 
 @pytest.mark.parametrize(
@@ -480,27 +481,32 @@ def test_an_answer_that_stays_open_covers_the_ticks_after_its_audit():
 @pytest.mark.parametrize(
     ("tick", "audit", "words"),
     [
-        (45, intact(), "Not decided yet after"),
-        (60, intact(doubt=Doubt("a doubt.")), "Not decided after"),
+        (45, intact(), "Still checking"),
+        (60, intact(doubt=Doubt("a doubt.")), "Too little evidence"),
     ],
 )
-def test_an_answer_says_yet_only_if_waiting_can_change_it(tick, audit, words):
+def test_an_answer_says_still_only_if_waiting_can_change_it(tick, audit, words):
     assert MadeUpRun(added(CRASH), audits={0: audit}).report(tick).headline.startswith(words)
 
 
 @pytest.mark.parametrize(
-    ("parts", "node", "phrase"),
+    ("parts", "node", "headline", "is_beyond_limits"),
     [
-        ([status(50, "code")], OnRing, "a bug under any faults"),
-        ([status(50, "invariant")], OnRing, "the faults do not explain it"),
-        ([*TWO_DOWN, timeout(50)], OnRing, "A bug is not excluded"),
-        ([*TWO_DOWN, timeout(50)], None, "This is not a bug"),
-        ([timeout(50)], None, "allowed so soon after a fault"),
-        ([timeout(50)], OnRing, "This may be a bug"),
+        ([status(50, "code")], OnRing, "The code had an error", False),
+        ([status(50, "invariant")], OnRing, "The guarantee “invariant” was violated", False),
+        ([*TWO_DOWN, timeout(50)], OnRing, "An operation did not succeed", True),
+        ([*TWO_DOWN, timeout(50)], None, "An operation did not succeed", True),
+        ([timeout(50)], None, "An operation did not succeed", True),
+        ([timeout(50)], OnRing, "An operation did not succeed", False),
     ],
 )
-def test_the_evidence_says_whether_harm_is_a_bug(parts, node, phrase):
-    assert phrase in MadeUpRun(CRASH, *parts, node=node).report().evidence
+def test_an_answer_states_the_harm_and_its_limit_but_no_verdict(
+    parts, node, headline, is_beyond_limits
+):
+    report = MadeUpRun(CRASH, *parts, node=node).report()
+    assert report.headline.startswith(headline)
+    assert ("This is beyond the limits: " in report.evidence) == is_beyond_limits
+    assert "bug" not in report.text
 
 
 @pytest.mark.parametrize(
@@ -526,7 +532,9 @@ def test_the_headline_of_a_live_run_names_all_survived_faults():
 
 def test_the_headline_names_only_the_faults_before_the_harm():
     report = MadeUpRun(CRASH, status(60, "invariant"), "AT 60 FAIL 3", "AT 61 FAIL 4").report()
-    assert report.headline == "Broken after the crash of peers 3 and 5"
+    assert (
+        report.headline == "The guarantee “invariant” was violated after the crash of peers 3 and 5"
+    )
 
 
 def test_a_wrong_clock_explains_a_removal_also_beside_another_fault():

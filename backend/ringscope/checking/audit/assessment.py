@@ -38,7 +38,6 @@ from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import ToleranceReport, rank_of
 from ringscope.checking.audit.survival import Survival
-from ringscope.checking.audit.unanswered import RECENT_FAULT
 from ringscope.checking.audit.wording import describe_damage, name_faults, survival_headline
 from ringscope.checking.properties import PropertySummary, faults, new_monitor, summarize_properties
 from ringscope.simulation.cluster import Cluster
@@ -190,7 +189,7 @@ class _WholeRun:
         restoration = self._restorations[-1].headline
         if restoration in report.text:
             return report
-        return replace(report, evidence=f"{report.evidence} {restoration}.")
+        return report.with_sentence(f"{restoration}.")
 
     def _find_harm(self) -> ToleranceReport | None:
         findings = self._period.findings
@@ -203,8 +202,7 @@ class _WholeRun:
         report = report_harm(answer.period, harm, answer.incidents, is_added=True)
         audit = self._period.audit
         if audit and audit.keys.total and audit.keys != answer.report.keys:
-            ending = f"At the end of the run, {describe_damage(audit.keys)}."
-            return replace(report, evidence=f"{report.evidence} {ending}")
+            return report.with_sentence(f"At the end of the run, {describe_damage(audit.keys)}.")
         return report
 
     def _list_lasting_harm(self) -> Iterator[tuple[Harm, EpisodeAnswer]]:
@@ -226,7 +224,7 @@ class _WholeRun:
         """
         harm = attribute(self._period, self._faults)[0]
         if harm.blame != "other":
-            harm = Harm(harm.finding)
+            harm = harm._replace(blame="")
         return report_harm(self._period, harm, self._incidents, is_added=True)
 
     def _report_without_harm(self) -> ToleranceReport:
@@ -243,10 +241,12 @@ class _WholeRun:
         if self._period.audit:
             report = Survival(self._period, self._incidents).report("your")
             if report.result != "survived":
-                return replace(report, headline="Not decided at the end of the run")
-        elif last.report.result == "survived":
+                return report
+        elif last.survival and last.report.result == "survived":
+            # The evidence has to cover all faults in the headline, and the copies as they are now.
             headline = survival_headline(f"your {name_faults(self._incidents)}", self._incidents)
-            report = replace(last.report, headline=headline)
+            evidence = last.survival.describe(self._incidents, self._period)
+            report = replace(last.report, headline=headline, evidence=evidence)
         else:
             return last.report
         if self._restorations:  # "Survived your crash" would hide that keys were missing.
@@ -265,7 +265,7 @@ def conclude(period: Period, answers: Sequence[EpisodeAnswer]) -> Ending:
         incidents = [incident for answer in answers for incident in answer.incidents]
     else:
         incidents = list_incidents(period.run.record.faults_before(period.tick))
-    harms = tuple(_as_harm(period, finding) for finding in _list_findings(period, answers))
+    harms = tuple(_as_final_harm(period, harm) for harm in _list_harms(period, answers))
     if not incidents:
         return Ending("", harms, tuple(_list_doubts_without_faults(period, answers)))
     name = f"{'your' if answers else 'the'} {name_faults(incidents)}"
@@ -273,32 +273,43 @@ def conclude(period: Period, answers: Sequence[EpisodeAnswer]) -> Ending:
     found = dict.fromkeys(_list_doubts(period, answers, survival))
     # A fault that is still active may be the reason for the other doubts, so it has to end first.
     doubts = tuple(sorted(found, key=lambda doubt: doubt.kind != "active-fault"))
-    return Ending(name, harms, doubts, "" if doubts else survival.describe())
+    return Ending(name, harms, doubts, "" if doubts else survival.describe(incidents, period))
 
 
-def _list_findings(period: Period, answers: Sequence[EpisodeAnswer]) -> list[Finding]:
+def _list_harms(period: Period, answers: Sequence[EpisodeAnswer]) -> list[Harm]:
     """Return the harm at the end, with the bugs that only the audit of an episode has seen."""
-    bugs = [finding for finding in period.findings if finding.result == "broken"]
-    for answer in answers:
-        bugs += (harm.finding for harm in answer.harms if harm.finding.result == "broken")
-    others = [finding for finding in period.findings if finding.result != "broken"]
-    findings = [*bugs, *(finding for finding in others if finding.is_measured)]
+    harms = [Harm(finding) for finding in period.findings]
+    # A timeout does not fail a run, so it is not worth a control.
+    if answers and not all(finding.timeouts for finding in period.findings):
+        faults = [fault for answer in answers for fault in answer.episode.faults]
+        compared = {harm.finding: harm for harm in attribute(period, faults)}
+        harms = [harm if harm.finding.timeouts else compared[harm.finding] for harm in harms]
+    examples: dict[tuple[str, str], Harm] = {}
+    for harm in harms:
+        if harm.finding.is_measured:
+            examples.setdefault((harm.finding.kind, harm.finding.result), harm)
+    for finding in (harm.finding for answer in answers for harm in answer.harms):
+        if finding.result != "broken":
+            continue
+        when = f"At tick {finding.tick}, " if finding.kind == DAMAGED_KEYS else ""
+        earlier = Harm(finding._replace(text=when + finding.text))
+        examples.setdefault((finding.kind, finding.result), earlier)
     # The audit counts all damaged keys, but a violation names only the first one.
     return sorted(
-        findings, key=lambda found: (found.result != "broken", found.kind != DAMAGED_KEYS)
+        examples.values(),
+        key=lambda harm: (harm.finding.result != "broken", harm.finding.kind != DAMAGED_KEYS),
     )
 
 
-def _as_harm(period: Period, finding: Finding) -> FinalHarm:
+def _as_final_harm(period: Period, harm: Harm) -> FinalHarm:
+    finding = harm.finding
     kind = _HARM_KINDS.get(finding.kind, "guarantee")
     if finding.is_unreadable:
         kind = "unreadable"
-    limit = finding.limit
-    if limit == RECENT_FAULT and finding.timeouts:
-        limit = period.run.measure_limit(finding.timeouts[0]) or limit
+    limit = period.find_exact_limit(finding)
     return FinalHarm(
         kind,
-        capitalize(finding.text),
+        capitalize(harm.text),
         is_bug=finding.result == "broken",
         limit=limit.clause if limit else "",
         guarantee=finding.guarantee,

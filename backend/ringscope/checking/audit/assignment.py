@@ -6,6 +6,7 @@ three copies of each key, which a Python node does not promise by default.
 """
 
 from collections.abc import Iterator
+from itertools import groupby, takewhile
 
 from msgspec.structs import replace
 
@@ -14,15 +15,22 @@ from ringscope.checking.audit.exemptions.course import CourseLimits
 from ringscope.checking.audit.exemptions.evidence import Evidence
 from ringscope.checking.audit.exemptions.table import CPP_EXEMPTIONS, exemptions_of, with_exemption
 from ringscope.checking.audit.record import RunRecord
+from ringscope.checking.audit.unanswered import Limit
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.checking.properties import PropertySummary
 from ringscope.checking.properties.fault_free import find_fault_free_start, recovery_ticks
+from ringscope.checking.properties.property import Disturbances
+from ringscope.events import NodeFailed, OperationStarted
 from ringscope.simulation.scenario.course_driver import INTRODUCER
-from ringscope.support.phrasing import peer_set, pluralize
+from ringscope.support.phrasing import peer_set, pluralize, verb
 
 #: The ticks that a join request needs to reach the introducer.
 _REQUEST_TICKS = 1
+#: The course's `findNodes` returns no replica if the ring has fewer peers.
+_MIN_RING_PEERS = 3
+_SMALL_RING = "small-ring"
+_NEEDS_THREE = "and the assignment needs three replicas"
 
 
 def follows_assignment(record: RunRecord) -> bool:
@@ -57,6 +65,58 @@ def find_start_without_introducer(record: RunRecord, tick: int) -> Incident | No
     return None
 
 
+def find_small_ring(
+    record: RunRecord, tick: int, subject: OperationStarted | NodeFailed | None = None
+) -> Limit | None:
+    """Return the limit for harm in `tick` if a student's store had a ring of under three peers.
+
+    If the whole group was that small, the limit also covers later harm, because keys may have been
+    lost meanwhile. Otherwise it covers only the `subject`, if a fault has shrunk its peer's ring.
+    """
+    if not (follows_assignment(record) and record.scenario.capabilities.uses_ring):
+        return None
+    faults = record.faults_before(tick + 1)
+    first_use = record.operations[0].tick if record.operations else tick
+    if _count_fewest_peers(faults, min(first_use, tick)) < _MIN_RING_PEERS:
+        return Limit(_SMALL_RING, f"fewer than three peers were running, {_NEEDS_THREE}")
+    actions = (incident.action for incident in faults.incidents.all)
+    if subject is None or not any(action and not record.is_scripted(action) for action in actions):
+        return None
+    if isinstance(subject, OperationStarted):
+        peer = subject.coordinator
+        is_small = len(subject.replicas) < min(_MIN_RING_PEERS, record.scenario.replicas)
+    else:
+        peer = subject.peer
+        is_small = record.is_complete(tick) and _count_listed(record, subject) < _MIN_RING_PEERS
+    if is_small:
+        return Limit(_SMALL_RING, f"peer {peer} knew fewer than three peers, {_NEEDS_THREE}")
+    return None
+
+
+def _count_fewest_peers(faults: Disturbances, since: int) -> int:
+    """Return the smallest size of the group from tick `since` on.
+
+    A peer that has crashed with an error still counts, so that no bug excuses the next one.
+    """
+    running = set(range(1, faults.scenario.peers + 1))
+    sizes = []
+    for tick, incidents in groupby(faults.incidents.all, key=lambda incident: incident.began):
+        if tick > since:
+            sizes.append(len(running))
+        for incident in incidents:
+            if incident.peer and incident.kind in STARTS:
+                running.add(incident.peer)
+            elif incident.peer and incident.kind in ABSENCES and not incident.error:
+                running.discard(incident.peer)
+    return min([*sizes, len(running)])
+
+
+def _count_listed(record: RunRecord, error: NodeFailed) -> int:
+    """Return how many peers, including itself, the peer of `error` listed just before it."""
+    earlier = list(takewhile(lambda event: event is not error, record.events))
+    return len({error.peer, *Evidence(record.scenario, earlier).group.listed_by(error.peer)})
+
+
 def find_required_replicas(record: RunRecord, tick: int) -> PropertySummary | None:
     """Return the property "replicas" after `tick` ticks, if only the assignment requires it.
 
@@ -86,7 +146,8 @@ def examine_missing_copies(
     """
     for key, peers in copies.missing:
         text = (
-            f"The copies of {pluralize(copies.incomplete, 'key')} were not restored in time. "
+            f"{pluralize(copies.incomplete, 'key')} {verb(copies.incomplete, 'lacks', 'lack')} a "
+            "copy after the time to recover. "
             f"The newest value of {key} is missing on {peer_set(peers)}."
         )
         yield with_exemption(replace(violation, key=key, text=text), run, CPP_EXEMPTIONS)

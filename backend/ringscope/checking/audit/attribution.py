@@ -11,7 +11,9 @@ from typing import NamedTuple
 from ringscope.checking.audit.finding import DAMAGED_KEYS, Finding
 from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.report import Blame, rank_of
+from ringscope.checking.audit.wording import describe_damage
 from ringscope.simulation.faults.fault import Fault
+from ringscope.support.phrasing import verb
 
 #: Two counts may differ by chance if they are within this many standard deviations.
 _CHANCE_DEVIATIONS = 2
@@ -23,12 +25,19 @@ class Harm(NamedTuple):
     Attributes:
         cases_without: The number of cases of the same kind in the control.
         is_planned: Whether these are timeouts that the course's test has anyway, and so no harm.
+        comparison: A sentence on the same kind of harm in the control, or "".
     """
 
     finding: Finding
     blame: Blame = ""
     cases_without: int = 0
     is_planned: bool = False
+    comparison: str = ""
+
+    @property
+    def text(self) -> str:
+        """The harm, directly followed by its comparison with the control."""
+        return f"{self.finding.text} {self.comparison}".rstrip()
 
 
 def rank_harm(harm: Harm) -> tuple[int, bool]:
@@ -42,7 +51,33 @@ def attribute(period: Period, faults: Sequence[Fault]) -> list[Harm]:
     if not period.findings or period.run.record.was_stopped(period.tick):
         return [Harm(finding, is_planned=finding.is_planned) for finding in period.findings]
     baseline = period.without(faults)
-    return sorted((_compare(finding, baseline) for finding in period.findings), key=rank_harm)
+    harms = []
+    for finding in period.findings:
+        harm = _compare(finding, baseline)
+        if clause := _describe_control(finding, baseline):
+            comparison = f"Without your {verb(len(faults), 'fault', 'faults')}, {clause}."
+            harm = harm._replace(comparison=comparison)
+        harms.append(harm)
+    return sorted(harms, key=rank_harm)
+
+
+def _describe_control(finding: Finding, baseline: Period) -> str:
+    """Return a clause on the harm of the kind of `finding` in `baseline`, or else ""."""
+    if finding.kind == DAMAGED_KEYS:
+        audit = baseline.audit
+        return describe_damage(audit.keys) if audit and audit.keys.total else ""
+    if finding.timeouts:
+        return baseline.count_missing_answers() if baseline.unanswered else ""
+    for summary in baseline.properties:
+        if summary.name != finding.kind:
+            continue
+        is_code = summary.name == "code"
+        guarantee = f"the guarantee “{summary.name}”"
+        if any(other.kind == finding.kind for other in baseline.findings):
+            return "the code has an error too" if is_code else f"{guarantee} is violated too"
+        if summary.standing == "holds":
+            return "the code has no error" if is_code else f"{guarantee} holds"
+    return ""
 
 
 def _compare(finding: Finding, baseline: Period) -> Harm:

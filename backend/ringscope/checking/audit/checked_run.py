@@ -104,24 +104,27 @@ class CheckedRun:
         start = partial(measure_limit, timeout, self._new_copy)
         return self._experiments.get(("limit", timeout.operation.transaction, self._without), start)
 
-    def is_answered_late(self, transaction: int, tick: int) -> bool:
-        """Return whether C++ answers the operation that timed out in `tick`, if clients wait."""
+    def find_late_answer(self, transaction: int, tick: int) -> int | None:
+        """Return when C++ answers an operation that timed out in `tick`, or None if it does not.
+
+        This looks ahead, in a copy whose clients wait as long as the course does.
+        """
         start = partial(self._await_answer, transaction, tick)
         return self._experiments.get(("late", transaction, self._without), start)
 
-    def _await_answer(self, transaction: int, tick: int) -> Steps[bool]:
-        outcomes: list[str] = []
+    def _await_answer(self, transaction: int, tick: int) -> Steps[int | None]:
+        ends: list[OperationEnded] = []
 
         def collect(events: Sequence[AnyEvent]) -> None:
-            ends = (event for event in events if type(event) is OperationEnded)
-            outcomes.extend(end.outcome for end in ends if end.transaction == transaction)
+            all_ends = (event for event in events if type(event) is OperationEnded)
+            ends.extend(end for end in all_ends if end.transaction == transaction)
 
         with closing(self._new_copy()) as copy:
             copy.hosting.await_slow_answers()
             yield from advance(copy, tick, collect)
-            while not (outcomes or copy.finished):
+            while not (ends or copy.finished):
                 yield from advance(copy, copy.tick + 1, collect)
-        return any(outcome in ("success", "failure") for outcome in outcomes)
+        return next((end.tick for end in ends if end.outcome in ("success", "failure")), None)
 
     def list_removable_faults(self, tick: int) -> list[Fault]:
         """Return the faults before `tick` to remove for the next simpler run, if there is one.

@@ -1,15 +1,25 @@
-"""Follow the copies of a user's store, which by default has no property about lost keys.
+"""Follow the copies of a store. By default, a user's store has no property about lost keys.
 
 An audit cannot replace this, because a quorum answers correctly although a copy is missing.
 """
 
+from collections import Counter, defaultdict
 from itertools import islice
 from typing import Any, NamedTuple
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.checking.history.copies import CopyTracker
 from ringscope.checking.history.membership_matrix import MembershipMatrix
-from ringscope.events import AnyEvent, CopyStored, OperationEnded, OperationStarted, TickEnded
+from ringscope.events import (
+    AnyEvent,
+    CopyDropped,
+    CopyStored,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+    PeerLeft,
+    TickEnded,
+)
 from ringscope.simulation.scenario import Scenario
 
 #: The most keys with a missing copy that a state names. Examining one takes several replays.
@@ -35,11 +45,6 @@ class CopiesState(NamedTuple):
     lost: str | None = None
     is_lost_in_crash: bool = False
     is_hidden: bool = False
-
-    @property
-    def is_all_deleted(self) -> bool:
-        """Whether keys have existed in the run, but all of them are now deleted."""
-        return self.tick >= 0 and not (self.has_keys or self.is_hidden)
 
 
 class CopyWatcher:
@@ -116,3 +121,65 @@ class CopyWatcher:
         lacking = set(self._copies.replica_set(key)) - holders
         if lacking:
             self._missing[key] = tuple(sorted(lacking))
+
+
+class RepairCounter:
+    """Counts the copies that went down with their peers, and those that the store has replaced.
+
+    A copy counts as lost if its key is left with fewer than `replicas` copies. A client's write or
+    delete of that key ends the loss, but is no repair.
+
+    Attributes:
+        loss_ticks: The ticks in which copies were lost.
+        restored: The number of replaced copies, by the tick in which they were lost.
+    """
+
+    def __init__(self, replicas: int) -> None:
+        self.loss_ticks: set[int] = set()
+        self.restored = Counter[int]()
+        self._replicas = replicas
+        self._holders: dict[str, set[int]] = defaultdict(set)
+        self._losses: dict[str, list[int]] = defaultdict(list)  # The ticks of unrepaired losses.
+        self._written: set[str] = set()  # The confirmed keys that nobody has tried to delete.
+
+    @property
+    def has_copies(self) -> bool:
+        """Whether a peer has ever shown a copy."""
+        return bool(self._holders)
+
+    def count_short_keys(self) -> int:
+        """Return how many confirmed keys have fewer than `replicas` copies on running peers."""
+        return sum(len(self._holders.get(key, ())) < self._replicas for key in self._written)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Track the holders of each key."""
+        match event:
+            case CopyStored() if event.value is not None:
+                self._on_copy(event)
+            case CopyStored() | CopyDropped():
+                self._holders[event.key].discard(event.peer)
+            case PeerFailed() | PeerLeft():
+                self._on_stop(event.tick, event.peer)
+            case OperationStarted() | OperationEnded() if OPERATIONS[event.kind].deletes:
+                self._written.discard(event.key)
+                self._losses.pop(event.key, None)
+            case OperationEnded(outcome="success") if OPERATIONS[event.kind].stores:
+                self._written.add(event.key)
+
+    def _on_copy(self, event: CopyStored) -> None:
+        holders = self._holders[event.key]
+        holders.add(event.peer)
+        losses = self._losses[event.key]
+        if losses and len(holders) + len(losses) > self._replicas:
+            loss = losses.pop(0)
+            if event.cause != "write":
+                self.restored[loss] += 1
+
+    def _on_stop(self, tick: int, peer: int) -> None:
+        for key, holders in self._holders.items():
+            if peer not in holders:
+                continue
+            holders.remove(peer)
+            if len(holders) < self._replicas:
+                self.loss_ticks.add(tick)
+                self._losses[key].append(tick)

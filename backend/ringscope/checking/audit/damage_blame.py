@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from heapq import merge
 
-from ringscope.checking.audit.assignment import exempt_outdated_answer
+from ringscope.checking.audit.assignment import exempt_outdated_answer, find_small_ring
 from ringscope.checking.audit.exemptions.evidence import Evidence
 from ringscope.checking.audit.exemptions.table import with_exemption
 from ringscope.checking.audit.experiments import Steps
@@ -18,6 +18,7 @@ from ringscope.checking.audit.report import rank_of
 from ringscope.checking.audit.run_blame import list_exemptions
 from ringscope.checking.audit.unanswered import Limit
 from ringscope.checking.audit.violation import Violation
+from ringscope.checking.audit.wording import describe_final_read
 from ringscope.checking.properties import new_monitor, properties_of
 from ringscope.events import AnyEvent, CopyStored, OperationEnded, TickEnded
 from ringscope.simulation.observed_run import EventDispatcher
@@ -72,16 +73,7 @@ class DamageBlame:
             if findings[-1].result == "broken":
                 break
             yield 1.0
-        worst = min(findings, key=lambda finding: rank_of(finding.result))
-        if worst.limit is None:
-            return worst
-        # The reason of one key must not be given for keys that have another.
-        limits = {
-            finding.limit.name: finding.limit for finding in reversed(findings) if finding.limit
-        }
-        others = [limit.clause for name, limit in limits.items() if name != worst.limit.name]
-        clause = ", or because ".join([worst.limit.clause, *others])
-        return worst._replace(limit=Limit(worst.limit.name, clause))
+        return min(findings, key=lambda finding: rank_of(finding.result))
 
     def examine_answers(self, answers: Sequence[OperationEnded]) -> Steps[list[Violation]]:
         """Return a violation for the latest of the wrong `answers`, with its exemption, if any."""
@@ -106,9 +98,9 @@ class DamageBlame:
             note = f"A read returns '{read.value}', which no client wrote to this key."
             return Finding(DAMAGED_KEYS, "broken", note, guarantee=guarantee, is_invented=True)
         if exemption := self._examine_answer(read).excuse_name:
-            return _exempt(limit_of(exemption))._replace(guarantee=guarantee)
+            return _exempt(limit_of(exemption, read.key))._replace(guarantee=guarantee)
         if guarantee not in self._promised:
-            note = "The faults do not explain this, but consistency is not a property of the node."
+            note = "Consistency is not a property of the node."
             return Finding(DAMAGED_KEYS, "unchecked", note)
         return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
 
@@ -120,16 +112,18 @@ class DamageBlame:
 
     def _examine_silence(self, read: OperationEnded) -> Finding:
         for entry in reversed(self._record.unanswered):
-            if entry.operation.transaction == read.transaction and entry.limit:
-                return _exempt(entry.limit)
+            if entry.operation.transaction != read.transaction:
+                continue
+            if limit := find_small_ring(self._record, entry.tick, entry.operation) or entry.limit:
+                return _exempt(limit)
         # Faults that can make the copies of a key differ or vanish can also prevent a quorum.
         if exemption := self._examine_answer(read).excuse_name:
-            return _exempt(limit_of(exemption))
+            return _exempt(limit_of(exemption, read.key))
         # A store on the ring could reach a quorum, or else the timeout would have had a limit.
         is_on_ring = self._scenario.code is not None and self._scenario.capabilities.uses_ring
         if is_on_ring or self._monitor.status("progress") == "violated":
             return Finding(DAMAGED_KEYS, "broken", "", guarantee="progress")
-        return Finding(DAMAGED_KEYS, "unchecked", "The reason is not known. This may be a bug.")
+        return Finding(DAMAGED_KEYS, "unchecked", "")
 
     def _evidence(self, key: str) -> Evidence:
         indexes = merge(self._indexes[None], self._indexes[key])
@@ -138,7 +132,9 @@ class DamageBlame:
 
 def _with_key(finding: Finding, checked: CheckedKey) -> Finding:
     read = checked.read
-    if checked.state == "wrong" and read and read.outcome == "failure":
+    if checked.state == "unanswered" and read:
+        finding = finding._replace(text=describe_final_read(read))
+    elif checked.state == "wrong" and read and read.outcome == "failure":
         note = f"Peer {read.coordinator} does not find this key, although other peers do."
         finding = finding._replace(text=f"{note} {finding.text}".rstrip())
     return finding._replace(key=checked.key)

@@ -6,7 +6,7 @@ import msgspec
 
 #: - "code": The user's code has crashed.
 #: - "data": A key or a confirmed write is lost or wrong.
-#: - "unreadable": A key gets no answer, even after the time to recover.
+#: - "unreadable": No read of a key succeeds, even after the time to recover.
 #: - "wrong-answer": A client got a wrong answer.
 #: - "lists": The member lists stay wrong.
 #: - "guarantee": Another guarantee is violated.
@@ -33,7 +33,7 @@ class FinalHarm(msgspec.Struct, frozen=True):
     """One kind of harm in a finished run.
 
     Attributes:
-        text: The harm, in one or more sentences.
+        text: The harm, followed by the same measurement in the run without the user's faults.
         is_bug: Whether the faults do not explain the harm.
         limit: A clause on how the faults have exceeded the limits, or "". If there is none and
             `is_bug` is false, the reason for the harm is not known.

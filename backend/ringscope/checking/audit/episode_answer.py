@@ -16,7 +16,7 @@ from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import FaultAnswer, ToleranceReport
 from ringscope.checking.audit.survival import Survival
-from ringscope.checking.audit.wording import as_clause, name_faults
+from ringscope.checking.audit.wording import name_faults
 from ringscope.checking.history.incidents import Incident
 from ringscope.events import OperationEnded, OperationStarted
 from ringscope.support.phrasing import join_words, pluralize
@@ -38,6 +38,7 @@ class EpisodeAnswer:
         recovered: The keys that were lost or unanswered until a restart in the episode.
         restoration: The lost keys that a restart in the episode has brought back, or None.
         doubt: Why an episode without harm has too little evidence, or None.
+        survival: The evidence of the recovery, or None if the answer is about harm or no effect.
     """
 
     def __init__(self, run: CheckedRun, episode: Episode, tick: int) -> None:
@@ -57,6 +58,7 @@ class EpisodeAnswer:
             for timeout in harm.finding.timeouts
         }
         self.doubt: Doubt | None = None
+        self.survival: Survival | None = None
         restarts = _list_last_restarts(self.incidents)
         self.recovered = _list_recovered_keys(self.period, restarts)
         self.restoration = _find_restoration(self.period, restarts, self.recovered)
@@ -91,14 +93,13 @@ class EpisodeAnswer:
             return report_untested(f"{lines} had no effect.")
         relevant = [harm for harm in self.harms if not _is_unrelated(harm)]
         if relevant:
-            report = report_harm(self.period, relevant[0], self.incidents, is_added=True)
-            added = [harm for harm in relevant if harm.blame == "added"]
-            if added and added[0] is not relevant[0]:
-                return _with_note(report, "Your fault has added harm", added[0])
-            return report
+            worst = relevant[0]
+            added = next((harm for harm in relevant if harm.blame == "added"), None)
+            other = None if added is worst else added
+            return report_harm(self.period, worst, self.incidents, is_added=True, other=other)
         report = self._report_survival()
         if self.harms:
-            return _with_note(report, "As without your fault", self.harms[0])
+            return report.with_sentence(self.harms[0].text)
         return report
 
     def _report_survival(self) -> ToleranceReport:
@@ -107,6 +108,7 @@ class EpisodeAnswer:
         if self.episode.is_settled and not self._is_cut_short:
             settled = Period(period.run, period.since, self.episode.tick, period.audit)
         survival = Survival(period, self.incidents, settled)
+        self.survival = survival
         if not self.harms:
             self.doubt = next(survival.list_doubts(), None)
         return survival.report("your")
@@ -118,7 +120,7 @@ class EpisodeAnswer:
         is_only_fix = report.result == "beyond_limits" and report.blame == "other"
         if report.result == "survived" or is_only_fix:
             return replace(report, headline=self.restoration.headline)
-        return replace(report, evidence=f"{report.evidence} {self.restoration.headline}.")
+        return report.with_sentence(f"{self.restoration.headline}.")
 
 
 def _is_unrelated(harm: Harm) -> bool:
@@ -126,10 +128,6 @@ def _is_unrelated(harm: Harm) -> bool:
     finding = harm.finding
     is_over = bool(finding.timeouts) or finding.kind in ("consistency", "progress")
     return is_over and harm.blame == "other" and finding.result != "broken"
-
-
-def _with_note(report: ToleranceReport, label: str, harm: Harm) -> ToleranceReport:
-    return replace(report, evidence=f"{report.evidence} {label}: {as_clause(harm.finding.text)}")
 
 
 def _list_recovered_keys(period: Period, restarts: Sequence[Incident]) -> set[str]:

@@ -2,10 +2,11 @@
 
 from typing import NamedTuple
 
-from ringscope.checking.audit.exemptions.table import OUTSIDE, REASONS
+from ringscope.checking.audit.exemptions.table import LOST_STATE, OUTSIDE, REASONS
 from ringscope.checking.audit.report import FaultTolerance
 from ringscope.checking.audit.unanswered import Limit, Unanswered
 from ringscope.checking.audit.violation import Violation
+from ringscope.support.phrasing import as_sentence
 
 #: The kinds of findings that are not named after a property.
 AUDIT_ERROR = "audit-error"
@@ -18,10 +19,19 @@ TEST_TIMEOUTS = "test-timeouts"
 HARM = {
     "consistency": "a client got a wrong answer about {key}",
     "durability": "a write to {key} was lost",
-    "replicas": "some copies of {key} are not restored",
+    "replicas": "a replica of {key} lacks its copy",
     "progress": "an operation on {key} did not succeed",
     "completeness": "the member lists stay wrong",
     "agreement": "the member lists stay different",
+}
+#: The limits whose reason in a search is a guess, or names no key, as facts about a single run.
+_LIMITS = {
+    "lost-replicas": "all replicas that had {key} had crashed",
+    "lost-holders": "all peers that had {key} had crashed",
+    LOST_STATE: "more peers had lost their state than the node has to tolerate",
+    "missed-write": "a write or a repair coincided with a fault or a change of the ring",
+    "replicas-disagree": "an operation or a repair coincided with a fault or a change of the ring",
+    "removed-for-good": "a live peer was removed after a fault",
 }
 
 
@@ -37,8 +47,6 @@ class Finding(NamedTuple):
         timeouts: For missing answers, all these operations. The example comes first.
         is_invented: Whether a key has a value that nobody wrote, for which there is no exemption.
         is_unreadable: Whether the only damage is that keys get no answer.
-        is_bug_in_control: Whether a limit covers the harm, but a run with fewer faults has shown
-            that it is a bug.
         is_only_slow: Whether the missing answer comes after the scenario's timeout.
     """
 
@@ -54,7 +62,6 @@ class Finding(NamedTuple):
     timeouts: tuple[Unanswered, ...] = ()
     is_invented: bool = False
     is_unreadable: bool = False
-    is_bug_in_control: bool = False
     is_only_slow: bool = False
 
     @classmethod
@@ -71,17 +78,13 @@ class Finding(NamedTuple):
         )
         if not violation.excuse:
             return bug
-        key = f"key {violation.key}" if violation.key else "the data"
-        text = f"{HARM[violation.property].format(key=key)}."
-        return bug._replace(
-            result="beyond_limits", text=text, limit=limit_of(violation.excuse_name)
-        )
+        text = describe_harm(violation.property, violation.key)
+        limit = limit_of(violation.excuse_name, violation.key)
+        return bug._replace(result="beyond_limits", text=text, limit=limit)
 
     @property
     def is_measured(self) -> bool:
         """Whether this harm counts for the result of the run even if it is no bug."""
-        if self.kind == AUDIT_ERROR:
-            return False  # It happened only in the copy, and in a state that the code may reject.
         # Outside the node's assumptions, a property gives no verdict. Damage is still measured.
         is_outside = self.limit is not None and self.limit.name == OUTSIDE
         return self.kind == DAMAGED_KEYS or not is_outside
@@ -92,6 +95,16 @@ class Finding(NamedTuple):
         return bool(self.timeouts) and all(entry.is_scripted for entry in self.timeouts)
 
 
-def limit_of(exemption: str) -> Limit:
-    """Return the limit that the exemption with this name stands for."""
-    return Limit(exemption, REASONS[exemption])
+def limit_of(exemption: str, key: str | None = None) -> Limit:
+    """Return the limit that the exemption with this name stands for. `key` is the harmed key."""
+    clause = _LIMITS.get(exemption, REASONS[exemption])
+    return Limit(exemption, clause.format(key=_name_key(key)))
+
+
+def describe_harm(guarantee: str, key: str | None) -> str:
+    """Return the sentence of `HARM` for a violation of `guarantee` that is no bug."""
+    return as_sentence(HARM[guarantee].format(key=_name_key(key)))
+
+
+def _name_key(key: str | None) -> str:
+    return f"key {key}" if key else "the data"

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from typing import NamedTuple
 
+from ringscope.checking.audit.assignment import find_small_ring
 from ringscope.checking.audit.computed_values import (
     ValueHandling,
     may_compute_values,
@@ -23,12 +24,14 @@ from ringscope.checking.audit.key_states import CheckedKey, KeyState, OperationE
 from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import KeyCounts, MisreadKey
+from ringscope.checking.audit.unanswered import Limit
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.history.damage import find_position, list_damaged_keys
 from ringscope.checking.properties import properties_of
 from ringscope.checking.properties.property import DISTURBANCES
 from ringscope.events import AnyEvent, NodeFailed, OperationEnded, OperationStarted
 from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.scenario import Scenario
 
 _KEYS_PER_STEP = 20
@@ -42,6 +45,7 @@ class Audit(NamedTuple):
         damage: Whether that damage is a bug. The finding's text has only a note.
         wrong_answers: The wrong answers that the run's own clients got, with their exemptions.
         error: The first error of the user's code in the copy, if any.
+        error_limit: The limit that covers this error if its peer's ring was too small, or None.
         doubt: Why the audit proves too little although it found no damage, or None.
         shows_copies: Whether any key was seen in a peer's store.
         differing: The number of keys whose copies are not all equal.
@@ -55,6 +59,7 @@ class Audit(NamedTuple):
     damage: Finding | None = None
     wrong_answers: Sequence[Violation] = ()
     error: NodeFailed | None = None
+    error_limit: Limit | None = None
     doubt: Doubt | None = None
     shows_copies: bool = False
     differing: int = 0
@@ -109,7 +114,12 @@ def run_audit(record: RunRecord, tick: int, new_copy: Callable[[], Cluster]) -> 
         if may_compute_values(copy.scenario):
             handling = yield from as_part(measure_value_handling(copy, record), 0.9, 0.9)
     audit = yield from as_part(_evaluate(record, tick, final, copy.scenario, handling), 0.9, 1.0)
-    return audit._replace(error=errors[0] if errors else None)
+    if not errors:
+        return audit
+    extended = RunRecord(copy.scenario, is_course_test=record.is_course_test)
+    EventDispatcher([extended]).dispatch(_extend(record.events, tick, final))
+    limit = find_small_ring(extended, errors[0].tick, errors[0])
+    return audit._replace(error=errors[0], error_limit=limit)
 
 
 def _replay(copy: Cluster, record: RunRecord, tick: int) -> Steps[bool]:
@@ -227,10 +237,7 @@ def _list_invented_answers(record: RunRecord, tick: int) -> list[OperationEnded]
 def _suspect_computed(read: OperationEnded | None) -> Doubt | None:
     if read is None:
         return None
-    text = (
-        f"a read of key {read.key} returns '{read.value}', which no client wrote. This is a bug "
-        "unless the node computes its values."
-    )
+    text = f"a read of key {read.key} returns '{read.value}', which no client wrote."
     return Doubt(text, kind="values")
 
 
@@ -240,7 +247,7 @@ def _suspect_silent_peer(read: OperationEnded | None) -> Doubt | None:
     subject = f"key {read.key}" if read.key else "the data"
     text = (
         f"after the time to recover, peer {read.coordinator} does not answer a read of {subject}, "
-        "although other peers do. This may be a bug."
+        "although other peers do."
     )
     return Doubt(text, kind="suspicion")
 
@@ -263,7 +270,7 @@ def _suspect_corrupt_copy(
         if 0 < len(corrupt) < len(held):
             text = (
                 f"peer {corrupt[0]} stores '{held[corrupt[0]]}' for key {key}, although no client "
-                "wrote this value to the key. This may be a bug."
+                "wrote this value to the key."
             )
             return Doubt(text, kind="suspicion")
     return None

@@ -174,7 +174,9 @@ def _check_without_damage(
     # The "fail" of C++ may be the right answer if a delete of the key has timed out.
     if any(read.logged == "unclear" for read in reads):
         return CheckedKey(key, "unchecked")
-    return CheckedKey(key, "unanswered", reads[-1] if reads else None)
+    # A logged failure tells the user more than a silence.
+    logged = [read for read in reads if read.logged] or reads
+    return CheckedKey(key, "unanswered", logged[-1] if logged else None)
 
 
 def _list_confirmed_writes(history: Sequence[OperationEvent]) -> list[OperationEnded]:

@@ -16,7 +16,7 @@ import numpy as np
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.checking.audit.added_lines import list_added_faults
-from ringscope.checking.audit.copies import CopiesState, CopyWatcher
+from ringscope.checking.audit.copies import CopiesState, CopyWatcher, RepairCounter
 from ringscope.checking.audit.unanswered import Unanswered, explain_unanswered
 from ringscope.checking.history import Tracker
 from ringscope.checking.history.damage import DamageChange, DamageTracker
@@ -104,6 +104,7 @@ class RunRecord(Tracker):
         injected: All actions that are not part of the scenario. With `seed`, they repeat the run.
         operations: The start and the end of every operation, however large the run is.
         unanswered: The operations that timed out or were lost, with their explanations.
+        late_answers: By transaction, the tick in which an operation was answered after its timeout.
         removals: The ticks in which a peer removed a member.
         removals_of: For each peer, the ticks in which it was removed while it was down.
         busy_ticks: The ticks after which a client was waiting for an answer.
@@ -120,6 +121,8 @@ class RunRecord(Tracker):
         self._overflow_tick: int | None = None  # The tick in which `MAX_EVENTS` was exceeded.
         self._damage = DamageTracker(scenario.placement)
         self._next_damage_event = 0  # The index of the first event that `_damage` has not seen.
+        self._repairs = RepairCounter(scenario.replicas)
+        self._next_repair_event = 0  # The same for `_repairs`.
 
         # The faults, and who caused them.
         self.outline: list[AnyEvent] = []
@@ -132,6 +135,7 @@ class RunRecord(Tracker):
         # The clients' operations.
         self.operations: list[OperationStarted | OperationEnded] = []
         self.unanswered: list[Unanswered] = []
+        self.late_answers: dict[int, int] = {}
         self.busy_ticks: set[int] = set()
         self._pending: dict[int, OperationStarted] = {}  # By transaction.
         self._given_up_in_this_tick: list[tuple[OperationStarted, OperationEnded]] = []
@@ -153,7 +157,7 @@ class RunRecord(Tracker):
         return {
             CopyStored: self._keep,
             CopyDropped: self._keep,
-            OperationAnsweredLate: self._keep,
+            OperationAnsweredLate: self._on_late_answer,
             NodeFailed: self._add_to_outline,
             **dict.fromkeys(DISTURBANCES, self._add_to_outline),
             RunStarted: self._on_start,
@@ -223,6 +227,23 @@ class RunRecord(Tracker):
             self._damage.on_event(event)
         self._next_damage_event = len(self.events)
         return self._damage.changes[: count_before(self._damage.changes, tick)]
+
+    def repairs_before(self, tick: int) -> RepairCounter | None:
+        """Return the lost and restored copies after `tick` ticks. It is valid until the next call.
+
+        It is None unless `is_complete`, and the peers are a store on the ring.
+        """
+        is_on_ring = self._copies is not None or self.scenario.code is None
+        if not (is_on_ring and self.is_complete(tick)):
+            return None
+        count = count_before(self.events, tick)
+        if count < self._next_repair_event:
+            self._repairs = RepairCounter(self.scenario.replicas)
+            self._next_repair_event = 0
+        for event in self.events[self._next_repair_event : count]:
+            self._repairs.on_event(event)
+        self._next_repair_event = count
+        return self._repairs
 
     def faults_before(self, tick: int) -> Disturbances:
         """Return the faults, and the states of the peers, after `tick` ticks."""
@@ -298,6 +319,11 @@ class RunRecord(Tracker):
         started = self._pending.pop(event.transaction, None)
         if started and event.outcome in ("timeout", "lost"):
             self._given_up_in_this_tick.append((started, event))
+
+    def _on_late_answer(self, event: OperationAnsweredLate) -> None:
+        self._keep(event)
+        if event.outcome in ("success", "failure"):
+            self.late_answers[event.transaction] = event.tick
 
     def _on_wait(self, event: WaitChanged) -> None:
         self._keep(event)

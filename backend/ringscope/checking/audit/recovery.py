@@ -30,7 +30,7 @@ _NEEDS_ACTION = ("timeout", "never-answered", "wait", "missing-write")
 _NOT_YET = {
     "completeness": "the member lists are not correct yet",
     "agreement": "the member lists are not correct yet",
-    "replicas": "some copies are not restored yet",
+    "replicas": "some copies are not in place yet",
 }
 
 
@@ -60,7 +60,7 @@ def list_doubts(
     yield from list_unsettled([prop for prop in properties if prop.transaction not in scripted])
     due = _last_tick_of_effects(faults, has_lists="completeness" in by_name)
     if tick <= due:
-        text = f"the effects may take until tick {due} to show."
+        text = f"the effects are checked after tick {due}."
         yield Doubt(text, is_recovering=True, kind="too-early")
     is_recent = tick <= find_fault_free_start(faults) + scenario.operation_timeout
     if tick - 1 in record.busy_ticks and (is_recent or tick >= scenario.ticks):
@@ -150,9 +150,8 @@ def find_early_removal(removal: Violation, faults: Disturbances) -> Doubt | None
         return None
     observer, member = removal.peers
     return Doubt(
-        f"peer {observer} removed the live peer {member} at tick {removal.tick}, although no fault "
-        f"had cut it off for T_CLEANUP ({scenario.t_cleanup}) ticks. "
-        "This may be a bug in the detector.",
+        f"peer {observer} removed the live peer {member} at tick {removal.tick}, without a recent "
+        f"pause, split or cut of T_CLEANUP ({scenario.t_cleanup}) ticks.",
         removal.property,
         kind="removal",
     )

@@ -1,6 +1,6 @@
 """The answer to the question "Did the system survive?", as the verdict and the page report it."""
 
-from typing import Literal
+from typing import Literal, Self
 
 import msgspec
 
@@ -34,7 +34,7 @@ class KeyCounts(msgspec.Struct, frozen=True):
         lost: The store said that the key does not exist.
         wrong: A read gave an old value, a value that nobody wrote, or another wrong answer.
         returned: The key was back after a delete.
-        unanswered: No read got an answer.
+        unanswered: The key is unreadable: each read timed out, or C++ logged a failure for it.
         unchecked: The key could not be read, or the right answer is not known.
     """
 
@@ -84,7 +84,11 @@ class _Answer(msgspec.Struct, frozen=True):
     @property
     def text(self) -> str:
         """The headline and the evidence as one text."""
-        return f"{self.headline}: {self.evidence}"
+        return f"{self.headline}: {self.evidence}" if self.evidence else f"{self.headline}."
+
+    def with_sentence(self, sentence: str) -> Self:
+        """Return a copy whose evidence ends with `sentence`."""
+        return msgspec.structs.replace(self, evidence=f"{self.evidence} {sentence}".lstrip())
 
 
 class FaultAnswer(_Answer, frozen=True, kw_only=True):
@@ -109,7 +113,7 @@ class ToleranceReport(_Answer, frozen=True):
     """Whether the peers have survived the faults of a run so far, with the evidence.
 
     Attributes:
-        headline: The result in a few words, such as "Survived your crash of peer 9".
+        headline: The main fact in a few words, such as "Survived your crash of peer 9".
         evidence: What the result is based on, as text that follows `headline` after a colon.
         limit: The name of the limit that the faults exceeded, such as "no-quorum", or "".
         guarantee: The name of the property that is violated or undecided, or "".

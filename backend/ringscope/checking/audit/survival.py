@@ -18,7 +18,6 @@ from ringscope.checking.audit.assignment import follows_assignment
 from ringscope.checking.audit.episodes import STATE_PROPERTIES
 from ringscope.checking.audit.final_reads import find_read
 from ringscope.checking.audit.harm import Period
-from ringscope.checking.audit.key_audit import Audit
 from ringscope.checking.audit.recovery import (
     Doubt,
     find_early_removal,
@@ -96,16 +95,18 @@ class Survival:
         doubt = next(self.list_doubts(), None)
         if doubt is None:
             headline = survival_headline(faults, self._incidents)
-            return ToleranceReport("survived", headline, self.describe())
-        words = "Not decided"
+            return ToleranceReport(
+                "survived", headline, self.describe(self._incidents, self._period)
+            )
+        words = "Too little evidence about"
         evidence = doubt.text
         if doubt.is_recovering and self._period.tick < self._record.scenario.ticks:
-            words = "Not decided yet"
+            words = "Still checking"
         elif doubt.is_recovering:
             evidence = f"the run has ended, but {evidence}"
         return ToleranceReport(
             "unchecked",
-            f"{words} after {faults}",
+            f"{words} {faults}",
             evidence,
             guarantee=doubt.guarantee,
             is_recovering=doubt.is_recovering,
@@ -178,45 +179,57 @@ class Survival:
         elif self._copies.lost or holding.isdisjoint({"invariant", "eventually", "consistency"}):
             yield Doubt("the keys could not be checked, because the node has no read operation.")
 
-    def describe(self) -> str:
-        """Return the evidence as text that follows a headline. There must be no doubt."""
-        text = f"{', '.join(self._list_clauses()) or 'all checked guarantees hold'}."
-        for summary in self._period.properties:
-            late = self._period.run.blame.find_missed_deadline(summary)
-            if late and self._period.includes(late.tick):
-                due = late.tick - 1
-                return f"{text} But recovery was slow: {late.property} was due by tick {due}."
-        return text
+    def describe(self, incidents: Sequence[Incident], period: Period) -> str:
+        """Return the evidence on `incidents`, as text that follows a headline, or "" for none.
 
-    def _list_clauses(self) -> Iterator[str]:
-        """Yield a clause for each thing that was checked after the incidents."""
+        There must be no doubt. The clause on copies covers all of `period`, whoever has caused the
+        crashes in it.
+        """
         holding = self._list_holding()
-        data = list(self._describe_data())
+        clauses = []
         if "completeness" in holding:
-            ticks = self._find_removal_time()
-            if ticks is not None:
-                yield f"removed by all in {pluralize(ticks, 'tick')}"
-            if self._has_removed_live_peer():
-                yield "unreachable peers were removed and taken back"
-            elif ticks is None:
-                yield "all member lists correct"
+            clauses += self._describe_lists(incidents)
+        data = list(self._describe_data(period))
         if "accuracy" in holding and not data:
-            yield "no live peer removed"
-        yield from data
-        yield from (clause for name, clause in _HOLDING.items() if name in holding)
-        if "progress" in holding and "completeness" not in holding:
-            yield "clients get answers"
+            clauses.append("no live peer removed")
+        clauses += data
+        clauses += (clause for name, clause in _HOLDING.items() if name in holding)
+        return f"{', '.join(clauses)}." if clauses else ""
 
-    def _find_removal_time(self) -> int | None:
-        """Return the longest time from a crash to the last removal of its peer, if it is down."""
-        times = (
-            removed - incident.began
-            for incident in self._incidents
-            if incident.kind == "crashed" and incident.ended is None and incident.peer
-            for removed in self._record.removals_of.get(incident.peer, ())
-            if incident.began <= removed < self._tick
-        )
+    def _describe_lists(self, incidents: Sequence[Incident]) -> Iterator[str]:
+        ticks = self._find_removal_time(incidents)
+        if ticks is not None:
+            yield f"removed by all in {pluralize(ticks, 'tick')}"
+        if self._has_removed_live_peer():
+            yield "all member lists correct again after a live peer was removed"
+        elif ticks is None:
+            yield "all member lists correct"
+
+    def _find_removal_time(self, incidents: Sequence[Incident]) -> int | None:
+        """Return the longest time from a crash to the last removal before its peer's restart.
+
+        Returns None without a crash, and unless all peers have removed each crashed peer.
+        """
+        known = self._record.faults_before(self._period.tick).incidents
+        times = []
+        for crash in incidents:
+            if crash.kind != "crashed" or crash.peer is None:
+                continue
+            # An incident from an earlier episode does not know of a later restart.
+            current = known.last(crash.peer, crash.began, "crashed") or crash
+            until = min(current.ended or self._tick, self._tick)
+            removals = self._record.removals_of.get(crash.peer, ())
+            in_time = [removed for removed in removals if crash.began <= removed < until]
+            if not (in_time and self._are_lists_complete(until)):
+                return None
+            times.append(in_time[-1] - crash.began)
         return max(times, default=None)
+
+    def _are_lists_complete(self, tick: int) -> bool:
+        properties = self._period.run.properties_at(tick)
+        return any(
+            found.name == "completeness" and found.standing == "holds" for found in properties
+        )
 
     def _list_holding(self) -> set[str]:
         return {summary.name for summary in self._properties if summary.standing == "holds"}
@@ -225,7 +238,7 @@ class Survival:
         removals = (found for found in self._period.violations if found.property == "accuracy")
         return any(self._period.includes(removal.tick) for removal in removals)
 
-    def _describe_data(self) -> Iterator[str]:
+    def _describe_data(self, period: Period) -> Iterator[str]:
         audit = self._audit
         if audit is None or not audit.keys.total:
             return
@@ -235,20 +248,30 @@ class Survival:
         if audit.keys.unchecked:
             yield "data not checked (the node has no read)"
             return
-        when = f" at tick {audit.tick - 1}" if audit.tick < self._period.tick else ""
+        when = f" at tick {audit.tick - 1}" if audit.tick < period.tick else ""
         yield f"{audit.keys.intact:,} of {pluralize(audit.keys.total, 'key')} intact{when}"
-        yield from self._describe_copies(audit)
-
-    def _describe_copies(self, audit: Audit) -> Iterator[str]:
-        holding = self._list_holding()
-        incomplete = self._copies.incomplete
         if audit.differing:
             yield f"the copies of {pluralize(audit.differing, 'key')} differ"
-        elif incomplete:
+        else:
+            yield from self._describe_copies(period)
+
+    def _describe_copies(self, period: Period) -> Iterator[str]:
+        if incomplete := self._record.copies_before(period.tick).incomplete:
             yield f"{pluralize(incomplete, 'key')} {verb(incomplete, 'lacks', 'lack')} a copy"
-        elif audit.shows_copies and ("replicas" in holding or self._copies.has_keys):
-            yield "all copies restored"
-        elif "replicas" in holding and self._copies.is_all_deleted:
-            return  # The run has checked the copies, and none are left for the audit.
-        elif "convergence" not in holding:
-            yield "copies not checked"
+            return
+        repairs = self._record.repairs_before(period.tick)
+        if repairs is None or not repairs.has_copies:
+            if "convergence" not in self._list_holding():
+                yield "copies not checked"
+            return
+        restored = sum(count for tick, count in repairs.restored.items() if period.includes(tick))
+        if short := repairs.count_short_keys():
+            replicas = self._record.scenario.replicas
+            copies = f"{replicas} {verb(replicas, 'copy', 'copies')}"
+            yield f"{pluralize(short, 'key')} {verb(short)} fewer than {copies}"
+        elif restored:
+            yield f"{restored:,} lost {verb(restored, 'copy', 'copies')} restored"
+        elif any(map(period.includes, repairs.loss_ticks)):
+            yield "repair not tested"
+        else:
+            yield "repair not tested (no copy was lost)"

@@ -13,7 +13,7 @@ from ringscope.checking.history.incidents import ABSENCES, Incident
 from ringscope.checking.properties.fault_free import recovery_ticks
 from ringscope.checking.properties.obstacles import Obstacle
 from ringscope.checking.properties.property import Disturbances, recovery_limits
-from ringscope.events import OperationEnded, OperationStarted
+from ringscope.events import LoggedEnd, OperationEnded, OperationStarted
 from ringscope.simulation.scenario.course_driver import INTRODUCER
 from ringscope.support.phrasing import peer_set, verb
 
@@ -26,7 +26,7 @@ class Limit(NamedTuple):
 
 
 #: The built-in store may time out soon after a fault. Its events do not show the exact reason.
-RECENT_FAULT = Limit("recovery-time", "the store was still recovering from a fault")
+RECENT_FAULT = Limit("recovery-time", "the store was still in its time to recover from a fault")
 
 
 class Unanswered(NamedTuple):
@@ -38,6 +38,7 @@ class Unanswered(NamedTuple):
             explain the timeout.
         is_due_to_added: Whether the faults that the user added explain it on their own.
         is_due_to_scenario: Whether the other faults explain it on their own.
+        logged: What C++ has logged in place of an answer. See `OperationEnded`.
     """
 
     tick: int
@@ -46,6 +47,7 @@ class Unanswered(NamedTuple):
     is_scripted: bool
     is_due_to_added: bool = False
     is_due_to_scenario: bool = False
+    logged: LoggedEnd = ""
 
 
 def explain_unanswered(
@@ -65,7 +67,9 @@ def explain_unanswered(
     of_all = causes(lambda incident: True)
     of_script = causes(lambda incident: is_scripted(incident.action)).find_direct_limit()
     limit = of_script or of_all.find_direct_limit() or of_all.find_recovery_limit()
-    unanswered = Unanswered(ended.tick, started, limit, is_scripted=of_script is not None)
+    unanswered = Unanswered(
+        ended.tick, started, limit, is_scripted=of_script is not None, logged=ended.logged
+    )
     if not added:
         return unanswered._replace(is_due_to_scenario=limit is not None)
     of_added = causes(lambda incident: incident.action in added).find_direct_limit()

@@ -1,9 +1,17 @@
-"""Put faults, and the damage that they have done to keys, into words."""
+"""Put faults, and the harm that followed them, into words.
 
+Each form states what was measured, so that a test can check it against the run's events. None says
+whether the code has a bug, or uses the words of the result: `checking.result` does that.
+"""
+
+from collections import Counter
 from collections.abc import Sequence
 
+from ringscope.checking.audit.finding import AUDIT_ERROR, DAMAGED_KEYS, UNHELD_KEYS, Finding
 from ringscope.checking.audit.report import KeyCounts
+from ringscope.checking.audit.unanswered import Unanswered
 from ringscope.checking.history.incidents import Incident
+from ringscope.events import OperationEnded
 from ringscope.support.phrasing import join_words, name_peers, pluralize, verb
 
 #: The nouns for lasting faults, by the first word of their line.
@@ -22,9 +30,27 @@ _KEY_STATES = {
     "lost": ("is lost", "are lost"),
     "wrong": ("is wrong", "are wrong"),
     "returned": ("is back after a delete", "are back after a delete"),
-    "unanswered": ("gets no answer", "get no answer"),
+    "unanswered": ("is unreadable", "are unreadable"),
     "unchecked": ("is not checked", "are not checked"),
     "intact": ("is intact", "are intact"),
+}
+#: What became of one operation and of several, by the field `logged` of their ends.
+_MISSING_ANSWERS = {
+    "": ("got no answer in time", "got no answer in time"),
+    "fail": ("was logged as failed", "were logged as failed"),
+    "unclear": ("got no clear answer", "got no clear answer"),
+}
+#: The harm in a few words, by the kind of its finding.
+_HEADLINES = {
+    "code": "The code had an error",
+    AUDIT_ERROR: "The code had an error",
+    UNHELD_KEYS: "A write was on no running peer",
+    "consistency": "A client got a wrong answer",
+    "durability": "A write was lost",
+    "progress": "An operation did not succeed",
+    "completeness": "A member list was wrong",
+    "agreement": "The member lists differed",
+    "accuracy": "A live peer was removed",
 }
 #: A longer list of faults does not fit in a headline, so it is replaced by their number.
 _MAX_FAULT_CHARACTERS = 40
@@ -96,3 +122,46 @@ def describe_damage(keys: KeyCounts, example: str | None = None, state: str = ""
             if example and name == state:
                 clauses[-1] += f" (see key {example})"
     return join_words(clauses)
+
+
+def name_harm(finding: Finding, keys: KeyCounts | None) -> str:
+    """Return the start of a headline, such as "13 keys are lost". `keys` are from the audit."""
+    if finding.timeouts:
+        return "An operation did not succeed"
+    if finding.kind != DAMAGED_KEYS:
+        return _HEADLINES.get(finding.kind, f"The guarantee “{finding.kind}” was violated")
+    words = "is damaged", "are damaged"
+    for state in ("lost", "wrong", "returned", "unanswered"):
+        if keys and getattr(keys, state) == finding.cases:
+            words = _KEY_STATES[state]
+    return f"{pluralize(finding.cases, 'key')} {verb(finding.cases, *words)}"
+
+
+def describe_final_read(read: OperationEnded) -> str:
+    """Say what became of the audit's `read` of an unreadable key."""
+    outcome, _ = _MISSING_ANSWERS[read.logged]
+    subject = f"key {read.key}" if read.key else "the data"
+    return f"A read of {subject} through peer {read.coordinator} {outcome}."
+
+
+def describe_missing_answer(entry: Unanswered, late_tick: int | None = None) -> str:
+    """Say what became of an operation. `late_tick` is the tick of its late answer, if any."""
+    operation = entry.operation
+    subject = f"“{operation.asked}” through peer {operation.coordinator}"
+    if late_tick is not None:
+        return f"{subject} timed out at tick {entry.tick}, and was answered at tick {late_tick}."
+    if entry.logged == "fail":
+        return f"{subject} was logged as failed at tick {entry.tick}."
+    clear = "clear " if entry.logged else ""
+    return f"{subject} got no {clear}answer by tick {entry.tick}."
+
+
+def count_missing_answers(entries: Sequence[Unanswered], first: int, last: int) -> str:
+    """Return a clause about all `entries`, which have ended from tick `first` to tick `last`."""
+    counts = Counter[str](entry.logged for entry in entries)
+    clauses: list[str] = []
+    for logged, words in _MISSING_ANSWERS.items():
+        if count := counts[logged]:
+            number = f"{count:,}" if clauses else pluralize(count, "operation")
+            clauses.append(f"{number} {verb(count, *words)}")
+    return f"from tick {first} to {last}, {join_words(clauses)}"

@@ -86,7 +86,10 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str] = ()
     # In an unchanged test, the course's script says how much evidence is enough.
     doubt = ending.doubts[0] if ending.doubts and not facts.is_course_test else None
     is_only_slow = doubt is not None and doubt.kind == "timeout"
-    if ending.faults or is_only_slow:
+    # Without any harm, progress is exempt only for a late answer that the course's test accepts.
+    exempt = facts.tolerance.exempt if facts.tolerance else ()
+    is_accepted_late = "progress" in exempt and not ending.harms
+    if ending.faults or is_only_slow or is_accepted_late:
         checks = [
             check if check.guarantee in required else _with_exemption(check, facts, harm, doubt)
             for check in report.properties
@@ -206,7 +209,7 @@ def _explain_failure(report: Report) -> Result:
     for check in failed:
         if check.kind == "code":
             facts = _find_facts(report, check)
-            return Result("failed", "code", report, check, facts, _find_excused_crash(facts))
+            return Result("failed", "code", report, check, facts, _find_excused_harm(facts, "code"))
     if report.is_course_grade and failed[0].max:
         return Result("failed", "points", report, failed[0])
     harmed = sorted(_list_harmed_runs(report, failed[0]), key=lambda found: found.cause != "bug")
@@ -214,13 +217,17 @@ def _explain_failure(report: Report) -> Result:
     if harmed and not (harmed[0].cause == "lists" and failed[0].max):
         return harmed[0]
     cause: ResultCause = "points" if failed[0].max else "guarantee"
-    return Result("failed", cause, report, failed[0], _find_facts(report, failed[0]))
+    facts = _find_facts(report, failed[0])
+    # Without a fault, only the settings can be beyond the limits, such as a group of two peers.
+    is_of_settings = facts and not (facts.ending.faults or facts.requires_all or facts.listed)
+    harm = _find_excused_harm(facts, failed[0].guarantee) if is_of_settings else None
+    return Result("failed", cause, report, failed[0], facts, harm)
 
 
-def _find_excused_crash(facts: RunFacts | None) -> FinalHarm | None:
-    """Return the crash of the code if it has happened beyond the limits of the assignment."""
-    for harm in facts.ending.harms if facts else ():
-        if harm.kind == "code" and not harm.is_bug:
+def _find_excused_harm(facts: RunFacts | None, guarantee: str) -> FinalHarm | None:
+    """Return the violation of `guarantee` if it has happened beyond the limits."""
+    for harm in facts.ending.harms if facts and guarantee else ():
+        if harm.guarantee == guarantee and harm.limit:
             return harm
     return None
 

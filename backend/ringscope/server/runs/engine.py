@@ -29,7 +29,7 @@ class _LiveEngine(RunEngine):
         self.frames = FrameBuilder(run, self.cluster, self.history_builder)
         self.experiments = self.checker._tolerance._experiments
         self._last_answer = ToleranceReport(
-            "unchecked", "Not decided yet", "your fault is being checked.", is_recovering=True
+            "unchecked", "Still checking your fault", "", is_recovering=True
         )
 
     def grade_so_far(self, tick: int, injected: bool) -> RunGrade:
