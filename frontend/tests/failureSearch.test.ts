@@ -4,7 +4,7 @@ import { failureSearch } from "../src/hunt/failureSearch.svelte";
 vi.mock("../src/run/api", () => ({
   ApiError: class extends Error {},
   endHunt: async () => {},
-  startHunt: async () => ({ job: "job", state: "finished", assumptions: [] }),
+  startHunt: async () => ({ job: "job", state: "done", assumptions: [], findings: [] }),
 }));
 
 it.each([false, true])(
@@ -17,3 +17,10 @@ it.each([false, true])(
     expect(failureSearch.latest).toBeNull();
   },
 );
+
+it.each(["running", "cancelled", "failed"] as const)("starts again if a %s search has found nothing", async (state) => {
+  await failureSearch.start("name", "MAX_NNB: 3", true);
+  failureSearch.latest = { ...failureSearch.latest!, state };
+  failureSearch.open("name", "MAX_NNB: 3", true);
+  expect(failureSearch.latest).toBeNull();
+});

@@ -29,11 +29,12 @@ class FailureSearch {
   readonly running = $derived(this.latest?.state === "running");
 
   /**
-   * Start a search of the scenario `text`, unless the latest search had the same `text` and `strict`, and its results
-   * are still here.
+   * Start a search of the scenario `text`, unless the latest search had the same `text` and `strict`, and has results.
+   * Closing the dialog stops a search, perhaps before it has any.
    */
   open(name: string, text: string, strict: boolean): void {
-    if (text !== this.text || strict !== this.wasStrict || !this.latest) void this.start(name, text, strict);
+    const hasResults = this.latest?.state === "done" || Boolean(this.latest?.findings.length);
+    if (text !== this.text || strict !== this.wasStrict || !hasResults) void this.start(name, text, strict);
   }
 
   /**
