@@ -150,6 +150,8 @@ def run_id_of(line: str) -> list[str]:
     if command == "why":  # it prints no id, so `run` is given the same name
         assert shell(command, *words).exit_code == 0
         command, words = "run", words[: words.index("--violated")]
+    if command == "grade":
+        return list(json.loads(shell(command, *words, "--json").stdout)["runs"].values())
     result = shell(command, *words)
     assert result.exit_code != 2, result.output
     return re.findall(r"run ([0-9a-f]{16})", result.output)

@@ -20,7 +20,7 @@ def test_a_failure_is_found_opened_and_explained(open_page: OpenPage, run_at: Ru
     finding = dialog.get_by_role("button", name=re.compile(r"See tick \d+")).first
     expect(finding).to_contain_text("CREATE")
     expect(finding).to_contain_text("A client got a wrong answer")
-    expect(finding).to_contain_text("Consistency does not apply under these faults")
+    expect(finding).to_contain_text(re.compile(r"Failed\..*beyond the limits"))
     assert serious(page, "dialog") == []
     label = re.search(r"See tick (\d+)", finding.inner_text())
     assert label is not None

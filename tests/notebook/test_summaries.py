@@ -143,7 +143,7 @@ def test_search_is_shown_with_its_findings_and_is_not_started_by_that():
     assert "list()" in repr(search)
     assert search.coverage.schedules == 0
     [finding] = search
-    assert repr(finding) == finding.summary
+    assert repr(finding) == f"{finding.summary}\n{finding.verdict.answers[0].text}\n"
     assert escape(finding.summary) in search._repr_html_()
 
 

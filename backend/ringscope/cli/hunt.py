@@ -1,11 +1,13 @@
 """`ringscope hunt`: search for runs that violate a guarantee, and save them as scenarios."""
 
 __lazy_modules__ = [
+    "ringscope.analysis.search.assignment",
     "ringscope.analysis.search.coverage",
     "ringscope.analysis.search.finding",
     "ringscope.analysis.search.schedules",
     "ringscope.analysis.search.search",
     "ringscope.checking.course.subject",
+    "ringscope.checking.properties",
     "ringscope.simulation.run_name",
     "ringscope.simulation.scenario",
     "ringscope.simulation.scenario.run_id",
@@ -15,6 +17,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import click
@@ -22,8 +25,9 @@ import msgspec
 from rich.markup import escape
 from rich.table import Table
 
+from ringscope.analysis.search.assignment import ASSIGNMENT
 from ringscope.analysis.search.coverage import SHORT_REPORT_GAPS
-from ringscope.analysis.search.finding import Finding
+from ringscope.analysis.search.finding import Finding, name_finding
 from ringscope.analysis.search.schedules import (
     ExhaustiveSchedules,
     RandomSchedules,
@@ -32,6 +36,7 @@ from ringscope.analysis.search.schedules import (
 )
 from ringscope.analysis.search.search import SearchProgress, preparing, search
 from ringscope.checking.course.subject import describe_subjects, subject_of
+from ringscope.checking.properties import properties_of
 from ringscope.cli.grade import number_range
 from ringscope.cli.group import (
     FAILED,
@@ -49,7 +54,7 @@ from ringscope.cli.option_types import ignore_empty
 from ringscope.cli.parallel import open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.simulation.run_name import RunName
-from ringscope.simulation.scenario import ScenarioError
+from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.simulation.scenario.run_id import run_link
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import verb
@@ -173,12 +178,16 @@ def hunt(
     The search adds random faults and competing clients to CONF. Without CONF, it starts from an
     idle cluster of up to 10 peers. Each generated scenario is called a schedule. When a schedule
     violates a guarantee, it is shrunk to the smallest .conf file that still shows the violation,
-    and saved as a finding.
+    and saved as a finding. It is shown with the result of its run. Your store for the course is
+    first searched within the assignment.
+
+    The exit code is 0 if nothing was found and enough was checked, and otherwise 1.
 
     \b
     ringscope hunt --faults loss,crash         # only these classes of faults
     ringscope hunt read --every FAIL           # try crashing each peer at each tick
     ringscope hunt raft.py                     # your own node
+    ringscope hunt my.py --faults assignment   # only what the course requires
     ringscope hunt bully.py --allow delay      # ignore one of the node's assumptions
     ringscope hunt --schedules 20000 --count   # count the schedules with a violation
     """
@@ -187,15 +196,16 @@ def hunt(
     tried = SearchProgress()
     reported = 0
     is_stopped = False
+    report = partial(_report, out=out, as_json=as_json, searched=name, scenario=plan.scenario)
     with open_executor(jobs or usable_cores()) as executor, _progress() as show:
         try:
             max_findings = 0 if count else findings
             limits = (max_findings, schedules, seconds_left())
             for tried in search(plan, *limits, first, promise or (), executor):
                 show(tried)
-                for finding in tried.findings[reported:]:
-                    _report(finding, out, as_json, name)
-                reported = len(tried.findings)
+                for finding in tried.list_findings(has_ended=False)[reported:]:
+                    report(finding)
+                    reported += 1
         except KeyboardInterrupt:
             is_stopped = True
             click.echo("stopped by Ctrl-C", err=True)
@@ -203,6 +213,13 @@ def hunt(
             if tried.broken:  # Show the violations found so far, despite the error.
                 console_on(sys.stderr).print(_violations_by_fault_class(tried))
             raise
+        finally:
+            if on_assignment := tried.describe_assignment():
+                click.echo(f"{on_assignment}\n", err=as_json)
+            for finding in tried.list_findings()[reported:]:
+                report(finding)
+    if tried.schedules[ASSIGNMENT] and not all(f.is_within_assignment for f in tried.findings):
+        click.echo(f"To search only within the assignment, add --faults {ASSIGNMENT}", err=as_json)
     schedule_count = tried.schedules.total()
     noun = verb(schedule_count, "schedule", "schedules")
     click.echo(f"{schedule_count:,} {noun} in {tried.seconds:.0f} s", err=as_json)
@@ -241,12 +258,15 @@ def _plan(
     return ExhaustiveSchedules(scenario, every, within[0], within[-1])
 
 
-def _report(finding: Finding, out: Path, as_json: bool, searched: RunName) -> None:
+def _report(
+    finding: Finding, out: Path, as_json: bool, searched: RunName, scenario: Scenario
+) -> None:
     """Save a violation that the search found as a `.conf` file in the folder `out`, and print it.
 
-    `searched` is the run that the user named. It is used to suggest follow-up commands.
+    `searched` is the run that the user named, and `scenario` is its scenario. They are used
+    to suggest follow-up commands.
     """
-    name = f"{finding.broken.property}-{finding.schedule}"
+    name = name_finding(finding.broken, finding.schedule)
     out.mkdir(parents=True, exist_ok=True)
     path = _finding_path(out, name, finding.conf)
     path.write_text(finding.conf, encoding="utf-8", newline="\n")
@@ -255,15 +275,14 @@ def _report(finding: Finding, out: Path, as_json: bool, searched: RunName) -> No
         fields = msgspec.to_builtins(finding) | {"file": str(path), "link": link}
         click.echo(msgspec.json.encode(fields))
         return
-    click.echo(finding.summary)
+    click.echo(repr(finding))
     # The saved file includes the membership and the rules, so the command only needs the node.
     found = replace(searched.with_source(look_up(path)), membership=None, rules=None)
-    click.echo(
-        f"Written to {path}. To see the violation again, run {found.command('run', '--properties')}"
-    )
-    click.echo(
-        f"For an explanation, run {found.command('why', '--violated', finding.broken.property)}\n"
-    )
+    click.echo(f"Written to {path}. To see this result again, run {found.command('grade')}")
+    violated = finding.broken.property
+    if any(known.name == violated for known in properties_of(scenario)):
+        click.echo(f"For an explanation, run {found.command('why', '--violated', violated)}")
+    click.echo()
 
 
 def _report_coverage(tried: SearchProgress, is_asked: bool, as_json: bool) -> None:
@@ -282,7 +301,8 @@ def _report_coverage(tried: SearchProgress, is_asked: bool, as_json: bool) -> No
             gaps[-1] += "; use --coverage to see the full list"
         lines += [*coverage.lines, *gaps]
     lines += [check.text for check in coverage.checks]
-    if is_clean:
+    # A search that stayed within the assignment has said what it found.
+    if is_clean and (coverage.schedules or coverage.lacking):
         lines.append(coverage.lacking_text or NO_PROOF)
     for line in lines:
         click.echo(line, err=as_json)

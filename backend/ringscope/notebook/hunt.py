@@ -55,7 +55,8 @@ def hunt(
             `node`, `faults`, `operations`, `seed`, `rules` and `allow` with it.
         node: The node that all peers run, as a subclass of `Node` or the path of a `.py` file. None
             keeps the scenario's peers.
-        faults: The classes of faults to inject, such as `["loss", "crash"]`.
+        faults: The classes of faults to inject, such as `["loss", "crash"]`. With `"assignment"`,
+            a store for the course is searched only within the assignment.
         operations: The number of concurrent client operations to add to each schedule.
         seed: The seed from which the schedules are generated.
         rules: The version of the simulation rules. None keeps the scenario's version.
@@ -74,8 +75,9 @@ def hunt(
             plant a bug. Worker processes must be able to import it.
 
     Returns:
-        An iterator over the findings. The search runs only while you iterate, for example with
-        `list()`. It has passed if there is no finding and `coverage.lacking` is empty.
+        An iterator over the findings, those within the assignment first. The `verdict` of each is
+        the result of its run. The search runs only while you iterate, for example with `list()`.
+        It has passed if there is no finding and `coverage.lacking` is empty.
 
     Raises:
         ScenarioError: If the scenario, a name or a number is invalid, or if the node is not

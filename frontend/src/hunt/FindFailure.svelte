@@ -10,10 +10,11 @@
   import { namesNode } from "../run/confSettings";
   import { capitalize, plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
+  import WithCode from "../ui/WithCode.svelte";
   import type { Finding } from "../wire";
   import CodeGaps from "./CodeGaps.svelte";
   import { failureSearch } from "./failureSearch.svelte";
-  import { explainExemption, failureTitle } from "./findingWords";
+  import { failureTitle } from "./findingWords";
 
   let {
     name,
@@ -48,6 +49,7 @@
   let strict = $state(untrack(() => onfound !== undefined));
 
   const search = $derived(failureSearch.latest);
+  const findings = $derived(search?.findings ?? []);
   const rate = $derived(
     search && search.seconds > 1 && search.tried > search.seconds
       ? `, ${Math.round(search.tried / search.seconds)} a second`
@@ -135,7 +137,7 @@
           {:else if search?.shrinking}Found a failure. Removing unnecessary steps: {plural(search.lines, "step")} left…
           {:else if failureSearch.running}Searching…
           {:else if search?.findings.length}{plural(search.findings.length, "failure")} found.
-          {:else if !search?.tried || search.broke || search.error}The search has ended without a result.
+          {:else if !search?.tried || search.broke || search.error}The search was stopped before it had a result.
           {:else if search.lacking.length}Not passed. The runs gave too little evidence for: {search.lacking.join(
               ", ",
             )}.
@@ -157,29 +159,41 @@
       </ul>
       <CodeGaps code={search.code} />
     {/if}
+    {@render list(findings.filter((finding) => finding.is_within_assignment))}
+    {#if search?.assignment}<p><strong>{search.assignment}</strong></p>{/if}
+    {@render list(findings.filter((finding) => !finding.is_within_assignment))}
+  </Modal>
+{/if}
+
+{#snippet list(shown: readonly Finding[])}
+  {#if shown.length}
     <ol class="stack">
-      {#each search?.findings ?? [] as finding (finding.run)}
+      {#each shown as finding (finding.run)}
+        {const result = $derived(finding.verdict?.answers[0])}
         <li>
           <button class="box" onclick={() => openFinding(finding)}>
-            <strong class="bad">{failureTitle(finding.broken.property)}</strong>
-            <span class="wrap">{finding.broken.text}</span>
-            {#if finding.broken.excuse}<span class="quiet">
-                {explainExemption(finding.broken.property, finding.broken.excuse)}
-              </span>{/if}
+            <strong>{failureTitle(finding.broken.property)}</strong>
+            {#if !result?.detail.includes(finding.broken.text)}<span class="wrap">{finding.broken.text}</span>{/if}
             {#if finding.actions.length && finding.is_repeatable}<span class="quiet small">
                 These steps cause the failure. Each line shows the tick of the step:
               </span>{/if}
             <code class="quiet">
               {#each finding.actions as line, i (i)}{line}<br />{/each}
             </code>
+            {#if result}
+              <span class="wrap advice" data-outcome={finding.verdict?.outcome}>
+                <strong class={{ bad: finding.verdict?.outcome === "failed" }}>{result.headline}.</strong>
+                <WithCode text={[result.detail, result.advice, ...result.parts].join(" ")} />
+              </span>
+            {/if}
             {#each finding.advice as line (line)}<span class="wrap advice">{line}</span>{/each}
             <span class="go">See tick {finding.broken.tick}</span>
           </button>
         </li>
       {/each}
     </ol>
-  </Modal>
-{/if}
+  {/if}
+{/snippet}
 
 <style>
   .progress {

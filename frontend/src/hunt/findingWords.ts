@@ -1,7 +1,5 @@
 /** Texts that describe a finding of the failure search in plain words. */
 
-import { capitalize } from "../run/phrasing";
-
 const FAILURES: Readonly<Record<string, string>> = {
   consistency: "A client got a wrong answer",
   durability: "A saved value was lost",
@@ -16,6 +14,11 @@ const FAILURES: Readonly<Record<string, string>> = {
   convergence: "The copies of a key stay different",
   code: "The node's code raised an error",
 };
+/** The titles of findings that violate no property. */
+const OTHER_FAILURES: Readonly<Record<string, string>> = {
+  points: "A test of the course lost points",
+  audit: "The check of all keys found a problem",
+};
 
 /**
  * Return a title for a violated property, such as "A saved value was lost (durability)".
@@ -23,12 +26,4 @@ const FAILURES: Readonly<Record<string, string>> = {
  * The title includes the property's name, because the run's page lists the property under that name.
  */
 export const failureTitle = (property: string): string =>
-  property in FAILURES ? `${FAILURES[property]} (${property})` : `A guarantee was violated (${property})`;
-
-/**
- * Return a note that the violated `property` does not apply, so that the finding is not a bug.
- *
- * @param reason A sentence that describes the faults under which the property does not apply.
- */
-export const explainExemption = (property: string, reason: string): string =>
-  `${capitalize(property)} does not apply under these faults, so this is not a bug. ${reason}`;
+  OTHER_FAILURES[property] ?? `${FAILURES[property] ?? "A guarantee was violated"} (${property})`;

@@ -77,7 +77,7 @@ def test_interrupted_examination_reports_the_smallest_run_so_far(examination, er
 
 def test_original_run_is_reported_if_the_shrunk_run_does_not_repeat(examination, monkeypatch):
     shrink_until_one_fault_is_left(examination)
-    monkeypatch.setattr(_examination, "find_violation", lambda *_: None)
+    monkeypatch.setattr(_examination, "find_violation", lambda *_, **__: None)
     with pytest.raises(EXAMINATION_ERRORS) as raised:
         examination.explain()
     finding = examination.report_despite(raised.value)

@@ -141,9 +141,10 @@ def test_a_raft_that_forgets_its_votes_is_caught_and_shrunk(tmp_path, monkeypatc
     done = CliRunner().invoke(main, "hunt mine.py --jobs 2 --schedules 60")
     assert done.exit_code == 1
     [command] = re.findall(
-        "To see the violation again, run ringscope (run .* --node mine.py .*)", done.output
+        "To see this result again, run ringscope (grade .* --node mine.py.*)", done.output
     )
     small = load_run(command.split()[1])
     assert small.peers <= 5
     assert small.ticks <= 30
-    assert "“No term has two leaders” is false" in CliRunner().invoke(main, command).output
+    graded = " ".join(CliRunner().invoke(main, command).output.split())
+    assert "“No term has two leaders” is false" in graded

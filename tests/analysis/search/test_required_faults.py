@@ -46,7 +46,7 @@ class Unlucky(Letters):
         self.sent += self.now == 12 and self.random.randrange(20) == 0
 
 
-NEEDS_LOSS = "This violation needs a lost message, which the assumptions of Letters allow."
+NEEDS_LOSS = "This violation needs a lost message."
 
 
 def found_in(base, assumed, **options):
@@ -60,11 +60,9 @@ def test_a_finding_names_its_fault_and_recommends_no_assumption():
     assert finding.advice == [NEEDS_LOSS]
 
 
-def test_a_finding_says_if_an_assumption_would_not_rule_out_its_violation():
+def test_a_finding_names_no_fault_that_its_violation_does_not_need():
     finding = found_in(Letters, replace(RELIABLE, loss=True, reordering=True), faults="loss")
-    [sentences] = finding.advice
-    assert finding.needs == []
-    assert "Assuming loss=False would not help" in sentences
+    assert (finding.needs, finding.advice) == ([], [])
 
 
 def test_bug_that_needs_no_fault_is_reported_without_faults():
@@ -77,12 +75,12 @@ def test_bug_that_needs_no_fault_is_reported_without_faults():
 def test_dropped_assumption_is_blamed_only_if_a_search_within_assumptions_passes():
     finding = found_in(Letters, RELIABLE, allow="loss", faults="loss")
     assert finding.needs == ["loss"]
-    assert finding.advice[0].endswith(
-        "Within the node's assumptions, the search tried 30 schedules and found no violation."
+    assert finding.advice[1].endswith(
+        "Within the node's assumptions, the search tried 30 schedules without a violation."
     )
     finding = found_in(Letters, replace(RELIABLE, duplication=True), allow="loss", faults="loss")
     assert finding.needs == []
-    assert finding.advice[0].endswith("within the node's assumptions, so the node has a bug.")
+    assert finding.advice[0].endswith("the same property within the node's assumptions.")
 
 
 def test_an_error_in_the_trial_of_an_assumption_does_not_lose_the_finding(monkeypatch):
@@ -108,7 +106,8 @@ def test_small_group_is_blamed_only_if_the_search_passes_in_a_larger_group(is_fr
 
     [finding] = rs.hunt("MAX_NNB: 2\nTICKS: 40", node=Crowded, faults="none")
     assert finding.needs == needs
-    assert finding.advice[0].startswith("This violation needs a group of fewer than 3 peers,")
+    sentence = "This violation needs a group of fewer than 3 peers."
+    assert finding.advice == ([sentence] if needs else [])
 
 
 @pytest.mark.parametrize("needs_loss", [True, False])

@@ -1,29 +1,16 @@
-"""The search asks of a solution what the assignment asks, and says whose fault a finding is."""
+"""The search asks of a solution what the assignment asks, and shows the result of each finding."""
 
 import pytest
 from tests.peers.cpp.conftest import SOLUTION, edited, events_of, scenario_of
 
-from ringscope import hunt
+from ringscope import hunt, run
 from ringscope.actions.operations import ClientOperation, Create
 from ringscope.analysis.search.assignment import is_contended
 from ringscope.analysis.search.guarantees import first_violation
-from ringscope.analysis.search.profiles.cpp import assess_finding
 from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.events import OperationStarted
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.scenario.recorded import load_run
-
-BROKEN, ALLOWED = (
-    "This breaks a requirement of the assignment",
-    "The assignment allows this behaviour",
-)
-
-
-def verdict_on(scenario) -> tuple[str, str]:
-    broken = first_violation(scenario, 1)
-    return broken.property, " ".join(
-        assess_finding(scenario, 1, broken.property, broken.tick, broken.excuse)
-    )
 
 
 @pytest.mark.parametrize(("faults", "verbs"), [(None, {"FAIL", "DROP"}), (["pause"], None)])
@@ -39,27 +26,17 @@ def test_schedules_have_the_faults_and_the_clients_of_the_course(faults, verbs) 
         assert (scenario.peers, is_contended(scenario)) == (10, False)
 
 
-def test_a_race_with_re_replication_is_found_shrunk_and_allowed() -> None:
-    [finding] = hunt(RandomSchedules(load_run(SOLUTION)), schedules=16)
+def test_a_race_with_re_replication_is_found_shrunk_and_beyond_the_assignment() -> None:
+    search = hunt(RandomSchedules(load_run(SOLUTION)), schedules=16)
+    [finding] = search
     note = " ".join(line[2:] for line in finding.conf.splitlines() if line.startswith("#"))
     assert "updateRing → stabilizationProtocol → send, MP2Node.cpp:8" in note
-    assert f"{ALLOWED}, and its tests do not notice it" in note
+    assert "No bug was found within the assignment, in 16 schedules." in repr(search)
+    assert not finding.is_within_assignment
+    assert finding.verdict.cause != "bug"
+    assert finding.verdict.answers == run(finding.conf).verdict.answers
     assert "MAX_NNB: 10\n" in finding.conf
     assert finding.conf.count("\nAT ") == 4
-
-
-def test_an_old_value_after_a_lost_message_is_allowed() -> None:
-    """The one replica that misses the update is the first to answer."""
-    timeline = "AT 55 CREATE a old VIA 1\nAT 60 CUT FROM 1 TO {} UNTIL 61\nAT 60 UPDATE a new VIA 1"
-    scenarios = [
-        scenario_of(SOLUTION, timeline.format(n) + "\nAT 65 READ a", 70) for n in range(2, 6)
-    ]
-    [(name, verdict)] = [
-        verdict_on(scenario) for scenario in scenarios if first_violation(scenario, 1)
-    ]
-    assert name == "consistency"
-    assert f"{ALLOWED}, and its tests do not notice it" in verdict
-    assert "has missed a message" in verdict
 
 
 def test_write_overwritten_by_an_old_copy_gets_no_crash_exemption() -> None:
@@ -77,24 +54,11 @@ def test_write_overwritten_by_an_old_copy_gets_no_crash_exemption() -> None:
     assert {violation.excuse for violation in found if violation} == {""}
 
 
-def test_crash_violates_the_assignment_unless_it_needs_a_fault_outside_the_course(faulty) -> None:
-    assert BROKEN in verdict_on(scenario_of(faulty, "AT 55 READ null", 60))[1]
-    _, verdict = verdict_on(scenario_of(faulty, "AT 50 DUPLICATE 0.5\nAT 55 READ null", 60))
-    assert "its tests do not use DUPLICATE. If a message contains a pointer" in verdict
-
-
-def test_wrong_key_value_and_unrestored_copies_violate_the_assignment(tmp_path) -> None:
-    folder = edited(
-        tmp_path / "mine", old="value = table[key];", new="value = table.begin()->second;"
-    )
-    edited(folder, old="  stabilizationProtocol();\n", new="")
-    mixed = scenario_of(folder, "AT 55 CREATE a 1\nAT 55 CREATE b 2\nAT 60 READ b", 65, peers=3)
-    assert (
-        f"{BROKEN}: a read has to return a value that belongs to the requested key."
-        in verdict_on(mixed)[1]
-    )
-    name, verdict = verdict_on(
-        scenario_of(folder, "AT 55 CREATE a 1\nAT 60 FAIL REPLICAS 1 a", 220)
-    )
-    assert name == "replicas"
-    assert verdict.startswith(f"{BROKEN}: after a crash, stabilizationProtocol has to restore")
+@pytest.mark.slow
+@pytest.mark.parametrize(("old", "new"), [
+    ("value = table[key];", "value = table.begin()->second;"),
+    ("  stabilizationProtocol();\n", ""),
+], ids=["value of another key", "no stabilisation"])  # fmt: skip
+def test_first_finding_of_a_wrong_solution_is_a_bug_within_the_assignment(tmp_path, old, new):
+    [finding] = hunt(load_run(edited(tmp_path / "mine", old=old, new=new)), schedules=4)
+    assert (finding.is_within_assignment, finding.verdict.cause) == (True, "bug")

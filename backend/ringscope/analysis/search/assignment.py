@@ -1,8 +1,8 @@
-"""Generate random test scenarios for a student's C++ that stay within the course's assignment.
+"""Generate test scenarios for a student's C++ or Python that stay within the course's assignment.
 
 The only generated faults are crashes and lost messages. No peer joins late or leaves. As in the
 course's tests, clients wait for the group to form, create each key once, and never use a key
-concurrently. Other faults are tried only if the user asks for them.
+concurrently.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -12,10 +12,12 @@ from itertools import pairwise
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation, Create, Delete, Read, Update
 from ringscope.analysis.search.values import RandBelow, settle_tick
+from ringscope.checking.properties.fault_free import recovery_ticks
 from ringscope.checking.properties.property import recovery_limits
 from ringscope.events import AnyEvent, CopyStored, MembersRemoved
 from ringscope.peers.ring import Ring
-from ringscope.simulation.faults.network import Drop
+from ringscope.simulation.faults.messages import DropMessage, DropMessages
+from ringscope.simulation.faults.network import Cut, Drop
 from ringscope.simulation.faults.peers import Fail
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario
@@ -27,6 +29,60 @@ MIN_GAP_TICKS = 4
 _LOSS = 0.1
 _KEYS = [f"k{number}" for number in range(200)]
 
+#: The fault class whose schedules stay within the assignment, and count only if they show a bug.
+ASSIGNMENT = "assignment"
+_COURSE_TESTS = ("READ", "UPDATE", "DELETE", "CREATE")
+#: The schedules of that class, which repeat with other random choices. The course's own tests come
+#: last, because most of their failures cannot be shrunk.
+_ROUND = (*("repair", "none", "crash", "loss") * 5, *_COURSE_TESTS)
+ROUND_SCHEDULES = len(_ROUND)
+#: Shrinking replaces random loss by the loss of single messages, or by short cuts.
+_COVERED_ACTIONS = (ClientOperation, Fail, Drop, Cut, DropMessage, DropMessages)
+COURSE_PEERS = 10
+#: In a smaller group, no peer is left to replace a crashed replica.
+_LEAST_PEERS = 4
+
+
+def is_course_store(scenario: Scenario) -> bool:
+    """Return whether the peers run a solution of the store assignment, with its three replicas.
+
+    A Python node that states its own guarantees, assumptions or workload is not one.
+    """
+    offered = scenario.capabilities
+    if scenario.code is None or scenario.replicas != Scenario.replicas:
+        return False
+    if offered.kind == "C++":
+        return offered.has_clients
+    has_own_rules = offered.listed_properties or offered.assumptions.declared or offered.workload
+    has_operations = all(offered.handles(test.lower()) for test in _COURSE_TESTS)
+    is_on_ring = offered.uses_ring and offered.has_member_lists
+    return offered.has_course_points and has_operations and is_on_ring and not has_own_rules
+
+
+def covers(scenario: Scenario) -> bool:
+    """Return whether a store gets only such a group, faults and clients as the course requires.
+
+    Each crash has to leave time for repair before the next one.
+    """
+    if not all(isinstance(action, _COVERED_ACTIONS) for action in scenario.timeline):
+        return False
+    crashes = [action.tick for action in scenario.timeline if isinstance(action, Fail)]
+    if any(later - earlier < recovery_ticks(scenario) for earlier, later in pairwise(crashes)):
+        return False
+    return scenario.peers >= _LEAST_PEERS and not is_contended(scenario)
+
+
+def store_schedule(
+    scenario: Scenario, number: int, operations: int, randbelow: RandBelow
+) -> Scenario:
+    """Return schedule `number` of the class `ASSIGNMENT`. The actions of `scenario` are ignored."""
+    no_test = {"crud_test": None, "single_failure": None, "drop_messages": None}
+    bare = scenario.with_(name=None, timeline=(), peers=COURSE_PEERS, ticks=None, **no_test)
+    kind = _ROUND[number % len(_ROUND)]
+    if kind in _COURSE_TESTS:
+        return bare.with_(crud_test=kind)
+    return course_schedule(bare, kind, operations, randbelow)
+
 
 def course_schedule(
     scenario: Scenario, faults: str, operations: int, randbelow: RandBelow
@@ -37,7 +93,7 @@ def course_schedule(
     peers have time to recover.
 
     Args:
-        faults: A fault class of the assignment: "none", "crash" or "loss".
+        faults: A fault class of the assignment: "none", "crash", "repair" or "loss".
         operations: The maximum number of client operations to add.
     """
     start = settle_tick(scenario)
@@ -50,6 +106,8 @@ def course_schedule(
         during = range(start + MIN_GAP_TICKS, start + 4 * MIN_GAP_TICKS)
         actions = list(_clients(keys, start, during, scenario, randbelow))
         end = start + 10 * MIN_GAP_TICKS
+    elif faults == "repair":
+        actions, end = _two_crashes(scenario, crash.tick, operations, randbelow)
     else:
         actions, end = _repair_actions(scenario, crash, operations, randbelow, is_lossy=is_lossy)
     end += 2 * MIN_GAP_TICKS + scenario.operation_timeout
@@ -98,6 +156,25 @@ def _repair_actions(
     return actions, end
 
 
+def _two_crashes(
+    scenario: Scenario, tick: int, operations: int, randbelow: RandBelow
+) -> tuple[list[Action], int]:
+    """Return crashes of two holders of some keys, reads of these, and the tick to run until.
+
+    The crashes leave time for repair. A key that was not repaired then has no quorum of copies.
+    """
+    [example] = _choose_keys(scenario, (), 1, randbelow)
+    victims = list(_ring_of(scenario).replicas(example))
+    del victims[randbelow(len(victims))]
+    second_tick = tick + recovery_ticks(scenario) + scenario.t_cleanup
+    actions: list[Action] = [Fail(tick, victims[0]), Fail(second_tick, victims[-1])]
+    repaired = second_tick + recovery_ticks(scenario)
+    for key in _choose_keys(scenario, victims, operations // 2, randbelow):
+        actions.append(Create(settle_tick(scenario), key, f"{key}-old", None))
+        actions.append(Read(repaired, key, None, None))
+    return actions, repaired
+
+
 def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
     """Yield `actions`, adjusted so that the clients behave like those in the course's tests.
 
@@ -143,9 +220,13 @@ def _choose_keys(
     """Return up to `count` random keys, if possible keys that every peer in `holders` stores."""
     assert scenario.code is not None
     scenario.code.prepare(_KEYS)
-    ring = Ring(range(1, scenario.peers + 1), *scenario.placement)
+    ring = _ring_of(scenario)
     keys = [key for key in _KEYS if set(holders) <= set(ring.replicas(key))] or _KEYS
     return list(dict.fromkeys(keys[randbelow(len(keys))] for _ in range(count)))
+
+
+def _ring_of(scenario: Scenario) -> Ring:
+    return Ring(range(1, scenario.peers + 1), *scenario.placement)
 
 
 def _clients(

@@ -104,37 +104,25 @@ def _describe_assumptions(
 
 
 def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
-    """Yield a paragraph such as "This violation needs a crash ...", or nothing without `needs`.
+    """Yield sentences such as "This violation needs a crash.", or nothing without `needs`.
 
-    It also says if the bug occurred without one of these faults. It never advises the author to
-    assume that a fault does not happen, because that could hide a real bug.
+    A fault is left out if the bug also occurred without it. Assumptions are named only if the node
+    declares them, and the user has switched them off.
     """
-    if not needs:
+    if nouns := [need.noun for need in needs if not need.is_refuted]:
+        yield f"This violation needs {join_words(nouns)}."
+    if not needs or not needs[0].is_dropped:
         return
-    name = scenario.capabilities.name
     declared = scenario.capabilities.assumptions
-    text = f"This violation needs {join_words([need.noun for need in needs])}"
-    if needs[0].is_dropped:
-        assumed = join_words([declared.describe(need.name) for need in needs])
-        text += f". {name} assumes that {assumed}, but the search ignored what the node assumes."
-        if needs[0].is_refuted:
-            text += (
-                " However, another run violates the same property within the node's assumptions, "
-                "so the node has a bug."
-            )
-        elif tried := min(need.tried for need in needs):
-            text += (
-                f" Within the node's assumptions, the search tried {pluralize(tried, 'schedule')} "
-                "and found no violation."
-            )
-        yield text
-        return
-    text += f", which the assumptions of {name} allow."
-    if refuted := [f"{need.name}={need.value!r}" for need in needs if need.is_refuted]:
-        which = "this" if len(refuted) == 1 else "each"
+    assumed = join_words([declared.describe(need.name) for need in needs])
+    name = scenario.capabilities.name
+    text = f"{name} assumes that {assumed}, but the search ignored what the node assumes."
+    if needs[0].is_refuted:
+        text += " Another run violates the same property within the node's assumptions."
+    elif tried := min(need.tried for need in needs):
         text += (
-            f" Assuming {' or '.join(refuted)} would not help. Even with {which} assumption, "
-            "another run violates the same property."
+            f" Within the node's assumptions, the search tried {pluralize(tried, 'schedule')} "
+            "without a violation."
         )
     yield text
 

@@ -29,6 +29,7 @@ from ringscope.analysis.search.arguments import (
     read_names,
     read_non_negative,
 )
+from ringscope.analysis.search.assignment import ASSIGNMENT, is_course_store, store_schedule
 from ringscope.analysis.search.confinement import Confinement, ruled_out_by
 from ringscope.analysis.search.node_schedules import (
     REBOOT,
@@ -124,6 +125,12 @@ def _read_classes(faults: Names) -> Sequence[str]:
     If there are no names, return `DEFAULT_CLASSES`.
     """
     classes = read_names("faults", faults) or DEFAULT_CLASSES
+    if ASSIGNMENT in classes:
+        if len(classes) > 1:
+            raise ScenarioError(
+                f"the fault class {ASSIGNMENT} cannot be combined with others; give it alone"
+            )
+        return classes
     for name in classes:
         if name not in _NAMED_CLASSES:
             examples(name)
@@ -226,6 +233,11 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         operations = read_non_negative("operations", self.operations)
         msgspec.structs.force_setattr(self, "operations", operations)
 
+    @property
+    def is_within_assignment(self) -> bool:
+        """Whether all schedules stay within the course's assignment."""
+        return ASSIGNMENT in self.faults
+
     def schedule(self, number: int) -> Schedule:
         """Return the test scenario with this `number`. The seed of its run is `number` too.
 
@@ -245,6 +257,9 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         The result is a `Swarm` if the faults are chosen during the run, and else a `Schedule`.
         """
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
+        if self.is_within_assignment:
+            within = store_schedule(self.scenario, number, self.operations, randbelow)
+            return Schedule(within, number, ASSIGNMENT)
         profile = profile_of(self.scenario)
         profile_classes = profile.own_classes()
         if not profile_classes:
@@ -612,6 +627,14 @@ def check_assumptions(plan: SchedulePlan) -> None:
     if not isinstance(plan, RandomSchedules | ExhaustiveSchedules):
         return
     scenario = plan.scenario
+    if isinstance(plan, RandomSchedules) and plan.is_within_assignment:
+        if not is_course_store(scenario):
+            raise ScenarioError(
+                f"the fault class {ASSIGNMENT} needs your own store for MP2, in C++ or Python, "
+                "with three replicas and without its own properties or assumptions; choose "
+                "other faults"
+            )
+        return
     assumed = plan.scenario.assumptions
 
     def refuse(name: str, but: str) -> ScenarioError:

@@ -2,7 +2,8 @@
 
 `search` yields progress reports, and `Findings` turns these into the iterator of `rs.hunt`.
 `_Search` runs the schedules in batches, optionally in worker processes. It hands each violating run
-to `examination`, which turns the run into a finding.
+to `examination`, which turns the run into a finding. A student's store is first searched within the
+course's assignment; see `assignment`.
 """
 
 import logging
@@ -29,13 +30,16 @@ from ringscope.analysis.search.arguments import (
     check_whole,
     read_non_negative,
 )
+from ringscope.analysis.search.assignment import ASSIGNMENT, ROUND_SCHEDULES, is_course_store
 from ringscope.analysis.search.attempts import Violated, attempt, find_violation
 from ringscope.analysis.search.coverage import Coverage, Reached, coverage_of, initial_coverage
 from ringscope.analysis.search.finding import Finding
 from ringscope.analysis.search.guarantees import read_promise, shows_activity, violation_kind
 from ringscope.analysis.search.node_schedules import SWARM
 from ringscope.analysis.search.profiles import profile_of
+from ringscope.analysis.search.results import check_run, find_bug
 from ringscope.analysis.search.schedules import (
+    DEFAULT_CLASSES,
     RandomSchedules,
     Schedule,
     SchedulePlan,
@@ -55,7 +59,7 @@ from ringscope.simulation.determinism import check_after_run, find_nondeterminis
 from ringscope.simulation.observed_run import deferred_gc
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.support.parallel.map import map_parallel
-from ringscope.support.phrasing import pluralize, pre_html
+from ringscope.support.phrasing import pluralize, pre_html, verb
 from ringscope.support.time_limit import OutOfTimeError, now, until
 
 #: The number of schedules in a batch, and the number of batches that are submitted in advance. Both
@@ -72,7 +76,7 @@ class SearchProgress(msgspec.Struct):
     Attributes:
         schedules: The number of generated scenarios tried, by their kind of faults, such as "loss".
         broken: The numbers of the scenarios with a violation, by (kind of faults, property).
-        findings: The reports on the different bugs found so far.
+        findings: The reports on the different violations, in the order in which they were found.
         seconds: The time spent so far, not counting shrinking.
         coverage: What the runs have exercised so far.
         shrinking: Whether the search is simplifying (*shrinking*) a scenario with a violation.
@@ -92,6 +96,35 @@ class SearchProgress(msgspec.Struct):
     coverage: Coverage = Coverage()
     smallest: Callable[[], Finding] | None = None
 
+    def list_findings(self, *, has_ended: bool = True) -> list[Finding]:
+        """Return the findings, those within the assignment first.
+
+        Unless the search `has_ended`, those that a later one could still precede are left out.
+        """
+        within = [finding for finding in self.findings if finding.is_within_assignment]
+        if self.schedules[ASSIGNMENT] and not has_ended:
+            return within
+        return [*within, *(finding for finding in self.findings if finding not in within)]
+
+    def describe_assignment(self) -> str:
+        """Say what was found within the assignment, or return "" if that is not known or not asked.
+
+        The text belongs between the findings within the assignment and the others.
+        """
+        tried = self.schedules[ASSIGNMENT]
+        within = sum(finding.is_within_assignment for finding in self.findings)
+        is_unexamined = not within and any(faults == ASSIGNMENT for faults, _ in self.broken)
+        if not tried or is_unexamined:
+            return ""
+        sentences = []
+        if not within:
+            schedules = pluralize(tried, "schedule")
+            sentences.append(f"No bug was found within the assignment, in {schedules}.")
+        if others := len(self.findings) - within:
+            following = verb(others, "finding goes", "findings go")
+            sentences.append(f"The following {following} beyond the assignment.")
+        return " ".join(sentences)
+
 
 class Findings(Generator[Finding]):
     """An iterator over the bugs that a search finds. Iterating over it drives the search."""
@@ -100,6 +133,7 @@ class Findings(Generator[Finding]):
         self._searching = searching
         self._progress = SearchProgress()
         self._yielded = 0
+        self._has_ended = False
         scenario = getattr(plan, "scenario", None) or plan.schedule(0).scenario
         self._tested = describe_subjects([subject_of(scenario)])
         self._progress.coverage = initial_coverage(scenario)
@@ -108,7 +142,7 @@ class Findings(Generator[Finding]):
     def __repr__(self) -> str:
         """Describe what the search has found so far, without continuing it."""
         tried = self._progress.schedules.total()
-        found = self._progress.findings
+        found = self._progress.list_findings()
         if not tried:
             return "This search has not tried a schedule yet. To run it, use list() or a for loop."
         violating = sum(map(len, self._progress.broken.values()))
@@ -117,7 +151,10 @@ class Findings(Generator[Finding]):
             f"{pluralize(tried, 'schedule')} violated a guarantee."
         )
         lacking = "" if violating else self.coverage.lacking_text
-        return "\n".join(filter(None, [headline, self._tested, lacking, *map(repr, found)]))
+        reports = list(map(repr, found))
+        within = sum(finding.is_within_assignment for finding in found)
+        reports.insert(within, self._progress.describe_assignment())
+        return "\n".join(filter(None, [headline, self._tested, lacking, *reports]))
 
     def _repr_html_(self) -> str:
         return pre_html(repr(self))
@@ -129,10 +166,13 @@ class Findings(Generator[Finding]):
 
     def send(self, value: None) -> Finding:
         """Continue the search and return the next finding, or raise `StopIteration` at the end."""
-        while self._yielded == len(self._progress.findings):
+        while self._yielded >= len(self._list_ready()):
             try:
                 self._progress = next(self._searching)
             except StopIteration:
+                if not self._has_ended:  # The findings beyond the assignment are still to come.
+                    self._has_ended = True
+                    continue
                 if self.coverage.lacking and not (self._progress.broken or self._has_warned):
                     self._has_warned = True
                     logging.getLogger("ringscope").warning(self.coverage.lacking_text)
@@ -143,7 +183,10 @@ class Findings(Generator[Finding]):
                     stop.add_note(f"Found before Ctrl-C:\n{finding.conf}")
                 raise
         self._yielded += 1
-        return self._progress.findings[self._yielded - 1]
+        return self._list_ready()[self._yielded - 1]
+
+    def _list_ready(self) -> list[Finding]:
+        return self._progress.list_findings(has_ended=self._has_ended)
 
     def throw(self, *error: Any) -> Finding:
         """Raise an exception inside the search to end it. `close` calls this method."""
@@ -183,7 +226,27 @@ def search(
     if profile_of(sample).is_unknown_code:
         within = partial(_silently, within)
     job = SearchJob(plan, sample, promise, within, first, end)
-    return _Search(job, max_findings, executor).run(seconds=deadline - now())
+    within_assignment = _find_part_within_assignment(job, max_findings)
+    return _Search(job, max_findings, executor).run(deadline - now(), within_assignment)
+
+
+def _find_part_within_assignment(job: SearchJob, max_findings: int) -> SearchJob | None:
+    """Return the part of `job` that stays within the assignment, or None if it has none.
+
+    That part is added before the other schedules, unless the user has chosen what to try.
+    """
+    plan = job.plan
+    if type(plan) is not RandomSchedules:
+        return None
+    if plan.is_within_assignment:
+        return job
+    scenario = plan.scenario
+    has_own_actions = scenario.timeline and not has_only_demo_lines(scenario)
+    is_chosen = plan.faults != DEFAULT_CLASSES or job.first or job.promise or has_own_actions
+    if is_chosen or not max_findings or not is_course_store(scenario):
+        return None
+    end = ROUND_SCHEDULES if job.end is None else min(job.end, ROUND_SCHEDULES)
+    return job._replace(plan=replace(plan, faults=[ASSIGNMENT]), end=end)
 
 
 @contextmanager
@@ -225,6 +288,7 @@ class _Batch:
         broken: The runs that violated a guarantee.
         reached: The coverage of the runs.
         error: The error that ended the batch early, if any. It also ends the search.
+        has_pass: Whether a run within the assignment has passed.
     """
 
     first: int
@@ -232,6 +296,7 @@ class _Batch:
     broken: list[Violated] = field(default_factory=list)
     reached: Reached = field(default_factory=Reached)
     error: ScenarioError | None = None
+    has_pass: bool = False
 
     @property
     def completed(self) -> range:
@@ -254,30 +319,43 @@ class _Search:
         self._reported_kinds: set[object] = set()
         self._shrinking_seconds = 0.0
 
-    def run(self, seconds: float) -> Generator[SearchProgress]:
-        """Yield the progress of the search, which has `seconds` from the start of the iteration."""
+    def run(self, seconds: float, within_assignment: SearchJob | None) -> Generator[SearchProgress]:
+        """Yield the progress of the search, which has `seconds` from the start of the iteration.
+
+        The schedules of `within_assignment` are tried first. It may be the whole job.
+        """
         begun = now()
+        parts = [self._job]
+        if within_assignment is not None and within_assignment is not self._job:
+            parts.insert(0, within_assignment)
         self._job = self._job._replace(deadline=begun + seconds)
-        job = self._job
         progress = self._progress
-        profile = profile_of(job.sample)
-        if profile.is_unknown_code and (difference := find_nondeterminism(job.sample)):
+        progress.coverage = initial_coverage(self._job.sample)
+        profile = profile_of(self._job.sample)
+        if profile.is_unknown_code and (difference := find_nondeterminism(self._job.sample)):
             raise ScenarioError(difference)
-        # Batches that started before the deadline are still awaited, as they may have violations.
-        run_batch = partial(_run_batch, job)
-        batches = map_parallel(run_batch, _batches(job), self._executor, max_ahead=AHEAD)
-        with closing(batches):
-            for batch in batches:
-                self._record_coverage(batch)
-                worth_shrinking = self._record_violations(batch)
-                progress.seconds = now() - begun - self._shrinking_seconds
-                yield from self._add_findings(worth_shrinking)
-                if batch.completed:
-                    yield progress
-                if batch.error:
-                    raise batch.error
-                if 0 < self._max_findings <= len(progress.findings):
-                    return
+        for part in parts:
+            is_within = part is within_assignment
+            job = part._replace(deadline=self._job.deadline)
+            run_batch = partial(_run_within_assignment if is_within else _run_batch, job)
+            # Batches that started before the deadline are still awaited, as they may have
+            # violations.
+            batches = map_parallel(run_batch, _batches(job), self._executor, max_ahead=AHEAD)
+            with closing(batches):
+                for batch in batches:
+                    if is_within:
+                        self._record_within_assignment(batch)
+                    else:
+                        self._record_coverage(batch)
+                    worth_shrinking = self._record_violations(batch)
+                    progress.seconds = now() - begun - self._shrinking_seconds
+                    yield from self._add_findings(worth_shrinking)
+                    if batch.completed:
+                        yield progress
+                    if batch.error:
+                        raise batch.error
+                    if 0 < self._max_findings <= len(progress.findings):
+                        return
         if not progress.schedules:
             raise ScenarioError(
                 "no schedule was tried, so nothing has passed; the search plan needs at least one "
@@ -285,6 +363,13 @@ class _Search:
             )
         if not progress.broken:
             profile.require_checkable()
+
+    def _record_within_assignment(self, batch: _Batch) -> None:
+        """Count the schedules of `batch`. They add no coverage, but a pass is evidence."""
+        progress = self._progress
+        progress.schedules.update(batch.faults)
+        if batch.has_pass or batch.broken:
+            progress.coverage = Coverage()
 
     def _record_coverage(self, batch: _Batch) -> None:
         """Count the schedules of `batch`, and add what they exercised to the coverage.
@@ -299,12 +384,13 @@ class _Search:
         if not batch.completed:
             return
         # The deadline can cut a batch short, so we renumber the states to close the gap.
-        gap = batch.first - job.first - progress.schedules.total()
+        earlier = progress.schedules.total() - progress.schedules[ASSIGNMENT]
+        gap = batch.first - job.first - earlier
         states = batch.reached.states
         states.update({state: number - gap for state, number in states.items()})
         progress.schedules.update(batch.faults)
         self._reached.add(batch.reached)
-        numbers = range(job.first, job.first + progress.schedules.total())
+        numbers = range(job.first, job.first + earlier + len(batch.faults))
         progress.coverage = coverage_of(job.sample, self._reached, numbers, job.promise)
 
     def _record_violations(self, batch: _Batch) -> list[Violated]:
@@ -426,6 +512,25 @@ def _run_batch(job: SearchJob, numbers: range) -> _Batch:
                 batch.broken.append(violated)
             if isinstance(drawn, Swarm) and isinstance(plan, RandomSchedules):
                 reached.failing_sizes.update(failing_sizes(plan.scenario))
+    return batch
+
+
+def _run_within_assignment(job: SearchJob, numbers: range) -> _Batch:
+    """Like `_run_batch`, but a run counts as a violation if its result is a bug."""
+    batch = _Batch(first=numbers[0])
+    with job.within(), suppress(OutOfTimeError):
+        for number in numbers:
+            try:
+                with until(inf if number == job.first else job.deadline):
+                    scenario, seed, _ = job.plan.schedule(number)
+                    verdict, properties = check_run(scenario, seed)
+            except ScenarioError as error:
+                batch.error = error
+                break
+            batch.faults.append(ASSIGNMENT)
+            batch.has_pass |= verdict.has_passed
+            if bug := find_bug(scenario, verdict, properties):
+                batch.broken.append(Violated(number, ASSIGNMENT, bug, scenario, seed))
     return batch
 
 

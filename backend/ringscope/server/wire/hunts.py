@@ -40,6 +40,8 @@ class Hunt(msgspec.Struct, frozen=True):
         lacking: The properties that no schedule has checked yet. The search cannot pass until they
             are checked.
         subject: Whose code is tested, and its version.
+        assignment: What was found within the course's assignment, or "". This text belongs between
+            the findings within the assignment, which come first, and the others.
     """
 
     job: str
@@ -59,3 +61,4 @@ class Hunt(msgspec.Struct, frozen=True):
     smallest: Finding | None = None
     lacking: Sequence[str] = ()
     subject: Subject | None = None
+    assignment: str = ""

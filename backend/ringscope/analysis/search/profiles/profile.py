@@ -5,6 +5,7 @@ from contextlib import AbstractContextManager, nullcontext
 from typing import ClassVar
 
 from ringscope.actions.action import Action
+from ringscope.analysis.search.assignment import covers, is_course_store
 from ringscope.analysis.search.required_faults import Need
 from ringscope.analysis.search.values import RandBelow
 from ringscope.analysis.why.scenario_comments import ViolationNotes, explain_violation
@@ -169,9 +170,11 @@ class SearchProfile:
     def may_shrink_to(self, variant: Scenario) -> bool:
         """Return whether `variant` may replace the scenario when a failing run is shrunk.
 
-        A variant is refused if it demands something that the peers are not designed for.
+        A variant is refused if it demands something that the peers are not designed for. So a
+        run of a student's store that is within the assignment has to stay within it.
         """
-        return True
+        is_within = is_course_store(self.scenario) and covers(self.scenario)
+        return not is_within or covers(variant)
 
     def explain(self, seed: int, broken: Violation) -> ViolationNotes:
         """Rerun the scenario with `seed`, and explain how the violation `broken` came about."""
@@ -185,7 +188,7 @@ class SearchProfile:
         return []
 
     def advise(self, seed: int, broken: Violation) -> Iterator[str]:
-        """Yield hints if the violation `broken`, found with `seed`, may not be a real bug."""
+        """Yield notes on what variants of the run with `seed` show about its violation `broken`."""
         yield from ()
 
     def repeat_advice(self) -> str:

@@ -163,7 +163,7 @@ class PythonProfile(SearchProfile):
         The node's code may refer to that peer by its number.
         """
         needed = max(variant.assumptions.reliable, default=0)
-        return variant.peers >= min(needed, self.scenario.peers)
+        return variant.peers >= min(needed, self.scenario.peers) and super().may_shrink_to(variant)
 
     def handlers(self) -> Sequence[str]:
         """Return the names of the node's handlers for messages, operations and group changes."""
@@ -215,8 +215,8 @@ class PythonProfile(SearchProfile):
         )
         if kept != timeline and passes_property(self.scenario.with_(timeline=kept), seed, broken):
             yield (
-                "In this run, a peer restarts without its disk, and the node may not be designed "
-                "for that. If the peer restarts with KEEP, the violation does not occur."
+                "In this run, a peer restarts without its disk. If the peer restarts with KEEP, "
+                "the violation does not occur."
             )
 
     def _advise_on_timeout(self, seed: int, broken: Violation) -> Iterator[str]:
