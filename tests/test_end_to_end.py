@@ -26,8 +26,9 @@ from ringscope.server.web.factory import Config
 )
 def test_a_store_in_cpp_is_built_run_and_graded(invoke):
     result = invoke("grade", "read", "--node", str(SOLUTION))
-    assert result.exit_code == 0, result.output
-    assert "40 of 40 points" in result.output
+    # This folder lacks the course's driver, so nothing confirms the points.
+    assert result.exit_code == 1, result.output
+    assert "Not decided (40 of 40 points)" in result.output
 
 
 @NEEDS_MAKE

@@ -340,7 +340,8 @@ def test_the_last_line_says_how_to_grade_a_solution_that_was_not_graded(files, a
     for name, text in files.items():
         Path(name).parent.mkdir(parents=True, exist_ok=True)
         save(name, text)
-    result = shell("grade", "create")
+    assert "was not graded" not in shell("grade", "create").stdout
+    result = shell("grade")
     _, has_hint, found = result.stdout.splitlines()[-1].partition("ringscope grade ")
     assert (result.exit_code, found if has_hint else None) == (0, argument)
 

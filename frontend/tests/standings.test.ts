@@ -6,10 +6,10 @@ const readStanding = vi.hoisted(() => vi.fn<(node: string) => Promise<Standing>>
 vi.mock("../src/run/api", () => ({ readStanding, UNAUTHORIZED: 401 }));
 
 function standing(state?: Confirmation["state"]): Standing {
-  const progress = { summary: "", done: 0, total: 1, notes: [], live_runs_decide: false, limit: null };
+  const progress = { summary: "", done: 0, total: 1, notes: [], limit: null };
   const scenarios = [
-    { name: "create", points: 3, max: 3, text: "" },
-    { name: "read", points: 10, max: 40, text: "" },
+    { name: "create", points: 3, max: 3, text: "", checks: [], result: null },
+    { name: "read", points: 10, max: 40, text: "", checks: [], result: null },
   ];
   const confirmation = state ? { ...progress, state } : null;
   return {
@@ -21,6 +21,8 @@ function standing(state?: Confirmation["state"]): Standing {
     warnings: [],
     confirmation,
     subject: null,
+    result: null,
+    report: null,
   };
 }
 

@@ -88,7 +88,8 @@ def test_points_are_provisional_until_the_official_runs_decide(
         page = open_page()
         page.goto(f"{address}/runs/{run}")
         advice = page.get_by_role("region", name="Your progress")
-        expect(advice).to_contain_text("Passed. All 32 runs with the course's driver")
+        expect(advice).to_contain_text("Passed (90 of 90 points)")
+        expect(advice).to_contain_text("All 32 runs with the course's driver")
 
         edited(folder, *FREES_MEMBER)
         expect(advice).to_contain_text("90 of 90 points (provisional)")
@@ -97,9 +98,9 @@ def test_points_are_provisional_until_the_official_runs_decide(
         expect(advice).to_contain_text(
             f"MP1Node.cpp:{line_of(folder, 'delete member', 'MP1Node.cpp')}"
         )
-        advice.get_by_role("link", name="All course tests: 0 of 90 points", exact=True).click()
+        advice.get_by_role("link", name="All course tests: Failed (0 of 90 points)").click()
         heading = page.get_by_role("heading", level=1)
-        expect(heading).to_have_text("Failed. store/ earns 0 of 90 points with the course's driver")
+        expect(heading).to_have_text("Failed (0 of 90 points)")
 
 
 def lose_points_only_in_live_runs(folder: Path) -> None:
@@ -112,27 +113,28 @@ def lose_points_only_in_live_runs(folder: Path) -> None:
 
 
 def prevent_official_runs(folder: Path) -> None:
-    (folder / "Makefile").unlink()
+    (folder / "Application.cpp").unlink()
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("change", "points"),
+    ("change", "headline"),
     [
-        (lose_points_only_in_live_runs, "90 of 90 points with the course's driver"),
-        (prevent_official_runs, "90 of 90 points (not confirmed)"),
+        (lose_points_only_in_live_runs, "Passed (90 of 90 points)"),
+        (prevent_official_runs, "Not decided (90 of 90 points)"),
     ],
 )
-def test_course_page_passes_what_the_shell_passes(open_page, tmp_path, change, points):
+def test_course_page_shows_the_result_of_the_shell(open_page, tmp_path, change, headline):
     folder = mp1_with_framework(tmp_path / "mine")
     change(folder)
-    assert CliRunner().invoke(main, ["grade", str(folder)]).exit_code == 0
+    result = CliRunner().invoke(main, ["grade", str(folder)]).stdout.splitlines()[-1]
     with serving(tmp_path / "instance", str(folder)) as address:
         page = open_page()
         page.goto(f"{address}/course?node=mine")
-        heading = page.get_by_role("heading", level=1)
-        expect(heading).to_contain_text(points)
-        assert heading.get_attribute("data-outcome") == "passed"
+        expect(page.get_by_role("heading", level=1)).to_have_text(headline)
+        assert f"{headline}. {page.locator('[data-course-result]').inner_text()}" == result
+        expect(page.locator("[data-points-of]")).to_have_text(["30/30"] * 3)
+        expect(page.locator("main")).not_to_contain_text(re.compile("Fix next|`"))
 
 
 @pytest.mark.parametrize("is_refused", [False, True], ids=["stopped", "refused"])
@@ -146,15 +148,15 @@ def test_page_shows_the_official_points_of_code_without_a_live_run(
         page = open_page()
         page.goto(f"{address}/course")
         expect(page.locator("h1")).to_have_attribute("data-outcome", "passed")
-        expect(page.locator("[data-confirmation]")).to_contain_text("live run, because")
+        expect(page.locator("[data-course-result]")).to_contain_text("live run, because")
         expect(page.locator("[data-points-of=read]")).to_contain_text("40/40")
-        expect(page.locator("[data-check]")).to_have_count(0)
+        assert page.locator("[data-check='read.1'][href]").count() == int(not is_refused)
         if not is_refused:
-            page.locator("[data-points-of=read]").get_by_role("link").click()
+            page.locator("[data-check='read.1']").click()
             expect(page.locator("[data-check='read.1']")).to_contain_text("no result")
             with_other_interface(folder)
             page.get_by_role("link", name="Grade it with the course's driver").click()
-            expect(page.locator("[data-confirmation]")).to_contain_text("cannot simulate")
+            expect(page.locator("[data-course-result]")).to_contain_text("cannot simulate")
 
 
 def test_page_grades_code_whose_runs_depend_on_freed_memory(

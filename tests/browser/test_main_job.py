@@ -37,7 +37,7 @@ DELIVER_THEM = """async () => {
     await new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)));
 }"""
 
-COURSE_PASSED = "Passed. The built-in store earns 90 + 90 of 90 + 90 points"
+COURSE_PASSED = "Passed (90 + 90 of 90 + 90 points)"
 
 
 def status(page):

@@ -190,7 +190,7 @@ def test_served_node_is_drawn_with_its_output_and_graded(
         expect(page.locator("[data-code]")).to_contain_text("your node mine.py")
         page.get_by_role("button", name="Grade my node").click()
         expect(grade := page.get_by_role("heading", level=1)).to_contain_text("points")
-        assert grade.inner_text() == "Failed. mine.py earns 35 of 90 points"
+        assert grade.inner_text() == "Failed (35 of 90 points)"
 
 
 def test_failure_detector_shows_no_keys_and_dropping_a_py_file_gives_advice(

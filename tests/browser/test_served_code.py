@@ -62,9 +62,7 @@ def test_uploaded_scenario_runs_the_served_code(start):
 
 def test_served_code_is_graded_and_a_failed_check_links_to_its_explanation(start):
     start.get_by_role("link", name="Grade mine.py").click()
-    expect(start.get_by_role("heading", level=1)).to_have_text(
-        "Failed. mine.py earns 35 of 90 points"
-    )
+    expect(start.get_by_role("heading", level=1)).to_have_text("Failed (35 of 90 points)")
     lost = start.locator("[data-check='single.completeness']")
     expect(lost).to_have_attribute("href", re.compile(r"[?&]why=check%3Dsingle.completeness$"))
 
@@ -83,7 +81,8 @@ def test_each_row_of_the_grade_opens_its_check_with_the_same_result(start):
 def test_the_built_in_store_can_be_chosen_and_is_named(start):
     start.get_by_role("radio", name="the built-in store").check()
     start.get_by_role("link", name="Grade all seven").click()
-    expect(start.get_by_role("heading", level=1)).to_contain_text("Passed. The built-in store")
+    expect(start.get_by_role("heading", level=1)).to_contain_text("Passed")
+    expect(start.locator("[data-course-result]")).to_contain_text("the built-in store")
 
 
 def test_fault_demo_is_labelled_as_using_the_built_in_store(start):

@@ -45,15 +45,15 @@ from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, Section
 from ringscope.checking.result.campaign import grade_seed, list_runs_to_grade, needs_confirmation
 from ringscope.checking.result.decision import Result
-from ringscope.checking.result.text import summary_of
+from ringscope.checking.result.text import describe_result, summary_of
 from ringscope.checking.result.verdict import verdict_of, worst_of
 from ringscope.cli import grade_report
 from ringscope.cli.advice import AdvicePrinter
 from ringscope.cli.grade_report import (
     confirmation_progress,
     print_report,
+    print_result,
     print_scenarios,
-    print_verdict,
 )
 from ringscope.cli.group import MAX_SEED, BadInput, exit_with_result, jobs_option, main
 from ringscope.cli.nearby_solution import find_solution
@@ -70,7 +70,11 @@ from ringscope.grading.submissions.current_grade import (
     current_grade_of,
     is_for_the_course,
 )
-from ringscope.grading.submissions.official_runs.grading import decide_grading, folders_of
+from ringscope.grading.submissions.official_runs.grading import (
+    as_interrupted,
+    decide_grading,
+    folders_of,
+)
 from ringscope.grading.submissions.parallel_grading import grade_at_once
 from ringscope.peers.cpp.compiler_errors import BuildError
 from ringscope.simulation.determinism import find_memory_dependence
@@ -123,7 +127,7 @@ def grade(
     and the guarantees have survived them.
 
     A C++ folder is also built as it would be submitted, and its Application is run with many seeds.
-    These official runs decide the grade.
+    These official runs give the points.
     """
     seed = names[0].seed
     if seed is not None and seeds:
@@ -163,13 +167,15 @@ def grade(
         # After a list of scenarios, readers look for the result at the end.
         is_result_first = len(runs) == 1 and not decided[0].is_course_grade
         if is_result_first:
-            print_verdict(decided, current_grades)
+            print_result(describe_result(decided).text)
             click.echo()
         _print_advice(advice, runs, current_grades)
         _print_text(names, runs, decided, reports[0], current_grades, shows_table)
         if not is_result_first:
-            print_verdict(decided, current_grades)
-    _point_to_ungraded_solution(decided[0], err=as_json)
+            print_result(describe_result(decided).text)
+    # Whoever names a scenario or a node has chosen what to grade.
+    if not (context.params["confs"] or context.params["node"]):
+        _point_to_ungraded_solution(decided[0], err=as_json)
     exit_with_result(context, verdict_of(decided))
 
 
@@ -280,16 +286,15 @@ def _print_json(
         mark_as_reported(msgspec.structs.replace(current_grade, next=None, warnings=obstacles))
     for scenario in _pick_one_per_code(scenarios):
         print_code_warnings(scenario)
-    for current_grade in current_grades:
-        if current_grade.confirmation and current_grade.confirmation.summary:
-            click.echo(escape_unprintable(current_grade.confirmation.summary), err=True)
 
 
 def _print_cause(reports: Sequence[Report]) -> None:
-    """Print the result to stderr if the points in the JSON do not show why it is no pass."""
+    """Print the result to stderr if it has facts that the points in the JSON do not show."""
     worst = worst_of(reports)
     if any(check.applies and not check.passed for check in worst.properties):
         click.secho(escape_unprintable(summary_of(reports)), fg="red", err=True)
+    elif worst.official_runs:
+        click.echo(escape_unprintable(summary_of(reports)), err=True)
 
 
 def _print_interrupted(
@@ -300,23 +305,7 @@ def _print_interrupted(
     C++ solutions are not reported as passed, because their points are provisional until runs with
     the course's own driver confirm them.
     """
-    if has_cpp:
-        reason = (
-            "These points are not confirmed, because the grading was interrupted before the "
-            "official runs finished."
-        )
-        pending = [
-            Check(
-                f"{scenario.name}.official", "Official runs", 0, 0, None, reason,
-                owner=scenario.code.reference,
-            )
-            for scenario in scenarios
-            if scenario.code and needs_confirmation(scenario)
-        ]  # fmt: skip
-        reports = [
-            msgspec.structs.replace(report, properties=[*report.properties, *pending])
-            for report in reports
-        ]
+    reports = [as_interrupted(scenarios, report) for report in reports]
     if reports and not as_json:
         print_scenarios(scenarios, reports, reports[0])
         click.echo(f"Interrupted after {pluralize(len(reports), 'seed')}.")

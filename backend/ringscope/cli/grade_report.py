@@ -20,9 +20,10 @@ from rich.markup import escape
 from rich.table import Table
 
 from ringscope.checking.course.report import Check, Report, Section, wilson_interval
+from ringscope.checking.course.subject import subject_of
 from ringscope.checking.result.campaign import sections_by_scenario, split_report
 from ringscope.checking.result.decision import is_missing_run
-from ringscope.checking.result.text import WORDS, describe_result
+from ringscope.checking.result.text import WORDS
 from ringscope.checking.result.verdict import all_checks, list_applying_checks, verdict_of, worst_of
 from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
@@ -91,7 +92,8 @@ def print_scenarios(
             driver may have changed the points since.
         has_advice: Whether advice was printed. If so, errors in the code are not repeated here.
     """
-    width = max(len(scenario.name) for scenario in scenarios)
+    labels = _label_rows(scenarios)
+    width = max(map(len, labels))
     by_seed = [split_report(scenarios, report) for report in reports]
     live_sections = sections_by_scenario(scenarios, live_report)
     printed = set[tuple[str, str]]()
@@ -112,9 +114,26 @@ def print_scenarios(
             ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
         outcome = verdict_of(scenario_reports)
         word = click.style(WORDS[outcome].lower(), fg=_COLOURS[outcome])
-        click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")
+        click.echo(f"{escape_unprintable(labels[index]):{width}}  {points:>5}  {word}  {ending}")
         for line in _describe_lost_checks(worst, has_advice, printed):
             click.echo(f"  {escape_unprintable(line)}")
+
+
+def _label_rows(scenarios: Sequence[Scenario]) -> list[str]:
+    """Return the name of each scenario. If several stores run it, also name the store."""
+    counts = Counter(scenario.name for scenario in scenarios)
+    if len(counts) == len(scenarios):
+        return list(counts)
+    subjects = list(map(subject_of, scenarios))
+    if len(set(subjects)) == 1:
+        return [scenario.name for scenario in scenarios]
+    # Two folders in different places may have the same name.
+    has_unique_names = len({subject.name for subject in subjects}) == len(set(subjects))
+    labels = []
+    for scenario, subject in zip(scenarios, subjects, strict=True):
+        name = subject.name if has_unique_names else subject.reference
+        labels.append(f"{name if subject.reference else 'built-in'} {scenario.name}")
+    return labels
 
 
 def _graded_section(report: Report) -> Section:
@@ -139,6 +158,8 @@ def _describe_lost_checks(
     not repeated.
     """
     lost = [check for check in list_applying_checks(report) if not check.passed]
+    # The result says why the official runs have not confirmed the points.
+    lost = [check for check in lost if not check.id.endswith(".official")]
     if any(map(is_missing_run, report.properties)):  # The advice and the result give the reason.
         lost = [check for check in lost if check.passed is False]
     if any(check.passed is False for check in lost):
@@ -171,19 +192,6 @@ def _describe_check(check: Check) -> str:
     points = f" ({check.points}/{check.max})" if check.max else ""
     premise = f" does not apply, as it {check.changed_premise}" if check.changed_premise else ""
     return f"{check.id}{points}{premise}: {check.reason}"
-
-
-def print_verdict(reports: Sequence[Report], current_grades: Sequence[Standing]) -> None:
-    """Print the result of `ringscope grade`, with its cause and what to do next.
-
-    For C++, it also says whether runs with the course's own driver confirmed the points.
-    """
-    summaries = []
-    for current_grade in current_grades:
-        if current_grade.confirmation and current_grade.confirmation.summary:
-            prefix = f"{current_grade.source}: " if len(current_grades) > 1 else ""
-            summaries.append(prefix + current_grade.confirmation.summary)
-    print_result(" ".join([describe_result(reports).text, *summaries]))
 
 
 def print_result(text: str) -> None:

@@ -3,19 +3,17 @@
 from collections.abc import Sequence
 from contextlib import redirect_stdout
 
-from msgspec.structs import replace
-
 from ringscope.checking.course.official import course_test
 from ringscope.checking.course.subject import is_changed_test
 from ringscope.checking.result.campaign import grade_seed, needs_confirmation
 from ringscope.checking.result.run_verdict import counts_properties
 from ringscope.grading.submissions.current_grade import (
     Standing,
+    as_pending,
     current_grade_in,
     current_grade_of,
     is_for_the_course,
 )
-from ringscope.grading.submissions.official_runs.result import Confirmation
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.support.testcases import COURSE_SCENARIOS
@@ -63,5 +61,5 @@ def _find_current_grade(runs: Sequence[RunInputs]) -> Standing:
     with redirect_stdout(None):  # The code has already printed its lines once.
         current_grade = current_grade_in(scenarios, grade_seed(scenarios, seed))
     if needs_confirmation(scenarios[0]):
-        return replace(current_grade, confirmation=Confirmation("pending"))
+        return as_pending(current_grade)
     return current_grade

@@ -1,6 +1,10 @@
 """Measure or grade many runs, over parameters and seeds, on all local cores or on a cluster."""
 
-__lazy_modules__ = ["ringscope.checking.course.subject", "ringscope.support.parallel.pool"]
+__lazy_modules__ = [
+    "ringscope.grading.submissions.official_runs.grading",
+    "ringscope.checking.course.subject",
+    "ringscope.support.parallel.pool",
+]
 
 import json
 import logging
@@ -35,6 +39,7 @@ from ringscope.checking.result.campaign import (
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
 from ringscope.events import to_json_value
+from ringscope.grading.submissions.official_runs.grading import as_interrupted, confirm_runs
 from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
@@ -350,7 +355,7 @@ def grade(
     If a scenario contains more than the course's test, such as extra faults, its properties are
     included as checks without points.
 
-    The points of C++ are not confirmed with the course's driver. Use `ringscope grade` for that.
+    C++ also runs the course's tests with the course's driver, which gives the points.
 
     Args:
         *scenarios: Scenarios or nodes, in any form that `load` accepts. The default is the seven
@@ -381,21 +386,33 @@ def grade(
         given = [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
     columns = ("scenario", "seed", *CHECKS, "subject")
-    rows = list[tuple[object, ...]]()
-    reports = []
+    runs: list[RunInputs] = []
+    reports: list[Report] = []
     try:
         loaded = list_scenarios_to_grade(list(map(load, given)))
         runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
         with closing(_map_on(executor, grade_run, runs)) as results:
-            for run, report in zip(runs, results, strict=True):
-                reports.append(report)
-                subject = subject_of(run.scenario).text
-                for check in list_rows(report, run.name):
-                    rows.append((run.name, run.seed, *check_row(check), subject))
+            reports.extend(results)
+        reports = confirm_runs(runs, reports)
     except KeyboardInterrupt:
-        raise _stopped_with(columns, rows) from None
+        finished = [
+            as_interrupted([run.scenario], report)
+            for run, report in zip(runs, reports, strict=False)
+        ]
+        raise _stopped_with(columns, _list_graded_rows(runs, finished)) from None
+    rows = _list_graded_rows(runs, reports)
     summarized = with_summary(table(columns, rows), partial(summarize_reports, loaded, reports))
     return with_result(summarized, has_passed=verdict_of(reports) == "passed")
+
+
+def _list_graded_rows(
+    runs: Sequence[RunInputs], reports: Sequence[Report]
+) -> list[tuple[object, ...]]:
+    return [
+        (run.name, run.seed, *check_row(check), subject_of(run.scenario).text)
+        for run, report in zip(runs, reports, strict=False)
+        for check in list_rows(report, run.name)
+    ]
 
 
 # --- sharing the work -----------------------------------------------------------------------------

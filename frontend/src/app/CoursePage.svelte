@@ -1,31 +1,28 @@
 <script lang="ts">
-  /** Shows the grade of the built-in store or a user's node in the course's scenarios. Each check links to its run. */
+  /**
+   * Shows the grade of the built-in store or a user's node in the course's scenarios. Each check links to its run.
+   *
+   * The result and all points are the server's. The runs that this page starts only give the rows something to open.
+   */
   import { onDestroy } from "svelte";
   import { link } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
+  import { readCourseGrade } from "../run/api";
   import OutcomeLink from "../run/OutcomeLink.svelte";
-  import OutcomeWord from "../run/OutcomeWord.svelte";
   import { joinWords, verdict } from "../run/phrasing";
   import { whyCheck } from "../run/results";
-  import { findResult, OUTCOMES, type RunResult } from "../run/runResult";
-  import { checksOf, shortTitleOf, stateOf } from "../run/score";
+  import { OUTCOMES } from "../run/runResult";
+  import { checksOf, shortTitleOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { standings } from "../run/standings.svelte";
-  import { ASSIGNMENTS } from "../run/submissions";
+  import { ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import Header from "../ui/Header.svelte";
+  import Sentence from "../ui/Sentence.svelte";
   import Verdict from "../ui/Verdict.svelte";
   import NextStep from "../workbench/NextStep.svelte";
-  import ResultText from "../workbench/ResultText.svelte";
-  import type { Check, RunGrade } from "../wire";
+  import type { Check, GradingResult, RunGrade, ScenarioPoints } from "../wire";
   import { CourseGrading } from "./courseGrading.svelte";
-  import {
-    byAssignment,
-    courseResultOf,
-    type CppStatus,
-    findOfficialPoints,
-    type GradedScenario,
-  } from "./courseResult";
 
   /** `node` is the reference of the node to grade, or undefined for the built-in store. Each node gets a new page. */
   let { node }: { node?: string | undefined } = $props();
@@ -33,7 +30,6 @@
   // svelte-ignore state_referenced_locally
   const grading = new CourseGrading(node);
   const { scenarios, replacedFiles, problem, refusal } = $derived(grading);
-  const tested = $derived(grading.findings.subject);
 
   const nodeName = $derived(node?.split("@")[0]);
   const served = $derived(nodeName ? servedFiles.ofNode(nodeName) : undefined);
@@ -44,28 +40,25 @@
     if (!nodeName) return undefined;
     return served?.source || grading.findings.source || served?.file || nodeName;
   });
-  const subject = $derived.by(() => {
-    if (tested?.kind === "example") return `The example ${file}`;
-    return file ?? "The built-in store";
-  });
-  const cpp = $derived.by((): CppStatus | null => {
-    const isCpp = grading.findings.isCpp || hasNoRuns;
-    if (!node || !isCpp) return null;
-    // The banner `NextStep` fetches the standing.
-    return { standing: standings.of(node), hasRequestFailed: Boolean(standings.failure), hasLiveRuns: !hasNoRuns };
-  });
 
   const gradedCount = $derived(scenarios.filter(({ grade }) => grade).length);
-  const areAllGraded = $derived(gradedCount > 0 && gradedCount === scenarios.length);
-  const isDone = $derived(hasNoRuns || areAllGraded);
-  const result = $derived(isDone ? courseResultOf(subject, scenarios, cpp) : null);
-  const officialPoints = $derived(findOfficialPoints(scenarios, cpp));
+  const hasAllRuns = $derived(hasNoRuns || (gradedCount > 0 && gradedCount === scenarios.length));
+  const standing = $derived(hasAllRuns && !refusal ? standings.of(node ?? "") : null);
+  const result = $derived(standing?.result);
+  const groups = $derived(
+    ASSIGNMENT_IDS.map((assignment) => ({
+      title: ASSIGNMENTS[assignment],
+      total: result && standing?.report?.[assignment],
+      tests: (hasNoRuns ? SCENARIOS.filter(({ name }) => pointsIn(name)) : scenarios).filter(
+        ({ kind }) => kind === assignment,
+      ),
+    })).filter(({ tests }) => tests.length),
+  );
 
-  /** Return the result of a run if the rows of its checks do not show the cause, and otherwise null. */
-  function findHiddenResult(grade: RunGrade): RunResult | null {
-    const cause = grade.verdict?.cause;
-    return cause === "course" || cause === "points" ? null : findResult(grade, [], []);
-  }
+  const pointsIn = (test: string) => standing?.scenarios.find(({ name }) => name === test);
+  const liveGradeOf = (test: string) => scenarios.find(({ name }) => name === test)?.grade ?? null;
+  /** Return whether the rows of a test's checks do not show the cause of its `result`, and the headline may not. */
+  const isHidden = ({ cause }: GradingResult) => !["course", "points", "build", "unconfirmed"].includes(cause);
 
   /** Return the first snapshot that shows the result of `check`, or null if only the end of the run does. */
   function findResultSnapshot(grade: RunGrade, check: Check): number | null {
@@ -78,8 +71,10 @@
     return snapshot < grade.tick ? snapshot : null;
   }
 
-  /** Return the link to the tick that decides `check`. If the check has failed, the link also opens the reason. */
-  function routeOf(grade: RunGrade, check: Check) {
+  /** Return the link to the tick that decides a check in the live run. If it has failed there, also open the reason. */
+  function routeOf(grade: RunGrade, id: string) {
+    const check = checksOf(grade).find((check) => check.id === id);
+    if (!check) return runRoute(grade.run);
     const why = check.passed === false ? whyCheck(check) : null;
     return runRoute(grade.run, { tick: findResultSnapshot(grade, check), why });
   }
@@ -90,6 +85,7 @@
     else void grading.gradeAll();
   }
 
+  $effect(() => standings.follow(node ?? "", readCourseGrade));
   document.title = "The course's grade · Ringscope";
   gradeAll();
   onDestroy(() => grading.cancel());
@@ -99,22 +95,28 @@
 <main class="stack">
   <div class="stack" aria-live="polite">
     <h1 class="headline" data-outcome={result?.outcome}>
-      {#if node && (problem || refusal)}{file} is not graded
+      {#if node && (problem || refusal || standings.failure)}{file} is not graded
       {:else if !result}Grading {file ?? "the course's scenarios"}…
       {:else}
-        {const { outcome, text } = $derived(result)}
-        <span class={OUTCOMES[outcome].tone}><OutcomeLink {outcome}>{OUTCOMES[outcome].word}.</OutcomeLink></span>
-        {text}
+        {const { outcome, line } = $derived(result)}
+        {const { word, tone } = $derived(OUTCOMES[outcome])}
+        <span class={tone}><OutcomeLink {outcome}>{word}</OutcomeLink></span>{line.headline.slice(word.length)}
       {/if}
     </h1>
-    {#if !hasNoRuns && !officialPoints}
+    {#if result}
+      {const { detail, advice, parts } = $derived(result.line)}
+      <p class="wrap" data-course-result data-cause={result.cause}>
+        <Sentence text={[detail, advice, ...parts].filter(Boolean).join(" ")} />
+      </p>
+    {/if}
+    {#if result && !hasNoRuns}
       <p class="quiet">
-        {node
-          ? `Every peer runs ${tested?.text ?? "this node"} in the course's scenarios`
-          : "The built-in store runs each of the seven scenarios"}, and the course's own rules grade its log. Click a
-        row to open its run. If the check failed, the run also shows why.
-        {#if cpp}These runs use Ringscope's main program and only one seed. Your final points come from runs with the
-          course's own main program.{/if}
+        {#if standing?.confirmation?.done && !standing.confirmation.limit}
+          The points are from runs with the course's driver. A row opens the live run, which uses Ringscope's driver and
+          one seed.
+        {:else}
+          Click a row to open its run. If the check failed, the run also shows why.
+        {/if}
       </p>
     {/if}
     {#if replacedFiles.length}
@@ -136,60 +138,53 @@
     <section class="notice bad"><ErrorPanel {problem} again={gradeAll} home={false} /></section>
   {:else if refusal}
     <p class="notice bad" role="alert">{refusal}</p>
-  {:else if !isDone}
-    <progress aria-label="Scenarios graded" max={scenarios.length || 1} value={gradedCount}></progress>
+  {:else if !standing && !standings.failure}
+    <progress aria-label="Scenarios graded" max={scenarios.length + 1} value={gradedCount}></progress>
   {/if}
-  {#if node && isDone && !refusal}<NextStep {node} withPoints={false} />{/if}
+  {#if hasAllRuns && !refusal}<NextStep node={node ?? ""} isOnCoursePage />{/if}
   <div class="assignments">
-    {#if officialPoints}
-      <section class="box" aria-label="Official points">
-        <h2>With the course's driver</h2>
-        {#each officialPoints as { name, points, max } (name)}
-          {const grade = $derived(scenarios.find((scenario) => scenario.name === name)?.grade)}
-          <div class="scenario small" data-points-of={name}>
-            <h3 class="small">
-              {name}
-              {#if grade}<a {...link(runRoute(grade.run))}>Open the live run</a>{/if}
-            </h3>
-            <span><strong>{points}</strong><span class="quiet">/{max}</span></span>
-          </div>
+    {#each refusal || standings.failure ? [] : groups as { title, total, tests } (title)}
+      <section class="box" aria-label={title}>
+        <h2 class="apart">
+          {title}
+          {#if total}<span>{total.total} of {total.max}</span>{/if}
+        </h2>
+        {#each tests as { name, words } (name)}
+          {@render test(name, words, pointsIn(name))}
         {/each}
       </section>
-    {:else if !refusal}
-      {#each byAssignment(scenarios) as group (group.assignment)}
-        <section class="box" aria-label={ASSIGNMENTS[group.assignment]}>
-          <h2 class="apart">
-            {ASSIGNMENTS[group.assignment]}
-            {#if group.scenarios.every(({ grade }) => grade)}<span>{group.won} of {group.max}</span>{/if}
-          </h2>
-          {#each group.scenarios as scenario (scenario.name)}
-            {@render liveRun(scenario)}
-          {/each}
-        </section>
-      {/each}
-    {/if}
+    {/each}
   </div>
 </main>
 
-{#snippet liveRun({ name, words, grade }: GradedScenario)}
+{#snippet test(name: string, words: string, points: ScenarioPoints | undefined)}
+  {const grade = $derived(liveGradeOf(name))}
+  {const result = $derived(points?.result)}
   <div class="scenario small" data-run-of={name}>
     <h3 class="small">{name} <span class="quiet">{words}</span></h3>
-    <OutcomeWord {grade} />
+    {#if points && result}
+      {const { word, tone } = $derived(OUTCOMES[result.outcome])}
+      <span class="outcome">
+        <strong class={tone} data-listed-outcome={result.outcome}>{word}</strong>
+        <span data-points-of={name}><strong>{points.points}</strong><span class="quiet">/{points.max}</span></span>
+      </span>
+    {:else if grade && standing}
+      <a class="outcome" {...link(runRoute(grade.run))}>Open the live run</a>
+    {/if}
   </div>
-  {#if grade}
-    {const hiddenResult = $derived(findHiddenResult(grade))}
-    {#if hiddenResult}
+  {#if points && result}
+    {#if isHidden(result)}
       <a
-        class="notice {hiddenResult.tone} result"
+        class="notice {OUTCOMES[result.outcome].tone} result small wrap"
         data-scenario={name}
-        data-cause={grade.verdict!.cause}
-        {...link(runRoute(grade.run))}
+        data-cause={result.cause}
+        {...grade && link(runRoute(grade.run))}
       >
-        <ResultText result={hiddenResult} />
+        <Sentence text={result.line.detail} />
       </a>
     {/if}
     <ul>
-      {#each checksOf(grade) as check (check.id)}
+      {#each points.checks as check (check.id)}
         <li>{@render checkRow(grade, check)}</li>
       {/each}
     </ul>
@@ -198,15 +193,12 @@
   {/if}
 {/snippet}
 
-{#snippet checkRow(grade: RunGrade, check: Check)}
-  <a data-check={check.id} title={check.reason} {...link(routeOf(grade, check))}>
+{#snippet checkRow(grade: RunGrade | null, check: Check)}
+  <a data-check={check.id} title={check.reason} {...grade && link(routeOf(grade, check.id))}>
     <Verdict state={check.applies ? verdict(check) : "inapplicable"} /><span>
       {shortTitleOf(check)}
-    </span><span class="small">
-      {#if stateOf(check) === "inapplicable"}<span class="quiet">does not apply</span>
-      {:else}<strong>{check.points}</strong><span class="quiet">/{check.max}</span>{/if}
-    </span>
-    {#if check.passed === false}<span class="quiet small wrap reason">{check.reason}</span>{/if}
+    </span><span class="small"><strong>{check.points}</strong><span class="quiet">/{check.max}</span></span>
+    {#if check.passed === false}<span class="quiet small wrap reason"><Sentence text={check.reason} /></span>{/if}
   </a>
 {/snippet}
 
@@ -239,6 +231,9 @@
     justify-content: space-between;
     margin: 0.75rem 0.25rem 0.25rem 0;
   }
+  .outcome {
+    white-space: nowrap;
+  }
   h3 span {
     font-weight: 400;
   }
@@ -261,7 +256,7 @@
     grid-column: 2 / -1;
     margin-top: -0.5rem;
   }
-  li a:hover {
+  li a[href]:hover {
     background: var(--sunk);
   }
   .skeleton {

@@ -1,9 +1,13 @@
-/** Runs and grades the course's scenarios one after another, with the built-in store or a user's node. */
+/** Runs the course's scenarios one after another, so that each row of the course's page has a run to open. */
 import { SvelteMap } from "svelte/reactivity";
 import { ApiError, fetchTopic, readCourseOf, readDeterminism, readScenarios, startRun, stepRun } from "../run/api";
 import { type Scenario, SCENARIOS } from "../run/submissions";
-import type { Problem, RunGrade, Subject } from "../wire";
-import type { GradedScenario } from "./courseResult";
+import type { Problem, RunGrade } from "../wire";
+
+export interface GradedScenario extends Scenario {
+  /** The grade of the live run, or null if that run has not been graded yet. */
+  readonly grade: RunGrade | null;
+}
 
 /** One of the course's scenarios. With neither text, it is the version that comes with Ringscope. */
 interface ScenarioToRun extends Scenario {
@@ -15,8 +19,6 @@ interface ScenarioToRun extends Scenario {
 
 /** What the runs of one node, or of the built-in store, have shown so far. */
 class Findings {
-  /** The server's description of the node. It is null before the first run, and for the built-in store. */
-  subject: Subject | null = $state.raw(null);
   /** The name of the node's source, as its runs report it. */
   source: string | undefined = $state();
   isCpp = $state(false);
@@ -86,7 +88,6 @@ export class CourseGrading {
     const run = await startRun({ ...request, paused: true });
     this.findings.source = run.node?.source;
     if (this.node) {
-      if (run.subject) this.findings.subject = run.subject;
       if (run.node?.language === "C++") this.findings.isCpp = true;
       // For C++, a difference between two runs is only a warning, and costs no points.
       if (!this.findings.isCpp) this.refusal = (await readDeterminism(run.id)).difference;

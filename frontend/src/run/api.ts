@@ -288,6 +288,9 @@ export const readCourseOf = (node: string): Promise<NodeScenario[]> =>
 /** Fetch a node's points in the course's scenarios, and advice on what to fix next. */
 export const readStanding = (node: string): Promise<Standing> =>
   call(`/nodes/${encodeURIComponent(node)}/standing`, AUTOMATIC);
+/** Fetch the grade of any node in the course's scenarios, or that of the built-in store if `node` is empty. */
+export const readCourseGrade = (node: string): Promise<Standing> =>
+  call(node ? `/standing?node=${encodeURIComponent(node)}` : "/standing", AUTOMATIC);
 export const readExercises = (): Promise<Exercise[]> => call("/exercises");
 /** Check the served node against one step of an exercise. Steps are numbered from 1. */
 export const checkStep = (exercise: string, step: number): Promise<StepResult> =>

@@ -33,14 +33,14 @@ class Standings {
   }
 
   /**
-   * Fetch a node's grade, and keep polling while its confirmation is pending. Returns a function that stops the
-   * polling.
+   * Fetch a node's grade with `read`, and keep polling while its confirmation is pending. Returns a function that
+   * stops the polling.
    */
-  follow(node: string): () => void {
+  follow(node: string, read = readStanding): () => void {
     let isFollowed = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const poll = () =>
-      readStanding(node).then(
+      read(node).then(
         (standing) => {
           if (!isFollowed) return;
           this.known = { node, standing };

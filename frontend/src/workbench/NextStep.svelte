@@ -10,40 +10,52 @@
   import { runRoute, snapshotAfter } from "../routing/routes";
   import { ApiError, startRun, stepRun } from "../run/api";
   import { standings, sumOf } from "../run/standings.svelte";
+  import Sentence from "../ui/Sentence.svelte";
   import { showToast } from "../ui/toasts.svelte";
   import type { Standing } from "../wire";
 
-  /** `node` is the node's reference, as in a `NODE:` line. Turn off `withPoints` if the page already shows them. */
-  let { node, withPoints = true }: { node: string; withPoints?: boolean } = $props();
+  /** `node` is the node's reference, as in a `NODE:` line. The course's page fetches and shows the result itself. */
+  let { node, isOnCoursePage = false }: { node: string; isOnCoursePage?: boolean } = $props();
 
-  const CAVEATS: Record<string, string> = { build: ", but only in Ringscope", stop: ", until your program is stopped" };
-  const VERDICTS: Record<string, string> = { passed: "Passed", failed: "Failed" };
   const grade = $derived(standings.latestOf(node));
   const next = $derived(grade?.next);
+  const result = $derived(grade?.result);
   const confirmation = $derived(grade?.confirmation);
-  const verdict = $derived(VERDICTS[confirmation?.state ?? ""] ?? "Not confirmed");
   const isPending = $derived(confirmation?.state === "pending");
   /** Whether one of Ringscope's limits has stopped C++, and no official run shows that the code has to change. */
-  const isOurLimit = $derived(next?.kind === "stop" && !!confirmation && confirmation.state !== "failed");
-  const label = $derived(next?.kind === "start" ? "First step" : isOurLimit ? "No complete live run" : "Fix next");
+  const isOurLimit = $derived.by(() => {
+    const isStopped = next?.kind === "stop" || next?.detector === "call-timer";
+    return isStopped && !!confirmation && confirmation.state !== "failed";
+  });
+  const label = $derived.by(() => {
+    if (next?.kind === "start") return "First step";
+    if (isOurLimit) return "No complete live run";
+    return result?.outcome === "passed" ? "In a live run" : "Fix next";
+  });
+  /** The sentence beside the result. Without advice, it has to give the cause of any result but a pass. */
+  const remark = $derived.by(() => {
+    if (isOnCoursePage || !result) return "";
+    if (!next && result.outcome !== "passed") return result.line.detail;
+    return confirmation?.summary ?? "";
+  });
+  const hasContent = $derived(
+    !isOnCoursePage || isPending || Boolean(next || grade?.warnings.length || confirmation?.notes.length),
+  );
   const failure = $derived(standings.failure);
   // In a small window, the details would take the height that the ring and the checks need.
   const isSmallWindow = new MediaQuery("(max-height: 44rem), (max-height: 48rem) and (max-width: 68rem)");
-  const canFold = $derived(
-    Boolean(next || (isSmallWindow.current && (confirmation?.summary || confirmation?.notes.length))),
-  );
+  const canFold = $derived(Boolean(next || (isSmallWindow.current && (remark || confirmation?.notes.length))));
   const isOpen = $derived(!canFold || (isOpenByChoice ?? !isSmallWindow.current));
   let isOpening = $state(false);
   const isStale = $derived(!standings.of(node) && !failure);
   const notes = $derived(isStale || !isOpen ? [] : (confirmation?.notes ?? []));
 
-  $effect(() => standings.follow(node));
+  $effect(() => (isOnCoursePage ? undefined : standings.follow(node)));
 
   function describePoints(standing: Standing): string {
+    if (standing.result) return standing.result.line.headline;
     if (isOurLimit) return "no points yet";
-    const points = `${sumOf(standing, "points")} of ${sumOf(standing, "max")} points`;
-    if (confirmation?.done && next?.kind === "stop") return points;
-    return points + (CAVEATS[next?.kind ?? ""] ?? (isPending ? " (provisional)" : ""));
+    return `${sumOf(standing, "points")} of ${sumOf(standing, "max")} points (provisional)`;
   }
 
   /** Start the scenario that shows the next problem, and open the run at the tick and peer of that problem. */
@@ -69,21 +81,21 @@
 
 {#if failure}
   <p class="banner" role="alert">The course's scenarios could not be graded. {failure}</p>
-{:else if grade && (next || withPoints || confirmation)}
+{:else if grade && hasContent}
   <section
-    class={["banner", { stale: isStale, done: !next && !grade.warnings.length }]}
+    class={["banner", { stale: isStale, done: !next && !grade.warnings.length && result?.outcome !== "failed" }]}
     aria-label="Your progress"
     aria-busy={isStale}
   >
     {#each grade.warnings as { title, place, finding } (place + finding)}
       <p class="details small">
-        <strong>{title}</strong>
+        <strong><Sentence text={title} /></strong>
         {#if place}<code>{place}</code>{/if}
-        {finding}
+        <Sentence text={finding} />
       </p>
     {/each}
     <p class={["first", { folded: !isOpen }]} aria-live="polite">
-      {#if withPoints}
+      {#if !isOnCoursePage}
         <a
           {...link({ name: "course", node })}
           title={grade.scenarios.map(({ name, points, max }) => `${name} ${points}/${max}`).join(", ")}
@@ -92,14 +104,12 @@
         </a>
       {/if}
       {#if next}
-        <strong>{label}: {next.title}</strong>
+        <strong><Sentence text="{label}: {next.title}" /></strong>
         {#if next.place}
           <code>{next.place}</code>
         {:else if next.function}
           <span>in <code>{next.function}</code></span>
         {/if}
-      {:else if !confirmation}
-        <span>The course's own scenarios found no problem with seed {grade.seed}.</span>
       {/if}
       {#if isStale}
         <span class="quiet">Grading the new version…</span>
@@ -112,11 +122,8 @@
             <progress aria-label="Building with make"></progress>
           {/if}
         </span>
-      {:else if confirmation?.summary}
-        <span class={{ "one-line": !isOpen }} data-confirmation={confirmation.state}>
-          {#if withPoints && !confirmation.summary.startsWith(verdict)}<strong>{verdict}.</strong>{/if}
-          {confirmation.summary}
-        </span>
+      {:else if remark}
+        <span class={{ "one-line": !isOpen }} data-confirmation={confirmation?.state}><Sentence text={remark} /></span>
       {/if}
     </p>
     {#if canFold}
@@ -132,20 +139,20 @@
       </div>
       {#if next && isOpen}
         <div class="details small">
-          {next.finding}
+          <Sentence text={next.finding} />
           {#if next.reasons.length === 1}
-            <strong>Cause:</strong> {next.reasons[0]}.
+            <strong>Cause:</strong> <Sentence text="{next.reasons[0]}." />
           {:else if next.reasons.length}
             <strong>The cause is uncertain.</strong> Possible causes include:
             <ul>
-              {#each next.reasons as reason (reason)}<li>{reason}</li>{/each}
+              {#each next.reasons as reason (reason)}<li><Sentence text={reason} /></li>{/each}
             </ul>
           {/if}
         </div>
       {/if}
     {/if}
     {#each notes as note (note)}
-      <p class="details small">{note}</p>
+      <p class="details small"><Sentence text={note} /></p>
     {/each}
   </section>
 {/if}

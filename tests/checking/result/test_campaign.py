@@ -4,6 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
+from tests.peers.cpp.conftest import SOLUTION
 
 import ringscope as rs
 from ringscope.checking.course.official import EMPTY
@@ -121,11 +122,20 @@ def test_other_scenarios_are_graded_as_they_are():
 
 
 @pytest.mark.parametrize(
-    ("is_remote", "test", "needs"),
-    [(True, "READ", True), (True, None, False), (False, "READ", False)],
+    ("lines", "is_cpp", "needs"),
+    [
+        ("CRUD_TEST: READ", True, True),
+        ("CRUD_TEST: READ\nSEED: 7", True, True),
+        ("CRUD_TEST: READ", False, False),
+        ("TICKS: 200", True, False),
+        ("CRUD_TEST: READ\nAT 120 FAIL 3", True, False),
+        ("CRUD_TEST: READ\nKEYS: 5", True, False),
+        ("CRUD_TEST: READ\nMEMBERSHIP: GOSSIP", True, False),
+        ("SINGLE_FAILURE: 1", True, False),
+    ],
 )
-def test_only_course_tests_of_external_code_need_confirmation(is_remote, test, needs):
-    scenario = Mock(single_failure=None, crud_test=test, capabilities=Mock(is_remote=is_remote))
+def test_only_tests_that_the_course_would_run_on_cpp_need_confirmation(lines, is_cpp, needs):
+    scenario = rs.load(f"MAX_NNB: 10\n{lines}\n", node=SOLUTION if is_cpp else "store")
     assert needs_confirmation(scenario) == needs
 
 
@@ -142,19 +152,6 @@ def test_only_course_tests_of_external_code_need_confirmation(is_remote, test, n
 )
 def test_properties_count_unless_the_run_is_a_plain_course_test(text, lines, counts):
     assert counts_properties(RunInputs("test", text, 1, lines)) == counts
-
-
-@pytest.mark.parametrize(
-    ("text", "results"), [(CREATE, [False]), (f"{CREATE}AT 9 FAIL 2", [False]), (PLAIN, [])]
-)
-def test_a_failing_make_fails_only_a_course_test(text, results, monkeypatch):
-    run = RunInputs("test", text, 1)
-    monkeypatch.setattr(type(run.scenario), "capabilities", run.scenario.capabilities)
-    code = Mock(review=Mock(errors=["no Makefile"]))
-    monkeypatch.setattr(type(run.scenario), "code", property(lambda _: code), raising=False)
-    assert [
-        check.passed for check in run_report(run, (EMPTY, EMPTY), [], NodeErrors()).properties
-    ] == results
 
 
 @pytest.mark.parametrize(

@@ -213,7 +213,8 @@ def test_a_store_needs_no_mp1_on_a_built_in_membership(invoke: Invoke, tmp_path:
         result = invoke("grade", str(named), "--membership", "gossip")
         assert result.exit_code == 0
         assert "Passed (90 of 90 points)." in result.stdout
-        assert "with the built-in membership protocol. Not confirmed" in result.stdout
+        assert "with the built-in membership protocol." in result.stdout
+        assert "confirmed" not in result.stdout
         assert "Fix next" not in result.stdout
     run = rs.run("MAX_NNB: 4\nTICKS: 60\nMEMBERSHIP: GOSSIP\nAT 55 CREATE tea green", node=store)
     assert [*run.operations["outcome"]] == ["success"]

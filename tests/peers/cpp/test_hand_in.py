@@ -329,7 +329,7 @@ def test_all_surfaces_agree_on_an_obstacle(invoke, mine, insertions, word, verdi
     # The advice names the obstacle, and the result repeats it as its cause.
     assert (result.output.count("takes only"), "passed" in result.output.lower()) == (2, False)
     assert invoke("run", "mine").output.count("takes only") == (verdict == "failed")
-    assert "(not confirmed)" in repr(rs.grade(mine))
+    assert repr(rs.grade(rs.load("singlefailure", node=mine))).startswith(word)
     with application(Config(mine.with_name("instance"), files=(mine,))) as client:
 
         def read_state() -> str:

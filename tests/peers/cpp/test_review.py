@@ -55,10 +55,11 @@ def test_grade_fails_if_make_fails_even_with_full_points(invoke: Invoke, tmp_pat
     assert result.stdout.startswith("Fix next: `make` fails")
     verdict = result.stdout.splitlines()[-1]
     assert verdict.startswith("Failed. Build of mine")
-    assert verdict.endswith("`make` fails, so the course gives 0 points.")
+    assert verdict.count("`make` fails, so the course gives no points.") == 1
     report = json.loads(invoke("grade", "create", "--node", str(folder), "--json").stdout)
     assert (report["verdict"], report["properties"][0]["id"]) == ("failed", "mine.make")
-    assert invoke("grade", "create", "--node", str(SOLUTION)).exit_code == 0
+    report = json.loads(invoke("grade", "create", "--node", str(SOLUTION), "--json").stdout)
+    assert [check["id"] for check in report["properties"]] == ["solution.official"]
 
 
 def test_review_reports_reliance_on_an_include_added_to_the_framework(tmp_path: Path) -> None:

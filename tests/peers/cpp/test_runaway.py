@@ -60,7 +60,7 @@ def test_a_flood_is_named_with_the_message_that_multiplies(flood: Path) -> None:
     growth = "incoming GOSSIP. The number of new messages for each incoming message was 10"
     assert growth in cause.finding
     assert "grew from 6 in tick 1 to 30,000 in tick 6" in cause.finding
-    assert "before it is stopped" in current_grade.heading
+    assert "in live runs" in current_grade.heading
 
 
 def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:

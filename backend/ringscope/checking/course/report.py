@@ -254,6 +254,7 @@ class Report(msgspec.Struct, frozen=True):
             settings.
         replaced_scenarios: The scenarios that an upload has replaced on the server.
         facts: What was measured in each run, except in a test of the course without any finding.
+        official_runs: What the course's driver has shown, by each C++ solution's reference.
     """
 
     seed: int
@@ -267,6 +268,7 @@ class Report(msgspec.Struct, frozen=True):
     changed_scenarios: Sequence[str] = ()
     replaced_scenarios: Sequence[str] = ()
     facts: Sequence[RunFacts] = ()
+    official_runs: Mapping[str, str] = {}
 
     @property
     def is_course_grade(self) -> bool:

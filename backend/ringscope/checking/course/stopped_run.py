@@ -14,7 +14,7 @@ from ringscope.events import NodeFailed, RunLimit
 
 FLOOD = "flood"
 #: Maps each limit to the id and the title of the defect.
-_DEFECTS: dict[RunLimit | None, tuple[str, str]] = {
+_DEFECTS: dict[RunLimit, tuple[str, str]] = {
     "messages": (FLOOD, "Too many messages are sent"),
     "log": ("log-flood", "Too many lines are logged"),
     "time": ("too-slow", "The code takes too long"),
@@ -33,8 +33,13 @@ CALL_TIMER = "call-timer"
 
 def cause_of_stop(stop: NodeFailed, *, is_cpp: bool = False) -> Cause:
     """Return the defect to report for a run that was stopped because it exceeded a limit."""
-    name, title = _DEFECTS[stop.limit]
     location = f"{stop.file}:{stop.line}" if stop.line else ""
+    if stop.limit is None:
+        return Cause(
+            "A call does not return in time", stop.text, kind="crash", place=location,
+            tick=stop.tick, peer=stop.peer, id="crashes", detector=CALL_TIMER,
+        )  # fmt: skip
+    name, title = _DEFECTS[stop.limit]
     finding = f"{stop.text} {_COURSE_GOES_ON if is_cpp else POINTS_SO_FAR}"
     # The line that was sampled most often is not the reason why it runs so often.
     code_location = "" if stop.limit == "time" else location

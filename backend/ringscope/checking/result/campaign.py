@@ -27,7 +27,7 @@ from ringscope.checking.course.official import (
 from ringscope.checking.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.checking.course.report import Check, Report, Section
 from ringscope.checking.course.stopped_run import explain_refusal
-from ringscope.checking.course.subject import is_correct_store, subject_of
+from ringscope.checking.course.subject import is_correct_store, list_changed_settings, subject_of
 from ringscope.checking.history.node_errors import NodeErrors
 from ringscope.checking.result.run_verdict import (
     RunChecker,
@@ -80,12 +80,19 @@ def grade_seed(
 
 
 def needs_confirmation(scenario: Scenario) -> bool:
-    """Return whether `scenario` is a course test that runs external code, such as a student's C++.
+    """Return whether `scenario` is a test with which the course would grade a student's C++.
 
     Ringscope runs that code with its own main loop, so the points are provisional. They must be
-    confirmed with the main program that the course supplies, `Application`.
+    confirmed with the main program that the course supplies, `Application`. That program cannot
+    run added actions, other settings, a built-in membership protocol, or the other assignment.
     """
-    return scenario.capabilities.is_remote and has_test(scenario)
+    test = course_test(scenario)
+    code = scenario.code
+    if code is None or test is None or scenario.capabilities.kind != "C++":
+        return False
+    if scenario.membership != "NODE" or scenario.timeline or list_changed_settings(scenario, test):
+        return False
+    return (test in MEMBERSHIP_TESTS) != bool(code.operations)
 
 
 def find_refusal(scenario: Scenario) -> str:
@@ -94,9 +101,15 @@ def find_refusal(scenario: Scenario) -> str:
     The course's driver runs no other scenarios. For those, the refusal stays an error of the run.
     """
     code = scenario.code
-    if code is None or not needs_confirmation(scenario) or scenario.membership != "NODE":
-        return ""
-    return "" if counts_properties(RunInputs.of(scenario)) else code._find_refusal()
+    return code._find_refusal() if code and needs_confirmation(scenario) else ""
+
+
+def report_without_run(scenario: Scenario, seed: int, reason: str) -> Report:
+    """Return the report on a test of C++ that has no live run, for the given `reason`."""
+    run = RunInputs.of(scenario, seed)
+    # After no ticks, no check has points. An empty log would earn some.
+    report = run_report(run, grade_run(scenario, [], tick=0), [], NodeErrors())
+    return as_incomplete(report, run, explain_refusal(reason))
 
 
 def has_test(scenario: Scenario) -> bool:
@@ -109,11 +122,9 @@ def _run_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], objec
 
     A plain test is a course test without added actions or message loss.
     """
-    run = RunInputs.of(scenario, seed)
     if refusal := find_refusal(scenario):
-        # After no ticks, no check has points. An empty log would earn some.
-        report = run_report(run, grade_run(scenario, [], tick=0), [], NodeErrors())
-        return as_incomplete(report, run, explain_refusal(refusal))
+        return report_without_run(scenario, seed, refusal)
+    run = RunInputs.of(scenario, seed)
     is_plain_test = not counts_properties(run)
     is_built_in = is_correct_store(subject_of(scenario))
     with deferred_gc():
@@ -211,6 +222,7 @@ def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
         unchanged=list(dict.fromkeys(name for report in reports for name in report.unchanged)),
         tolerance=_worst_tolerance_by_name(reports),
         subjects=list(subjects),
+        official_runs=dict(pair for report in reports for pair in report.official_runs.items()),
         changed_scenarios=[name for report in reports for name in report.changed_scenarios],
     )
 
@@ -433,7 +445,9 @@ def _expand_to_course_tests(scenario: Scenario) -> list[Scenario]:
     except ScenarioError:  # The code implements no assignment, so only its properties are checked.
         return [scenario]
     is_new = run_id(scenario, 0) not in {run_id(test, 0) for test in tests}
-    return [*tests, scenario] if code.scenario and is_new else tests
+    # The default scenario of C++ is Ringscope's, and not the user's.
+    has_own = code.scenario and code.language != "C++"
+    return [*tests, scenario] if has_own and is_new else tests
 
 
 def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:

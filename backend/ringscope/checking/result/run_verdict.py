@@ -46,6 +46,7 @@ from ringscope.checking.result.decision import (
 )
 from ringscope.checking.result.text import ResultLine, list_answers
 from ringscope.checking.result.verdict import GradingVerdict, deciding_check, verdict_of
+from ringscope.events import NodeFailed
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import EventDispatcher, EventObserver
@@ -54,8 +55,6 @@ from ringscope.simulation.scenario import Scenario, ScenarioError
 if TYPE_CHECKING:
     from ringscope.checking.course.live_checks import LiveChecks
     from ringscope.checking.properties import PropertyChange, PropertySummary
-    from ringscope.events import NodeFailed
-    from ringscope.peers.cpp.review import Review
     from ringscope.support.summary import Summary
 
 #: The note on a test of the course that has run C++ with Ringscope's driver.
@@ -183,33 +182,6 @@ def counts_properties(run: RunInputs) -> bool:
     return bool(course_test(scenario) is None or scenario.timeline or run.lines or has_other_loss)
 
 
-def check_submission(name: str, review: "Review", owner: str = "") -> list[Check]:
-    """Return a check for what prevents submitting the C++ solution `name`, if anything does.
-
-    The check has failed if the obstacle is proven, and is undecided if it is only suspected.
-    `owner` is the solution's `name@digest`.
-    """
-    if review.errors:
-        reason = f"`make` fails, so the course gives no points. {review.errors[0]}"
-        title = f"Build of {name}"
-        return [Check(f"{name}.make", title, 0, 0, False, reason, kind="build", owner=owner)]
-    if (obstacle := review.main_obstacle) is None:
-        return []
-    passed = False if obstacle.is_proven else None
-    check = check_hand_in(name, passed, str(obstacle.diagnostic), owner)
-    if review.is_used_by_live_runs(obstacle):
-        rule = "The course builds the submitted files with its own framework."
-        explanation = LostPoints(rule, "the course's framework", "a changed framework")
-        check = replace(check, explanation=explanation)
-    return [check]
-
-
-def check_hand_in(name: str, passed: bool | None, reason: str, owner: str) -> Check:
-    """Return the check, without points, of whether the solution `name` can be submitted."""
-    title = f"Submission of {name}"
-    return Check(f"{name}.hand-in", title, 0, 0, passed, reason, kind="hand-in", owner=owner)
-
-
 def run_report(
     run: RunInputs,
     points: tuple[Section, Section],
@@ -221,23 +193,17 @@ def run_report(
 ) -> Report:
     """Return a report with all checks that determine the verdict on `run`.
 
-    It has the `points` for (MP1, MP2), and a check for any obstacle to submitting C++. For a
-    plain course test, `errors` add a failed check. For other runs, each property adds a check.
-    If a limit has stopped C++, the run is undecided instead.
+    It has the `points` for (MP1, MP2). For a plain course test, `errors` add a failed check. For
+    other runs, each property adds a check. If a limit has stopped C++, the run is undecided
+    instead.
 
     Args:
         tolerance: The answer on faults at the end of the run, if it was computed.
         requires_all: Whether every property has to hold, in any run and under any faults.
     """
     scenario = run.scenario
-    code = scenario.code
-    checks = []
-    if code and course_test(scenario) and (review := getattr(code, "review", None)):
-        checks = check_submission(scenario.capabilities.name, review, code.reference)
     changed = [run.name] if is_changed_test(scenario) else []
-    report = Report(
-        run.seed, *points, checks, subjects=[subject_of(scenario)], changed_scenarios=changed
-    )
+    report = Report(run.seed, *points, subjects=[subject_of(scenario)], changed_scenarios=changed)
     if stop := find_cpp_stop(run, errors):
         return as_incomplete(report, run, explain_stop(stop, is_cpp=True))
     is_plain = not (requires_all or counts_properties(run))
@@ -251,10 +217,10 @@ def run_report(
         report = _with_guarantees(report, run, properties, facts)
     elif errors.events:
         is_cpp = scenario.capabilities.kind == "C++"
-        report = replace(report, properties=[*checks, _check_errors(facts, errors, is_cpp=is_cpp)])
+        report = replace(report, properties=[_check_errors(facts, errors, is_cpp=is_cpp)])
     else:
         if unexercised:
-            checks.append(_check_property(unexercised, facts, applies=True))
+            checks = [_check_property(unexercised, facts, applies=True)]
             report = replace(report, properties=checks, unchanged=unexercised.unchanged)
         report = apply_ending(report, facts, required=["invariant"])
     if tolerance and _is_worth_reporting(tolerance, run, report):
@@ -262,10 +228,13 @@ def run_report(
     return report
 
 
-def find_cpp_stop(run: RunInputs, errors: NodeErrors) -> "NodeFailed | None":
+def find_cpp_stop(run: RunInputs, errors: NodeErrors) -> NodeFailed | None:
     """Return the event with which a limit has stopped C++, unless the code had crashed before."""
-    is_first_error = errors.stop is not None and errors.stop is errors.events[0]
-    return errors.stop if is_first_error and run.scenario.capabilities.kind == "C++" else None
+    if run.scenario.capabilities.kind != "C++" or not errors.events:
+        return None
+    first = errors.events[0]
+    # A live run cannot tell a slow call from an endless loop, and the course has no such limit.
+    return first if isinstance(first, NodeFailed) and (first.limit or first.is_endless) else None
 
 
 def as_incomplete(report: Report, run: RunInputs, explanation: LostPoints) -> Report:

@@ -19,7 +19,7 @@ from ringscope.checking.audit.ending import DoubtKind, FinalHarm
 from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, RunFacts
 from ringscope.checking.course.subject import Subject, describe_subjects
-from ringscope.checking.result.decision import Result, explain_pass_of_run, is_missing_run
+from ringscope.checking.result.decision import Result, explain_pass_of_run
 from ringscope.checking.result.verdict import GradingVerdict, list_applying_checks, verdict_of
 from ringscope.support.phrasing import capitalize, join_words, pluralize, verb
 
@@ -120,6 +120,7 @@ def describe_result(reports: Sequence[Report]) -> ResultLine:
     elif graded and not has_void_points:
         parts.append(_describe_checks(report).text)
     parts += _name_subjects(reports)
+    parts += _describe_official_runs(report, cause)
     if report.is_course_grade and not (result.harm or result.doubt):
         return ResultLine("", headline, _join(cause, advice, *parts), brief=brief)
     return ResultLine("", headline, cause, tuple(parts), brief, advice)
@@ -141,6 +142,13 @@ def list_answers(reports: Sequence[Report]) -> list[ResultLine]:
 def summary_of(reports: Sequence[Report]) -> str:
     """Return the result of `reports` in one line."""
     return describe_result(reports).summary
+
+
+def _describe_official_runs(report: Report, cause: str) -> Iterator[str]:
+    names = {subject.reference: subject.name for subject in report.subjects}
+    for reference, text in report.official_runs.items():
+        if text not in cause:
+            yield f"{names[reference]}: {text}" if len(names) > 1 else text
 
 
 def _name_subjects(reports: Sequence[Report]) -> list[str]:
@@ -268,7 +276,8 @@ def _advise(result: Result) -> str:
             return "To test fault tolerance, add a fault, such as a crash."
         case "survived" | "excused":
             return "To test more, try other faults or seeds."
-        case "unconfirmed" if result.check and is_missing_run(result.check):
+        # Only an obstacle to submission is something to fix.
+        case "unconfirmed" if result.check and not result.check.id.endswith(".hand-in"):
             return ""
         case "build" | "unconfirmed":
             return "Fix this, and grade again."

@@ -22,18 +22,30 @@ from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.checking.course.editions import NEWEST_EDITION
-from ringscope.checking.course.official import course_test, evaluate_rules, grade_run
+from ringscope.checking.course.official import course_test, grade_run
 from ringscope.checking.course.official_mp2 import STORE_TESTS
 from ringscope.checking.course.report import Cause, Check, Report, Section
 from ringscope.checking.course.stopped_run import (
-    CALL_TIMER,
     REFUSED,
     cause_of_stop,
     explain_refusal,
+    is_our_limit,
 )
 from ringscope.checking.course.subject import Subject, subject_of
-from ringscope.checking.result.campaign import find_refusal, grade_seed, needs_confirmation
+from ringscope.checking.result.campaign import (
+    GradedScenario,
+    find_refusal,
+    grade_seed,
+    merge_reports,
+    needs_confirmation,
+    report_without_run,
+    runs_to_grade,
+    split_report,
+)
+from ringscope.checking.result.decision import Result, ResultCause
 from ringscope.checking.result.run_verdict import list_costly_settings
+from ringscope.checking.result.text import ResultLine, describe_result
+from ringscope.checking.result.verdict import GradingVerdict
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.crash_notes import find_crash_text, with_crash_note
@@ -41,7 +53,7 @@ from ringscope.grading.advice.explain import explain_crash, explain_section
 from ringscope.grading.advice.live_run import LiveRun
 from ringscope.grading.advice.summary import in_fixing_order, list_defects_to_fix, scenario_of_check
 from ringscope.grading.submissions.logs.official_grade import MAX_EXPLAINED, grade_official
-from ringscope.grading.submissions.official_runs.result import Confirmation
+from ringscope.grading.submissions.official_runs.result import Confirmation, ConfirmationState
 from ringscope.grading.submissions.parallel_grading import grade_at_once
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.simulation.determinism import find_nondeterminism
@@ -64,18 +76,43 @@ _MP1_FILE_PREFIX = "MP1Node."
 _STEP_DETECTORS = "heartbeat", "operation"
 #: The ticks from the start of an operation until its coordinator has the replies.
 _OPERATION_TICKS = 2
+_STATES: dict[GradingVerdict, ConfirmationState] = {
+    "passed": "passed",
+    "failed": "failed",
+    "undecided": "unconfirmed",
+}
+
+
+class GradingResult(msgspec.Struct, frozen=True):
+    """The result of one or more scenarios, as `ringscope grade` gives it."""
+
+    outcome: GradingVerdict
+    cause: ResultCause
+    line: ResultLine
+
+    @classmethod
+    def of(cls, report: Report) -> "GradingResult":
+        """Return the result of `report`, with its words."""
+        result = Result.of([report])
+        return cls(result.outcome, result.cause, describe_result([report]))
 
 
 class ScenarioPoints(msgspec.Struct, frozen=True):
     """The points that a student's code earned in one scenario.
 
-    `text` is the text of the scenario, with which the run can be repeated on the same code.
+    Attributes:
+        max: The most points that the scenario can give. It is 0 for a node's own `SCENARIO`.
+        text: The text of the scenario, with which the run can be repeated on the same code.
+        checks: The checks that have given the points. For C++, the official runs count.
+        result: The result of this scenario alone. It is null while the points are provisional.
     """
 
     name: str
     points: int
     max: int
     text: str
+    checks: Sequence[Check] = ()
+    result: GradingResult | None = None
 
 
 class Standing(msgspec.Struct, frozen=True):
@@ -89,9 +126,11 @@ class Standing(msgspec.Struct, frozen=True):
             for a build error.
         warnings: Warnings of the compiler or a memory checker about the student's code. They are
             shown before the advice.
-        confirmation: The result of running C++ with the course's own driver. It is None for a
-            Python node.
+        confirmation: The state of running C++ with the course's own driver. It is None for a
+            Python node, and for C++ on a built-in membership protocol.
         subject: Whose code was graded, and its version.
+        result: The result of all scenarios. It is None while the points are provisional.
+        report: The checks from which the points and the result come.
     """
 
     source: str
@@ -102,24 +141,19 @@ class Standing(msgspec.Struct, frozen=True):
     warnings: Sequence[Cause] = ()
     confirmation: Confirmation | None = None
     subject: Subject | None = None
+    result: GradingResult | None = None
+    report: Report | None = None
 
     @classmethod
     def without_runs(cls, code: NodeCode, reason: str) -> "Standing":
         """Return a provisional grade without points, for C++ whose live runs are missing."""
         scenarios = course_scenarios(code)
-        points = []
-        for scenario in scenarios:
-            maximum = sum(result.check.max for result in evaluate_rules(scenario, []))
-            points.append(ScenarioPoints(scenario.name, 0, maximum, scenario.text))
-        first = scenarios[0]
-        return cls(
-            first.capabilities.words.source,
-            first.seed,
-            points,
-            next=explain_refusal(reason).defects[0],
-            confirmation=Confirmation("pending"),
-            subject=subject_of(first),
-        )
+        seed = scenarios[0].seed
+        graded = [
+            GradedScenario(test, report_without_run(test, seed, reason)) for test in scenarios
+        ]
+        points = points_of(scenarios, merge_reports(graded, seed))
+        return as_pending(replace(points, next=explain_refusal(reason).defects[0]))
 
     @property
     def _reference(self) -> str:
@@ -135,29 +169,27 @@ class Standing(msgspec.Struct, frozen=True):
         maximum = sum(scenario.max for scenario in self.scenarios)
         total = f"{points} of {maximum} points"
         details = ", ".join(
-            f"{scenario.name} {scenario.points}/{scenario.max}" for scenario in self.scenarios
+            f"{test.name} {test.points}/{test.max}" for test in self.scenarios if test.max
         )
         cause = self.next
-        if cause is None:
-            is_provisional = self.confirmation and self.confirmation.state == "pending"
-            ending = " These points are provisional." if is_provisional else ""
-            return f"{self.source} earns {total} ({details}).{ending}"
-        if cause.kind == "start":
+        is_official = bool(self.confirmation and self.confirmation.done)
+        is_official &= not (self.confirmation and self.confirmation.limit)
+        if cause and cause.kind == "start":
             return f"{self.source} is still at an early stage ({details})."
-        if cause.id == REFUSED or any(warning.id == REFUSED for warning in self.warnings):
+        if any(found and found.id == REFUSED for found in (cause, *self.warnings)):
             return f"{self.source} has no points from live runs."
-        if cause.id == defects.CHANGED_FRAMEWORK.id:
-            return f"{self.source} earns {total} in Ringscope ({details})."
-        if cause.kind == "build":
-            return f"{self.source} would earn {total} without this problem ({details})."
-        if cause.kind == "stop":
-            return f"{self.source} earns {total} before it is stopped ({details})."
+        if self.subject and self.subject.membership:
+            return f"On the built-in membership protocol, {self.source} gets {total} ({details})."
+        if self.confirmation and not (self.result and is_official):
+            return f"{self.source} has {total} in live runs ({details})."
         return f"{self.source} earns {total} ({details})."
 
     def lines(self) -> Iterator[str]:
         """Yield lines of text for the student: the points earned, and then what to fix next."""
         yield self.heading
         yield from self.advice()
+        if self.result and self.result.outcome != "passed" and not (self.next or self.confirmation):
+            yield from self.result.line.text.splitlines()
 
     def advice(self) -> Iterator[str]:
         """Yield the warnings and the advice, as lines of text."""
@@ -167,8 +199,11 @@ class Standing(msgspec.Struct, frozen=True):
         if cause is None:
             return
         label = "First step" if cause.kind == "start" else "Fix next"
+        state = self.confirmation.state if self.confirmation else None
+        if state == "passed":
+            label = "In a live run"
         # Only the official runs can show that such code has to change.
-        if cause.kind == "stop" and self.confirmation and self.confirmation.state != "failed":
+        elif state in ("pending", "unconfirmed") and is_our_limit(cause):
             label = "No complete live run"
         where = f"In {self.scenario}: " if self.scenario else ""
         yield f"{label}: {cause.heading}"
@@ -194,7 +229,11 @@ def is_for_the_course(code: NodeCode) -> bool:
 
 
 def current_grade_of(
-    code: NodeCode, membership: str | None = None, remembers: bool = False
+    code: NodeCode,
+    membership: str | None = None,
+    remembers: bool = False,
+    *,
+    has_own_scenario: bool = False,
 ) -> Standing:
     """Run a student's code in the course's scenarios, and return its grade with advice.
 
@@ -204,29 +243,83 @@ def current_grade_of(
     Args:
         membership: The name of a built-in membership protocol to use instead of the student's.
         remembers: Whether to cache the result for C++ on disk, so that later processes reuse it.
+        has_own_scenario: Whether to run the node's own `SCENARIO` too, as `ringscope grade` does.
 
     Raises:
         ScenarioError: None of the course's scenarios applies to the code.
     """
-    scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
-    first = scenarios[0]
-    if needs_confirmation(first):
+    name = RunName(code, membership=membership)
+    tests = [run.scenario for run in name.course_tests()]
+    first = tests[0]
+    if first.capabilities.kind == "C++":
         if find_refusal(first):
             remembers = False  # The cache needs a program.
         # The review takes as long as the runs, so it is computed and cached at the same time.
         with ThreadPoolExecutor(1) as compiler:
             compiler.submit(_review, code)
-            graded = _grade_with_cache(scenarios) if remembers else _run_and_grade(scenarios)
-        return replace(_with_review(graded, code), confirmation=Confirmation("pending"))
+            graded = _grade_with_cache(tests) if remembers else _run_and_grade(tests)
+        graded = _with_review(graded, code)
+        return as_pending(graded) if needs_confirmation(first) else graded
+    scenarios = list(tests)
+    if has_own_scenario:
+        scenarios += (run.scenario for run in runs_to_grade(name) if run.scenario not in tests)
     with redirect_stdout(None):  # Hide whatever the student's code prints.
         report = grade_seed(scenarios, first.seed)
         flaw = find_nondeterminism(first)
-    current_grade = current_grade_in(scenarios, report)
+    current_grade = current_grade_in(tests, restrict_report(tests, scenarios, report))
+    current_grade = with_result(current_grade, scenarios, report)
     if flaw:
-        return replace(
-            current_grade, next=defects.NOT_SEPARATE.cause(flaw, kind="build"), scenario=""
-        )
+        cause = defects.NOT_SEPARATE.cause(flaw, kind="build")
+        return replace(current_grade, next=cause, scenario="")
     return current_grade
+
+
+def points_of(scenarios: Sequence[Scenario], report: Report) -> Standing:
+    """Return the points and the result of the `report` on `scenarios`, without any advice."""
+    first = scenarios[0]
+    empty = Standing(first.capabilities.words.source, report.seed, [], subject=subject_of(first))
+    return with_result(empty, scenarios, report)
+
+
+def with_result(current_grade: Standing, scenarios: Sequence[Scenario], report: Report) -> Standing:
+    """Return `current_grade` with the points and the result of the `report` on `scenarios`."""
+    points = []
+    for scenario, part in zip(scenarios, split_report(scenarios, report), strict=True):
+        section = part.mp1 if part.mp1.checks else part.mp2
+        # The dashboard opens this scenario to show the advice, which may be for another seed.
+        if scenario.seed != current_grade.seed:
+            scenario = scenario.with_(seed=current_grade.seed)
+        total = int(section.total)
+        result = GradingResult.of(part)
+        points.append(
+            ScenarioPoints(scenario.name, total, section.max, scenario.text, section.checks, result)
+        )
+    result = GradingResult.of(report)
+    if confirmation := current_grade.confirmation:
+        summary = " ".join(report.official_runs.values())
+        confirmation = replace(confirmation, state=_STATES[result.outcome], summary=summary)
+    return replace(
+        current_grade, scenarios=points, confirmation=confirmation, result=result, report=report
+    )
+
+
+def as_pending(current_grade: Standing, done: int = 0, total: int = 0) -> Standing:
+    """Return the grade of C++ without its results, which have to wait for the official runs."""
+    return replace(
+        current_grade,
+        scenarios=[replace(points, result=None) for points in current_grade.scenarios],
+        confirmation=Confirmation("pending", done=done, total=total),
+        result=None,
+    )
+
+
+def restrict_report(
+    chosen: Sequence[Scenario], scenarios: Sequence[Scenario], report: Report
+) -> Report:
+    """Return the part of the `report` on `scenarios` that is about the `chosen` ones."""
+    parts = map(GradedScenario, scenarios, split_report(scenarios, report), strict=True)
+    kept = [part for part in parts if part.scenario in chosen]
+    return merge_reports(kept, report.seed)
 
 
 def current_grade_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
@@ -316,14 +409,7 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
     tests = {course_test(scenario): scenario for scenario in scenarios}
     all_checks = [*report.mp1.checks, *report.mp2.checks]
     checks = [check for check in all_checks if scenario_of_check(check) in tests]
-    points = []
-    for test, scenario in tests.items():
-        section = Section.of([check for check in checks if scenario_of_check(check) == test])
-        if section.checks:
-            total = int(section.total)
-            points.append(ScenarioPoints(scenario.name, total, section.max, scenario.text))
-    source = scenarios[0].capabilities.words.source
-    current_grade = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
+    current_grade = points_of(scenarios, report)
     applying = [check for check in in_fixing_order(checks) if check.applies]
     lost = [check for check in applying if check.passed is False]
     losing = [tests[scenario_of_check(check)] for check in lost]
@@ -525,15 +611,9 @@ def cause_of_error(error: NodeFailed | InvariantViolated, *, is_cpp: bool) -> Ca
     """Return the cause to report for a crash or a violated invariant in the user's code."""
     if isinstance(error, InvariantViolated):
         return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
-    if error.limit:
+    if error.limit or error.is_endless:
         return cause_of_stop(error, is_cpp=is_cpp)
     location = f"{error.file}:{error.line}" if error.line else ""
-    detector = CALL_TIMER if error.is_endless else ""
     return defects.CRASHES.cause(
-        error.text,
-        place=location,
-        tick=error.tick,
-        peer=error.peer,
-        kind="crash",
-        detector=detector,
+        error.text, place=location, tick=error.tick, peer=error.peer, kind="crash"
     )

@@ -111,7 +111,7 @@ def restore_framework(sources: NodeSources) -> Restored:
             kept[name] = restored or with_course_includes(sources).modules[path]
     if not (undone or remaining):
         return Restored(sources)
-    kept["Makefile"] = _write_makefile([name[:-4] for name in kept if name.endswith(".cpp")])
+    kept["Makefile"] = write_makefile([name[:-4] for name in kept if name.endswith(".cpp")])
     return Restored(NodeSources(basename(sources.main), kept), undone, remaining)
 
 
@@ -264,7 +264,8 @@ def _find_changed_flags(path: str, recipe: str) -> Iterator[Edit]:
         yield Edit(path, 1, can_change_runs=False)
 
 
-def _write_makefile(stems: Sequence[str]) -> str:
+def write_makefile(stems: Sequence[str]) -> str:
+    """Return a Makefile with the course's flags for the `.cpp` files with these `stems`."""
     objects = " ".join(f"{stem}.o" for stem in stems)
     flags = f"-Wall -g {COURSE_STANDARD}"
     return f"Application: {objects}\n\tg++ -o $@ $^ {flags}\n%.o: %.cpp\n\tg++ -c $< {flags}\n"

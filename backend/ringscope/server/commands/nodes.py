@@ -23,7 +23,7 @@ from ringscope.server.problems import ProblemError, as_invalid, conflict, invali
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import new_run
 from ringscope.server.wire.scenarios import ServedFileList
-from ringscope.simulation.scenario import ScenarioError
+from ringscope.simulation.scenario import COURSE_SCENARIOS, ScenarioError
 
 _NodeName = Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")]
 
@@ -117,6 +117,25 @@ def read_standing(server: Services, node: _NodeName) -> Standing:
     if "@" not in node:
         check_served_node(server, node)
     return server.current_grades.of(node, trusted=server.caller.trusted)
+
+
+@rest("GET /api/standing")
+def read_course_grade(server: Services, node: _NodeName | None = None) -> Standing:
+    """Get the grade that the course's page shows, for the built-in store or for any `node`.
+
+    An upload with the name of a course's scenario replaces it for the built-in store.
+    """
+    trusted = server.caller.trusted
+    if node is not None:
+        server.files.refresh(may_build=False)
+        if "@" not in node:
+            check_served_node(server, node)
+        return server.current_grades.of(node, trusted=trusted, has_any_purpose=True)
+    found = [server.library.find(name) for name in COURSE_SCENARIOS]
+    # A guest may start the course's own scenarios, which are short and graded only once.
+    trusted |= all(scenario.shipped for scenario in found)
+    texts = [(scenario.name, scenario.text) for scenario in found]
+    return server.current_grades.of_scenarios(texts, trusted=trusted)
 
 
 @rest("GET /api/exercises")

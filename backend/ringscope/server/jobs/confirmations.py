@@ -9,11 +9,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from threading import Lock
 
-from msgspec.structs import replace
-
 from ringscope.grading.submissions.current_grade import Standing
-from ringscope.grading.submissions.official_runs.grading import confirm_current_grade
-from ringscope.grading.submissions.official_runs.result import Confirmation
+from ringscope.grading.submissions.official_runs.grading import (
+    confirm_current_grade,
+    give_up_confirmation,
+)
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.peers.python.loading.files import find_node
 from ringscope.server.access import refuse_code
@@ -24,15 +24,12 @@ from ringscope.server.runtime import ClientDisconnectedError, Runtime
 from ringscope.server.storage.served_files import SavedFolder, ServedFiles
 
 #: The folder has changed since this version was loaded.
-_NO_FOLDER = (
-    "Not confirmed with the course's driver: the server has no folder with this version of the "
-    "code. To confirm the points, run `ringscope grade` on your folder."
-)
+_NO_FOLDER = "the server has no folder with this version of the code"
 
 
 @task("confirmations")
 def confirm_node(
-    context: TaskContext, node: str, membership: str | None, folder: str, live: Standing
+    context: TaskContext, node: str, folder: str, live: Standing
 ) -> Iterator[Standing]:
     """Grade a C++ solution with the course's driver, and yield its updated grade after each step.
 
@@ -41,7 +38,7 @@ def confirm_node(
         folder: The path from which the solution was loaded.
         live: The provisional grade from Ringscope's own driver.
     """
-    yield from confirm_current_grade(live, find_node(node), membership, Path(folder))
+    yield from confirm_current_grade(live, find_node(node), Path(folder))
 
 
 class Confirmations:
@@ -57,9 +54,7 @@ class Confirmations:
         self._latest: dict[str, tuple[SavedFolder, Standing]] = {}  # by node name
         self._one_at_a_time = Lock()
 
-    def follow(
-        self, code: NodeCode, membership: str | None, live: Standing, *, trusted: bool = True
-    ) -> Standing:
+    def follow(self, code: NodeCode, live: Standing, *, trusted: bool = True) -> Standing:
         """Return the best grade of `code` known so far, without waiting.
 
         The first call for each saved version starts grading it with the course's own test program,
@@ -70,18 +65,16 @@ class Confirmations:
         if self._files.is_loading(code.name):
             return live
         if (saved := self._files.find_folder(code)) is None:
-            return replace(live, confirmation=Confirmation("unconfirmed", _NO_FOLDER))
+            return give_up_confirmation(live, code, _NO_FOLDER)
         known = self._latest.get(code.name)
         if known is None or known[0] != saved:
             if not trusted:
                 raise refuse_code()
             known = self._latest[code.name] = saved, live
-            self._runtime.spawn(lambda: self._run(code, membership, saved, live))
+            self._runtime.spawn(lambda: self._run(code, saved, live))
         return known[1]
 
-    def _run(
-        self, code: NodeCode, membership: str | None, saved: SavedFolder, live: Standing
-    ) -> None:
+    def _run(self, code: NodeCode, saved: SavedFolder, live: Standing) -> None:
         def is_wanted() -> bool:
             return not self._files.is_loading(code.name) and self._files.find_folder(code) == saved
 
@@ -93,7 +86,7 @@ class Confirmations:
             else:
                 self._latest[code.name] = saved, current_grade
 
-        steps = confirm_node(code.reference, membership, str(saved.path), live)
+        steps = confirm_node(code.reference, str(saved.path), live)
         try:
             with self._one_at_a_time:
                 if not is_wanted():
@@ -103,5 +96,4 @@ class Confirmations:
         except ClientDisconnectedError:
             publish(None)
         except ProblemError as error:
-            summary = f"Not confirmed with the course's driver: {error.problem.detail}"
-            publish(replace(live, confirmation=Confirmation("unconfirmed", summary)))
+            publish(give_up_confirmation(live, code, error.problem.detail))

@@ -3,16 +3,15 @@
 A `Standing` is the node's current grade: its points, and the next thing to fix.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from http import HTTPStatus
 
-from msgspec.structs import replace
-
-from ringscope.checking.course.subject import describe_subjects
+from ringscope.checking.result.campaign import grade_seed
 from ringscope.grading.submissions.current_grade import (
     Standing,
     current_grade_of,
     is_for_the_course,
+    points_of,
 )
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.peers.python.loading.files import find_node
@@ -21,7 +20,7 @@ from ringscope.server.jobs.node_checks import NodeChecks, OutdatedError
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import ProblemError, as_invalid, not_found
 from ringscope.server.storage.served_files import ServedFiles
-from ringscope.simulation.scenario import ScenarioError
+from ringscope.simulation.scenario import ScenarioError, parse_scenario
 from ringscope.support.phrasing import escape_unprintable
 
 
@@ -32,7 +31,15 @@ def grade_node(context: TaskContext, node: str, membership: str | None) -> Itera
     `node` is the node's reference, in the form `name@digest`.
     """
     with as_invalid(ScenarioError):
-        yield current_grade_of(find_node(node), membership)
+        yield current_grade_of(find_node(node), membership, has_own_scenario=True)
+
+
+@task("gradings")
+def grade_store(context: TaskContext, scenarios: Sequence[tuple[str, str]]) -> Iterator[Standing]:
+    """Grade `scenarios`, which are (name, text) pairs, and yield their points without advice."""
+    with as_invalid(ScenarioError):
+        parsed = [parse_scenario(text, name) for name, text in scenarios]
+        yield points_of(parsed, grade_seed(parsed, parsed[0].seed))
 
 
 class CurrentGrades:
@@ -54,19 +61,24 @@ class CurrentGrades:
         # By reference, the grades of C++ whose live runs have exceeded the server's time limit.
         self._timed_out: dict[str, Standing] = {}
 
-    def of(self, node: str, *, trusted: bool = True) -> Standing:
+    def of_scenarios(self, scenarios: Sequence[tuple[str, str]], *, trusted: bool) -> Standing:
+        """Return the grade of the built-in store in `scenarios`, which are (name, text) pairs."""
+        return self._checks.result(grade_store(scenarios), None, trusted=trusted)
+
+    def of(self, node: str, *, trusted: bool = True, has_any_purpose: bool = False) -> Standing:
         """Return the current grade of a node, which is named as in the `NODE` setting.
 
         The grade of C++ code can change between calls, until the course's own test program has
         confirmed it. Raises `ProblemError` if the node is unknown, solves no assignment, or cannot
         be graded. A caller that is not `trusted` gets only a grade that is already known.
+        `has_any_purpose` also grades a node that is not written for the course.
         """
         try:
             code = find_node(node)
             membership = self._files.name_of(code).membership
         except ScenarioError as error:
             raise not_found(str(error), "unknown-scenario") from None
-        if not is_for_the_course(code):
+        if not (has_any_purpose or is_for_the_course(code)):
             raise not_found(
                 f"{code.name} is not a solution to one of the course's assignments",
                 "unknown-scenario",
@@ -74,7 +86,7 @@ class CurrentGrades:
         live = self._grade_live(code, membership, trusted=trusted)
         if not live.confirmation:
             return live
-        return self._confirmations.follow(code, membership, live, trusted=trusted)
+        return self._confirmations.follow(code, live, trusted=trusted)
 
     def _grade_live(self, code: NodeCode, membership: str | None, *, trusted: bool) -> Standing:
         """Return the grade from live runs. C++ that is too slow for them gets no points yet."""
@@ -126,15 +138,9 @@ class CurrentGrades:
         if confirmation and confirmation.state == "pending":
             self._provisional[file] = earlier or current_grade
             return [] if earlier else list(current_grade.lines())
-        is_known = earlier and (
-            list(earlier.lines())
-            == list(replace(current_grade, confirmation=earlier.confirmation).lines())
-        )
-        lines = [] if is_known else list(current_grade.lines())
-        if confirmation and confirmation.summary:
-            word = {"passed": "Passed", "failed": "Failed"}.get(confirmation.state, "Not confirmed")
-            verdict = "" if confirmation.summary.startswith(word) else f"{word}. "
-            lines += *confirmation.notes, verdict + confirmation.summary
-            if current_grade.subject:
-                lines[-1] += f" {describe_subjects([current_grade.subject])}"
-        return lines
+        if not (confirmation and current_grade.result):
+            return list(current_grade.lines())
+        advice = list(current_grade.advice())
+        if earlier and advice == list(earlier.advice()):
+            advice = []
+        return [*advice, *confirmation.notes, *current_grade.result.line.text.splitlines()]

@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import msgspec
 from msgspec.structs import replace
 
 from ringscope.checking.course.report import Report
@@ -52,24 +51,13 @@ def grade_seeds(
         yield grade_seed(parsed, seed)
 
 
-class Decided(msgspec.Struct, frozen=True):
-    """The final results of a grading.
-
-    Points for C++ are provisional until the course's own test program has run the code too.
-    `summaries` describes the outcome of those runs in words.
-    """
-
-    reports: Sequence[Report]
-    summaries: Sequence[str]
-
-
 @task("gradings")
 def confirm_reports(
     context: TaskContext,
     scenarios: Sequence[tuple[str, str]],
     reports: Sequence[Report],
     folders: Mapping[str, str],
-) -> Iterator[Decided]:
+) -> Iterator[list[Report]]:
     """Run the graded C++ solutions with the course's own driver, and yield the final reports.
 
     Args:
@@ -81,8 +69,7 @@ def confirm_reports(
 
     parsed = [parse_scenario(text, name) for name, text in scenarios]
     paths = {reference: Path(folder) for reference, folder in folders.items()}
-    decided = decide_grading(parsed, reports, paths, explains=False)
-    yield Decided(decided.reports, [confirmation.summary for confirmation in decided.confirmations])
+    yield decide_grading(parsed, reports, paths, explains=False).reports
 
 
 class GradingJobs(Jobs[Grading]):
@@ -153,10 +140,10 @@ class GradingJobs(Jobs[Grading]):
             raise
         texts = [(scenario.name, scenario.text) for scenario in scenarios]
 
-        def decide(reports: Sequence[Report]) -> Decided:
+        def decide(reports: Sequence[Report]) -> Sequence[Report]:
             solutions = {s.code for s in scenarios if s.code and needs_confirmation(s)}
             if not solutions:
-                return Decided(reports, ())
+                return reports
             saved = {code.reference: self._find_folder(code) for code in solutions}
             folders = {reference: str(found.path) for reference, found in saved.items() if found}
             return worker.run(confirm_reports(texts, reports, folders))
@@ -203,7 +190,9 @@ class GradingJobs(Jobs[Grading]):
 
 
 def _states(
-    grading: Grading, reports: Iterator[Report], decide: Callable[[Sequence[Report]], Decided]
+    grading: Grading,
+    reports: Iterator[Report],
+    decide: Callable[[Sequence[Report]], Sequence[Report]],
 ) -> Iterator[Grading]:
     # Only this process knows the files that the user's code came from.
     served = {
@@ -227,11 +216,12 @@ def _states(
         if done < grading.total:
             yield grading
     decided = decide(grading.reports)
-    summary = " ".join(filter(None, (summary_of(decided.reports), *decided.summaries)))
-    verdict = verdict_of(decided.reports)
-    answers = list_answers(decided.reports)
     yield replace(
-        grading, reports=tuple(decided.reports), verdict=verdict, summary=summary, answers=answers
+        grading,
+        reports=tuple(decided),
+        verdict=verdict_of(decided),
+        summary=summary_of(decided),
+        answers=list_answers(decided),
     )
 
 

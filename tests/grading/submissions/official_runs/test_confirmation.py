@@ -16,6 +16,7 @@ from tests.peers.cpp.conftest import SOLUTION, edited, line_of
 from tests.server.conftest import application
 from tests.waiting import PATIENCE, wait_until
 
+import ringscope as rs
 from ringscope.checking.result.campaign import grade_seed
 from ringscope.grading.submissions.current_grade import current_grade_of
 from ringscope.grading.submissions.official_runs import confirm
@@ -84,6 +85,11 @@ def grade(invoke: Invoke, *words: str) -> tuple[int, list[str]]:
     return result.exit_code, result.stdout.splitlines()
 
 
+def grade_as_json(invoke: Invoke, *words: str) -> tuple[str, str, int]:
+    report = json.loads(invoke("grade", *words, "--json").stdout)
+    return report["verdict"], report["cause"], report["mp1"]["total"] + report["mp2"]["total"]
+
+
 def test_finished_solution_is_confirmed_in_one_line_per_scenario(invoke: Invoke, mp1: Path) -> None:
     result = invoke("grade", "mine")
     *scenarios, verdict = result.stdout.splitlines()
@@ -119,12 +125,35 @@ def test_json_keeps_its_fields_and_has_the_official_points(invoke: Invoke, store
 
 
 @pytest.mark.usefixtures("few_seeds")
-def test_mp1_that_crashes_after_the_last_tick_passes_with_a_warning(invoke, mp1: Path) -> None:
+def test_mp1_that_crashes_after_the_last_tick_fails_with_full_points(invoke, mp1: Path) -> None:
     line = line_of(edited(mp1, *FREES_MEMBER), "delete member", "MP1Node.cpp")
     code, lines = grade(invoke, "singlefailure")
-    heading = f"A memory checker finds an error (MP1Node.cpp:{line})"
-    assert (code, lines[0].startswith(heading)) == (0, True)
-    assert "the MP2 script gives no points" in lines[0]
+    assert (code, lines[0]) == (
+        1,
+        f"Fix next: A memory checker finds an error (MP1Node.cpp:{line})",
+    )
+    assert "the MP2 script gives no points" in lines[1]
+    assert lines[-1].startswith("Failed, although the tests give 30 of 30 points.")
+    # The result must not depend on the search for advice, which `--json` skips.
+    assert grade_as_json(invoke, "singlefailure", "--node", "mine") == ("failed", "code", 30)
+
+
+@pytest.mark.usefixtures("few_seeds")
+def test_crash_of_the_framework_at_its_exit_is_no_accusation(invoke: Invoke, mp1: Path) -> None:
+    crash = "struct Exit { ~Exit() { abort(); } } at_exit;\nint main("
+    edited(mp1, "Application.cpp", "int main(", crash)
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, lines[-1].startswith("Passed (30 of 30 points).")) == (0, True)
+    assert "the program crashes in 8 of them" in lines[-1]
+    assert "Fix next" not in "".join(lines)
+
+
+@pytest.mark.usefixtures("few_seeds")
+@pytest.mark.parametrize("condition", ["true", 'getenv("RINGSCOPE_FROM")'], ids=["both", "live"])
+def test_late_crash_of_mp1_fails_with_full_points(invoke: Invoke, mp1: Path, condition) -> None:
+    crash = f"if (par->getcurrtime() == 600 && {condition}) *(volatile int *)0 = 1;"
+    edited(mp1, "MP1Node.cpp", "  auto &list", f"  {crash}\n  auto &list")
+    assert grade_as_json(invoke, "singlefailure", "--node", "mine") == ("failed", "code", 30)
 
 
 def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
@@ -221,7 +250,8 @@ def test_official_runs_overrule_points_lost_only_in_live_runs(invoke, mp1: Path)
     output = "\n".join(lines)
     assert (code, lines[-1].startswith("Passed (30 of 30 points).")) == (0, True)
     assert "(24 seeds)" in lines[-1]
-    assert "With Ringscope's driver and seed 425, msgdropsinglefailure fails" in output
+    assert "With Ringscope's driver and seed 425, msgdropsinglefailure loses points" in output
+    assert "Fix next" not in output
     assert f"MP1Node.cpp:{line_of(mp1, 'ENsend', 'MP1Node.cpp')} uses the result" in output
 
 
@@ -243,38 +273,66 @@ def test_application_that_does_not_build_fails(invoke: Invoke, mp1: Path) -> Non
     assert lines[-1].startswith("Failed (0 of 30 points).")
 
 
+def test_folder_without_the_course_driver_is_not_decided(invoke: Invoke, store: Path) -> None:
+    (store / "Application.cpp").unlink()
+    code, lines = grade(invoke, "create")
+    assert (code, lines[-1].startswith("Not decided (3 of 3 points).")) == (1, True)
+    assert "".join(lines).count("the folder has no Application.cpp") == 1
+    assert not rs.grade(rs.load("create", node=store)).has_passed
+
+
+def test_folder_without_its_store_names_the_missing_file(invoke: Invoke, store: Path) -> None:
+    for name in "MP2Node.cpp", "Makefile":
+        (store / name).unlink()
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, lines[-1].startswith("Not decided")) == (1, True)
+    assert "no MP2Node.cpp" in lines[-1]
+
+
+@pytest.mark.parametrize("name", ["mine", "mine.zip"])
+def test_folder_without_a_makefile_gets_a_standard_one(invoke: Invoke, store: Path, name) -> None:
+    (edited(store, *FREES_MEMBER) / "Makefile").unlink()
+    shutil.make_archive("mine", "zip", store)
+    assert grade_as_json(invoke, "create", "--node", name) == ("failed", "code", 0)
+    assert not (store / "Makefile").exists()
+
+
 @pytest.mark.parametrize(
-    ("deleted", "words", "reason"),
-    [
-        ("Application.cpp", ["create"], "the folder has no Application.cpp"),
-        ("Makefile", ["create"], "the folder has no Makefile"),
-        ("", ["create", "--membership", "gossip"], "the store runs on a built-in membership"),
-        ("", ["./six.conf"], "six is not one of this assignment's scenarios"),
-    ],
+    "words", [["create", "--membership", "gossip"], ["./six.conf"], ["./crash.conf"]], ids=" ".join
 )
-def test_verdict_gives_the_reason_if_no_official_run_is_possible(
-    invoke: Invoke, store, deleted, words, reason
-) -> None:
+def test_scenario_that_the_course_would_not_grade_is_judged_by_itself(invoke, store, words) -> None:
     Path("six.conf").write_text("MAX_NNB: 6\nCRUD_TEST: CREATE")
-    if deleted:
-        (store / deleted).unlink()
+    Path("crash.conf").write_text("MAX_NNB: 10\nCRUD_TEST: CREATE\nAT 300 FAIL 3")
+    edited(store, *FREES_MEMBER)  # Only the course's driver reaches this crash.
     code, lines = grade(invoke, *words)
     assert code == 0
-    assert f"Not confirmed with the course's driver: {reason}" in lines[-1]
+    assert not re.search("confirmed|course's driver|earns", "\n".join(lines))
 
 
-@pytest.mark.parametrize(("method", "code"), [("build", 0), ("find_crash", 1)])
-def test_machine_failure_during_confirmation_keeps_the_known_result(
-    invoke, store, monkeypatch, method, code
+def test_added_scenario_does_not_remove_the_official_runs(invoke: Invoke, store: Path) -> None:
+    Path("extra.conf").write_text("MAX_NNB: 10\nCRUD_TEST: CREATE\nAT 300 FAIL 3")
+    edited(store, *FREES_MEMBER)
+    # The added scenario keeps the 3 points of its live run.
+    assert grade_as_json(invoke, "extra.conf", "create", "--node", "mine") == ("failed", "code", 3)
+    table = rs.grade(*(rs.load(name, node=store) for name in ("extra.conf", "create")), seeds="1-2")
+    points = table.groupby("scenario")["points"].sum().to_dict()
+    assert (table.has_passed, points) == (False, {"extra": 6, "create": 0})
+
+
+@pytest.mark.parametrize(
+    ("method", "word", "text"),
+    [("build", "Not decided", "the disk is full"), ("find_crash", "Failed", "create crashes in")],
+)
+def test_machine_failure_during_confirmation_is_no_pass(
+    invoke, store, monkeypatch, method, word, text
 ):
     def fail(*arguments: object) -> None:
         raise OSError("the disk is full")
 
     monkeypatch.setattr(SeededProgram, method, fail)
     edited(store, *FREES_MEMBER)
-    exit_code, lines = grade(invoke, "create")
-    assert exit_code == code
-    assert ("Not confirmed" if code == 0 else "create crashes in every run") in lines[-1]
+    code, lines = grade(invoke, "create")
+    assert (code, lines[-1].startswith(word), text in lines[-1]) == (1, True, True)
 
 
 def test_save_during_the_grading_is_no_pass(invoke: Invoke, mp1: Path, monkeypatch) -> None:
@@ -303,7 +361,7 @@ def test_folder_with_the_same_name_does_not_hide_a_failure(invoke: Invoke, mp1: 
     (other / "Application.cpp").unlink()  # This saves the time of official runs.
     edited(mp1, "Application.cpp", "srand", "no C++\n  srand")
     report = json.loads(invoke("grade", "mine", "other/mine", "--json").stdout)
-    assert [check["id"] for check in report["properties"]] == ["mine.make"]
+    assert [check["id"] for check in report["properties"]] == ["mine.official", "mine.make"]
     text = invoke("grade", "mine", "other/mine").stdout
     assert text.count("Fix next: `make` fails") == 1
 
@@ -331,12 +389,14 @@ def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, sto
         assert (total(first), first["confirmation"]["state"]) == (90, "pending")
         edited(store, *FREES_MEMBER)
         replaced = current_grade(old)["confirmation"]
-        assert (replaced["state"], replaced["summary"]) == ("unconfirmed", _NO_FOLDER)
+        assert (replaced["state"], _NO_FOLDER in replaced["summary"]) == ("unconfirmed", True)
         wait_until(
             lambda: current_grade()["confirmation"]["state"] != "pending", "it was confirmed"
         )
         last = current_grade()
         assert (total(last), last["confirmation"]["state"]) == (0, "failed")
+        assert (last["result"]["outcome"], last["result"]["cause"]) == ("failed", "code")
+        assert client.get("/api/standing?node=mine").json == last
         assert last["next"]["place"].startswith("MP1Node.cpp:")
 
         job = client.post("/api/grade", json={"scenario": "create", "node": "mine"}).json["job"]
@@ -409,5 +469,7 @@ def test_two_folders_with_one_name_do_not_share_a_failure(
     broken = mp1_with_framework(tmp_path / "bob" / "mp1")
     edited(broken, "Makefile", "Log.o", "Missing.o Log.o")
     result = invoke("grade", "ada/mp1", "bob/mp1")
-    words = [line.split()[2] for line in result.stdout.splitlines() if "/30 " in line]
+    rows = [line.split() for line in result.stdout.splitlines() if "/30 " in line]
+    assert len({(row[0], row[1]) for row in rows}) == 6
+    words = [row[3] for row in rows]
     assert (result.exit_code, words) == (1, ["passed"] * 3 + ["failed"] * 3)

@@ -158,8 +158,8 @@ def confirmed(folder: Path, name: str = "create") -> Standing:
     scenarios = [s for s in course_scenarios(node_code(folder)) if s.name == name]
     live = current_grade_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
     *_, last = Confirmer(live, scenarios, [live.seed]).run(folder)
-    assert last.current_grade.confirmation.state == "failed"
-    return last.current_grade
+    assert last.confirmation.state == "failed"
+    return last
 
 
 def assert_blames(current_grade: Standing, folder: Path, text: str) -> None:

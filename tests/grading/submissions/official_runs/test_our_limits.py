@@ -6,7 +6,6 @@ import platform
 from pathlib import Path
 
 import pytest
-from msgspec.structs import replace
 from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
 from tests.grading.submissions.official_runs.test_confirmation import (
@@ -18,7 +17,8 @@ from tests.server.conftest import application
 from tests.waiting import wait_until
 
 import ringscope as rs
-from ringscope.grading.submissions.current_grade import current_grade_of
+from ringscope.checking.result.campaign import grade_seed
+from ringscope.grading.submissions.current_grade import current_grade_in
 from ringscope.grading.submissions.official_runs import confirm
 from ringscope.grading.submissions.official_runs import limits as _limits
 from ringscope.grading.submissions.programs import seeded_program
@@ -84,10 +84,9 @@ def grade(invoke: Invoke, *words: str) -> tuple[int, dict]:
 def confirmed(folder: Path, test: str = "delete"):
     code = node_code(folder)
     scenarios = [scenario for scenario in course_scenarios(code) if scenario.name == test]
-    live = current_grade_of(code)
-    live = replace(live, scenarios=[points for points in live.scenarios if points.name == test])
+    live = current_grade_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
     *_, last = confirm.Confirmer(live, scenarios, [live.seed]).run(folder)
-    return last.current_grade
+    return last
 
 
 @pytest.mark.parametrize(
@@ -106,7 +105,8 @@ def test_code_that_exceeds_a_live_limit_passes_with_a_warning(tmp_path, statemen
     assert (current_grade.confirmation.state, current_grade.next) == ("passed", None)
     assert [warning.id for warning in current_grade.warnings] == [defect]
     assert [scenario.points for scenario in current_grade.scenarios] == [7]
-    assert "no complete live run" in current_grade.confirmation.summary
+    assert "no complete live run" in current_grade.result.line.text
+    assert "bug" not in current_grade.result.line.text
 
 
 def test_report_on_a_chatty_store_passes_and_keeps_the_reason(
@@ -127,6 +127,7 @@ def test_report_on_a_chatty_store_passes_and_keeps_the_reason(
 @pytest.mark.parametrize("words", [["--membership", "gossip"], ["./crash.conf"]])
 def test_stopped_run_without_official_runs_is_undecided(invoke: Invoke, tmp_path, words) -> None:
     folder = store_that(tmp_path / "mine", CHATTY)
+    (folder / "Application.cpp").unlink()
     Path("crash.conf").write_text("MAX_NNB: 10\nCRUD_TEST: CREATE\nAT 120 FAIL 3\n")
     code, report = grade(invoke, *words)
     assert (code, report["verdict"], report["cause"]) == (1, "undecided", "unconfirmed")

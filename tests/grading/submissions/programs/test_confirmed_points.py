@@ -1,31 +1,34 @@
 """The verdict and points of C++ after its official runs; see "Confirmation" in the manual."""
 
-from types import SimpleNamespace
-
 import pytest
 from msgspec.structs import replace
 from tests.grading.submissions.programs.submission_examples import check_of, run_of
 
 from ringscope.checking.course.report import Cause, Report, Section
+from ringscope.checking.result.decision import Result
+from ringscope.checking.result.text import describe_result
 from ringscope.grading.advice import defects
-from ringscope.grading.submissions.current_grade import ScenarioPoints, Standing, with_obstacle
-from ringscope.grading.submissions.official_runs import confirm
-from ringscope.grading.submissions.official_runs.confirm import Confirmer
-from ringscope.grading.submissions.official_runs.reports import with_official_points
+from ringscope.grading.submissions.current_grade import (
+    GradingResult,
+    ScenarioPoints,
+    Standing,
+    with_obstacle,
+)
+from ringscope.grading.submissions.official_runs import reports
+from ringscope.grading.submissions.official_runs.evidence import Evidence
+from ringscope.grading.submissions.official_runs.limits import LimitedRun
 from ringscope.grading.submissions.official_runs.result import Confirmation
 from ringscope.grading.submissions.official_runs.runs import OfficialRuns, has_passed, pad_seeds
-from ringscope.grading.submissions.official_runs.verdict import Evidence, decide_verdict
 from ringscope.peers.cpp.compiler_errors import Diagnostic
 from ringscope.peers.cpp.review import Review
-from ringscope.peers.python.loading.sources import NodeSources
-from ringscope.simulation.scenario import ScenarioError, parse_scenario
+from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.scenario.run_id import run_id
 
 ERROR = Diagnostic("MP2Node.cpp", 7, "error", "no such member")
 SUSPICION = Diagnostic("Log.h", 0, "hand-in", "changed")
 DEFECT = Cause("Lost reply", "No reply came.")
-READ = parse_scenario("MAX_NNB: 10\nCRUD_TEST: READ\n", "read")
-SOLUTION = "mine@1234"
+# The evidence is made up, so any code can stand for C++, and nothing has to be compiled.
+READ = parse_scenario("MAX_NNB: 10\nCRUD_TEST: READ\nNODE: store\n", "read")
 
 
 def official_of(**points):
@@ -41,17 +44,18 @@ def current_grade_of(**fields):
     return Standing("mine", 1, scenarios, **fields)
 
 
-def confirmer_of(review):
-    """Return a `Confirmer` for a stub of a solution, so that nothing has to be compiled."""
-    sources = NodeSources("MP2Node.cpp", {"MP2Node.cpp": ""})
-    scenario = SimpleNamespace(
-        name="read",
-        crud_test="READ",
-        single_failure=None,
-        code=SimpleNamespace(reference=SOLUTION, review=review, sources=sources),
-        capabilities=SimpleNamespace(name="mine"),
-    )
-    return Confirmer(current_grade_of(), [scenario], [1], explains=False, jobs=1)
+@pytest.fixture(autouse=True)
+def confirm_any_code(monkeypatch):
+    monkeypatch.setattr(reports, "needs_confirmation", lambda scenario: True)
+
+
+def with_evidence(live, review=Review(), **fields):  # noqa: B008 (It is immutable.)
+    return reports.with_evidence(live, [READ], READ.code, Evidence(review, **fields))
+
+
+def decide(live, review=Review(), **fields):  # noqa: B008
+    result = Result.of(with_evidence([live], review, **fields))
+    return result.outcome, result.cause
 
 
 def report_of(seed, points, properties=()):
@@ -59,24 +63,34 @@ def report_of(seed, points, properties=()):
     return Report(seed, Section.of([]), Section.of([live]), properties)
 
 
-@pytest.mark.parametrize(("review", "points", "why_not_run", "state"), [
-    (Review(), [10, 10], "", "passed"),
-    (Review(suspects=[SUSPICION]), [10], "", "passed"),
-    (Review(errors=[ERROR]), [10], "", "failed"),
-    (Review(hand_in=[ERROR]), [10], "", "failed"),
-    (Review(), [10, 9], "", "failed"),
-    (Review(changes=[SUSPICION]), [10, 9], "disk full", "failed"),
-    (Review(changes=[SUSPICION]), [10], "", "unconfirmed"),
-    (Review(), [10], "disk full", "unconfirmed"),
-    (Review(), [], "", "unconfirmed"),
+@pytest.mark.parametrize(("review", "points", "why_not_run", "outcome", "cause"), [
+    (Review(), [10, 10], "", "passed", "course"),
+    (Review(suspects=[SUSPICION]), [10], "", "passed", "course"),
+    (Review(errors=[ERROR]), [10], "", "failed", "build"),
+    (Review(hand_in=[ERROR]), [10], "", "failed", "build"),
+    (Review(), [10, 9], "", "failed", "points"),
+    (Review(changes=[SUSPICION]), [10, 9], "disk full", "failed", "points"),
+    (Review(changes=[SUSPICION]), [10], "", "undecided", "unconfirmed"),
+    (Review(), [], "disk full", "undecided", "unconfirmed"),
+    (Review(), [], "", "undecided", "unconfirmed"),
 ])  # fmt: skip
 def test_solution_passes_only_with_perfect_official_runs_and_no_obstacle(
-    review, points, why_not_run, state
+    review, points, why_not_run, outcome, cause
 ):
-    verdict = decide_verdict(Evidence(review, official_of(read=points), why_not_run, ["hint"]))
-    assert (verdict.state, verdict.notes) == (state, ["hint"])
-    assert (verdict.done, verdict.total) == (len(points), len(points))
-    assert verdict.live_runs_decide == (state == "unconfirmed" and not review.changes)
+    official = official_of(read=points) if points else OfficialRuns()
+    result = decide(report_of(1, 10), review, official=official, why_not_run=why_not_run)
+    assert result == (outcome, cause)
+
+
+@pytest.mark.parametrize("live_points", [10, 4])
+def test_result_says_once_why_there_are_no_official_runs(live_points):
+    decided = with_evidence([report_of(1, live_points)], why_not_run="the disk is full")
+    assert describe_result(decided).text.count("the disk is full") == 1
+
+
+def test_limit_of_the_sandbox_also_excuses_the_points_of_the_live_run():
+    limited = LimitedRun("read", "time")
+    assert decide(report_of(1, 4), limited=limited) == ("undecided", "unconfirmed")
 
 
 @pytest.mark.parametrize(("seeds", "counted", "suggests_more"), [
@@ -86,7 +100,7 @@ def test_solution_passes_only_with_perfect_official_runs_and_no_obstacle(
 ])  # fmt: skip
 def test_pass_suggests_more_seeds_if_a_scenario_had_fewer_than_29(seeds, counted, suggests_more):
     official = official_of(**{name: [10] * count for name, count in seeds.items()})
-    summary = decide_verdict(Evidence(Review(), official)).summary
+    summary = Evidence(Review(), official).describe()
     assert (counted in summary, "--seeds" in summary) == (True, suggests_more)
 
 
@@ -134,28 +148,44 @@ def test_failed_check_that_costs_no_points_makes_a_seed_the_worst():
 def test_each_seed_gets_its_official_points_and_the_last_also_those_of_later_seeds(
     official, points
 ):
-    reports = [report_of(1, 7), report_of(2, 7)]
-    decided = with_official_points(reports, [READ], READ.code, official_of(read=official))
+    live = [report_of(1, 7), report_of(2, 7)]
+    decided = with_evidence(live, official=official_of(read=official))
     assert [report.mp2.total for report in decided] == points
 
 
 def test_live_run_is_shown_if_the_official_run_has_the_same_results():
-    [report] = with_official_points([report_of(1, 7)], [READ], READ.code, official_of(read=[7]))
+    [report] = with_evidence([report_of(1, 7)], official=official_of(read=[7]))
     assert report.mp2.checks[0].reason == "live"
 
 
-@pytest.mark.parametrize(("points", "code", "total", "kept"), [
-    (10, READ.code, 10, ["read.progress"]),
-    (9, READ.code, 9, ["read.code", "read.progress"]),
-    (10, "another solution", 7, ["read.code", "read.progress"]),
+@pytest.mark.parametrize(("kind", "unlike_live", "outcome"), [
+    ("code", [], "failed"),
+    ("code", ["update"], "failed"),
+    ("code", ["read"], "passed"),
+    ("survival", [], "failed"),
+    ("survival", ["read"], "failed"),
 ])  # fmt: skip
-def test_live_crash_is_overruled_if_all_official_runs_of_that_solution_pass(
-    points, code, total, kept
+def test_live_failure_survives_perfect_official_runs_unless_our_driver_may_have_caused_a_crash(
+    kind, unlike_live, outcome
 ):
-    crash = replace(check_of(0, name="read.code"), kind="code", owner=run_id(READ, 1))
-    live = report_of(1, 7, [crash, check_of(0, name="read.progress")])
-    [report] = with_official_points([live], [READ], code, official_of(read=[points]))
-    assert (report.mp2.total, [check.id for check in report.properties]) == (total, kept)
+    failed = replace(check_of(0, name=f"read.{kind}"), max=0, kind=kind, owner=run_id(READ, 1))
+    official = OfficialRuns()
+    official.runs["read"][1] = run_of(10)._replace(ended_well=True)
+    decided = with_evidence([report_of(1, 7, [failed])], official=official, unlike_live=unlike_live)
+    assert (Result.of(decided).outcome, decided[0].mp2.total) == (outcome, 10)
+
+
+@pytest.mark.parametrize(
+    ("has_own_crash", "outcomes"), [(True, ["passed", "failed"]), (False, ["passed", "passed"])]
+)
+def test_official_crash_with_full_points_fails_its_seed_if_it_is_the_students(
+    has_own_crash, outcomes
+):
+    official = official_of(read=[10, 10])
+    official.runs["read"][3] = run_of(10, crashed=True)
+    live = [report_of(1, 10), report_of(2, 10)]
+    decided = with_evidence(live, official=official, has_own_crash=has_own_crash)
+    assert [Result.of([report]).outcome for report in decided] == outcomes
 
 
 @pytest.mark.parametrize(("review", "defect", "location"), [
@@ -185,54 +215,31 @@ def test_obstacle_beside_another_defect_is_a_warning_that_replaces_the_earlier_o
     assert with_obstacle(live, Review()) == live
 
 
-@pytest.mark.parametrize(("cause", "state", "words"), [
-    (None, "pending", "provisional."),
-    (None, "passed", "earns 7 of 13 points (create 3/3, read 4/10)."),
-    (DEFECT, "pending", "earns 7 of 13 points (create 3/3, read 4/10)."),
-    (replace(DEFECT, kind="start"), "pending", "early stage"),
-    (replace(DEFECT, kind="build"), "failed", "would earn 7 of 13"),
-    (replace(DEFECT, kind="stop"), "failed", "before it is stopped"),
-    (defects.CHANGED_FRAMEWORK.cause("", kind="build"), "unconfirmed", "points in Ringscope"),
+@pytest.mark.parametrize(("cause", "state", "runs", "words"), [
+    (None, "pending", 0, "has 7 of 13 points in live runs"),
+    (DEFECT, "pending", 5, "has 7 of 13 points in live runs"),
+    (None, "unconfirmed", 0, "has 7 of 13 points in live runs"),
+    (replace(DEFECT, kind="build"), "failed", 0, "has 7 of 13 points in live runs"),
+    (replace(DEFECT, kind="stop"), "failed", 8, "earns 7 of 13 points (create 3/3, read 4/10)."),
+    (replace(DEFECT, kind="start"), "pending", 0, "early stage"),
 ])  # fmt: skip
-def test_heading_says_how_far_the_points_can_be_trusted(cause, state, words):
-    heading = current_grade_of(next=cause, confirmation=Confirmation(state)).heading
-    assert words in heading
-    assert ("provisional" in heading) == ("provisional" in words)
+def test_heading_claims_a_grade_only_after_official_runs(cause, state, runs, words):
+    result = None if state == "pending" else GradingResult.of(report_of(1, 4))
+    confirmation = Confirmation(state, done=runs)
+    assert words in current_grade_of(next=cause, confirmation=confirmation, result=result).heading
 
 
 @pytest.mark.parametrize(("review", "expected"), [
     (Review(), []),
     (Review(suspects=[SUSPICION]), []),
-    (Review(errors=[ERROR], hand_in=[ERROR]), [("build", False, SOLUTION)]),
-    (Review(hand_in=[ERROR]), [("hand-in", False, SOLUTION)]),
-    (Review(changes=[SUSPICION]), [("hand-in", None, SOLUTION)]),
+    (Review(errors=[ERROR], hand_in=[ERROR]), [("build", False)]),
+    (Review(hand_in=[ERROR]), [("hand-in", False)]),
+    (Review(changes=[SUSPICION]), [("hand-in", None)]),
 ])  # fmt: skip
-def test_obstacle_check_replaces_only_the_earlier_check_of_the_same_solution(review, expected):
-    stale = replace(check_of(0, name="mine.hand-in"), owner=SOLUTION)
-    of_run = replace(check_of(0, name="read.progress"), owner=run_id(READ, 1))
+def test_obstacle_adds_one_check_and_keeps_the_others(review, expected):
     of_other_solution = replace(check_of(0, name="other.hand-in"), owner="other@5678")
-    live = report_of(1, 7, [of_run, stale, of_other_solution])
-    report = confirmer_of(review).with_obstacle_check(live)
-    assert report.properties[-2:] == [of_run, of_other_solution]
-    assert [(check.kind, check.passed, check.owner) for check in report.properties[:-2]] == expected
-    assert report.mp2 == live.mp2
-
-
-@pytest.mark.parametrize(("review", "error", "results", "live_runs_decide"), [
-    (Review(), OSError("disk full"), [], True),
-    (Review(), ScenarioError("a file is half written"), [None], False),
-    (Review(errors=[ERROR]), ScenarioError("a file is half written"), [False], False),
-])  # fmt: skip
-def test_save_during_the_grading_prevents_a_pass_but_a_failure_of_the_machine_does_not(
-    monkeypatch, review, error, results, live_runs_decide
-):
-    def read_files(*_):
-        raise error
-
-    monkeypatch.setattr(confirm, "_read_files", read_files)
-    confirmer = confirmer_of(review)
-    [confirmed] = confirmer.run(None)
-    assert confirmed.official is None
-    assert confirmed.current_grade.confirmation.live_runs_decide == live_runs_decide
-    report = confirmer.with_obstacle_check(report_of(1, 10))
-    assert [check.passed for check in report.properties] == results
+    live = report_of(1, 10, [of_other_solution])
+    [report] = with_evidence([live], review, official=official_of(read=[10]))
+    *added, kept = report.properties
+    assert ([(check.kind, check.passed) for check in added], kept) == (expected, of_other_solution)
+    assert all(check.owner == READ.code.reference for check in added)

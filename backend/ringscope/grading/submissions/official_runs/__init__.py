@@ -2,8 +2,9 @@
 
 A *live* run uses Ringscope's driver (main program) and one seed. An *official* run builds the
 submitted files with the course's framework and driver, `Application`. That takes its seed from
-the clock, so several seeds are tried. If the two kinds of run disagree, the official runs count.
+the clock, so several seeds are tried. If the two kinds of run give other points, the official runs
+count.
 
-Start with `verdict.py`, which turns the `Evidence` into a `Confirmation`. `confirm.py` collects
-that evidence, and `explanation.py` adds the cause of lost points to the advice.
+Nothing here decides a result. `confirm.py` collects the `Evidence`, and `reports.py` puts it into
+the reports, from which `checking/result` decides. `explanation.py` adds advice on lost points.
 """

@@ -1,4 +1,4 @@
-"""Run a C++ solution with the course's own driver, to get its final points and verdict.
+"""Run a C++ solution with the course's own driver, to get its final points.
 
 Official runs are skipped for an empty template, and for code that does not build. Code whose live
 run Ringscope has stopped or refused still gets them. When the runs are slow, the remaining runs may
@@ -17,30 +17,35 @@ import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from io import BytesIO
 from pathlib import Path
-from posixpath import basename
-from typing import NamedTuple, cast
+from posixpath import basename, splitext
+from typing import BinaryIO, NamedTuple, cast
 
 from msgspec.structs import replace
 
 from ringscope.checking.course.official import TESTS, course_test
-from ringscope.checking.course.report import Check, Report
 from ringscope.checking.course.stopped_run import REFUSED, is_our_limit
-from ringscope.checking.result.run_verdict import check_hand_in, check_submission
 from ringscope.events import NodeFailed
 from ringscope.grading.advice import defects
 from ringscope.grading.submissions.current_grade import (
     Standing,
+    as_pending,
     cause_of_error,
     with_named_branch,
     with_obstacle,
+    with_result,
 )
+from ringscope.grading.submissions.official_runs.evidence import Evidence
 from ringscope.grading.submissions.official_runs.explanation import (
     describe_driver_differences,
     explain_official_runs,
+    is_own_crash,
     point_to_log,
+    trace_crash,
 )
 from ringscope.grading.submissions.official_runs.limits import remove_limited_runs
+from ringscope.grading.submissions.official_runs.reports import with_evidence
 from ringscope.grading.submissions.official_runs.result import Confirmation
 from ringscope.grading.submissions.official_runs.runs import (
     MIN_RUNS,
@@ -50,11 +55,6 @@ from ringscope.grading.submissions.official_runs.runs import (
     has_passed,
     pad_seeds,
 )
-from ringscope.grading.submissions.official_runs.verdict import (
-    SAVED_MESSAGE,
-    Evidence,
-    decide_verdict,
-)
 from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.grading.submissions.programs.program import Build, ProgramRun
 from ringscope.grading.submissions.programs.run_grade import ProgramTest
@@ -63,80 +63,82 @@ from ringscope.grading.submissions.programs.submission import MAKEFILES, Files
 from ringscope.grading.submissions.programs.workspace import source_text
 from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.compiler_errors import Diagnostic
-from ringscope.peers.cpp.folder import REPLACED, files_of, read_solution
+from ringscope.peers.cpp.folder import REPLACED, files_of, read_solution, units_of
 from ringscope.peers.cpp.hand_in import SUBMITTED_FILES, has_framework
-from ringscope.peers.cpp.restoring import Edit, Restored, restore_framework
+from ringscope.peers.cpp.restoring import Edit, Restored, restore_framework, write_makefile
 from ringscope.peers.cpp.review import describe_needed_edits, describe_untested_edits, name_edits
 from ringscope.peers.cpp.text import without_comments
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.simulation.scenario import Scenario, ScenarioError
-from ringscope.simulation.scenario.run_id import run_id
-from ringscope.simulation.scenario.with_node import course_scenarios
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import join_words, verb
+from ringscope.support.testcases import CPP_STORE
 
 _DRIVER_FILES = tuple(f"{stem}.cpp" for stem in REPLACED)
 _READS_CLOCK = re.compile(r"\b(?:time|clock|gettimeofday|clock_gettime|now)\s*\(")
 _SEEDS_GENERATOR = re.compile(r"srand|[sS]eed|mt19937|_engine")
 _LINKER_ERROR = re.compile("undefined reference|multiple definition|linker command failed")
 _SETTING = re.compile(r"^\s*(\w+)\s*:", re.MULTILINE)
+_SAVED = "the folder has changed during the grading"
 _MACHINE_ERRORS = GraderError, IntakeError, OSError, ScenarioError
 #: A solution is slow if its average run takes more processor time than this, in seconds. Most
 #: solutions of MP1 need a tenth of it, so the machine rarely decides the number of seeds.
 _SLOW_RUN_SECONDS = 1.5
 
 
-class Confirmed(NamedTuple):
-    """The grade of a C++ solution while or after it is run with the course's own driver.
-
-    Attributes:
-        current_grade: The grade so far.
-        official: The runs with the course's driver, or None if they do not decide the points.
-    """
-
-    current_grade: Standing
-    official: OfficialRuns | None = None
-
-
 class _ImpossibleError(Exception):
     """Raised if the solution cannot be run with the course's driver. The message says why."""
 
 
-class _FolderChangedError(_ImpossibleError):
-    """Raised if the solution's folder no longer has the code that the live runs have used."""
+class _MissingStoreError(_ImpossibleError):
+    """Raised if a folder has the framework of MP2, but no store."""
 
 
-def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | None) -> Files:
-    if any(scenario.membership != "NODE" for scenario in scenarios):
-        raise _ImpossibleError(
-            "the store runs on a built-in membership protocol, not on your own MP1"
-        )
-    of_course = {run_id(scenario, 0) for scenario in course_scenarios(code)}
-    if others := [scenario.name for scenario in scenarios if run_id(scenario, 0) not in of_course]:
-        raise _ImpossibleError(f"{others[0]} is not one of this assignment's scenarios")
+class _SuppliedFile(NamedTuple):
+    """A file that Ringscope adds to its copy of the student's folder."""
+
+    content: bytes
+
+    @property
+    def size(self) -> int:
+        return len(self.content)
+
+    def open(self) -> BinaryIO:
+        return BytesIO(self.content)
+
+
+def _read_files(code: CppCode, folder: Path | None) -> Files:
+    """Return the files of the folder, with a standard Makefile if it has none."""
     if folder is None or code.sources is None:
         raise _ImpossibleError(
             "Ringscope does not know which folder this version of the code came from"
         )
     files = files_of(code.sources, folder)
     names = {basename(path) for path in files}
-    missing = [name for name in _DRIVER_FILES if name not in names]
-    if files.keys().isdisjoint(MAKEFILES):
-        missing.append("Makefile")
-    if missing:
+    if missing := [name for name in _DRIVER_FILES if name not in names]:
         raise _ImpossibleError(f"the folder has no {join_words(missing, last='or')}")
-    return files
+    if not files.keys().isdisjoint(MAKEFILES):
+        return files
+    if CPP_STORE not in names and not names.isdisjoint(("MP2Node.h", "HashTable.cpp")):
+        raise _MissingStoreError(f"the folder has files of MP2, but no {CPP_STORE}")
+    units = [*units_of(code.sources), *_DRIVER_FILES]
+    makefile = write_makefile([splitext(unit)[0] for unit in units])
+    return files | {"Makefile": _SuppliedFile(makefile.encode())}
 
 
 class Confirmer:
-    """Grades a C++ solution again with the course's own main program, to get its final verdict.
+    """Grades a C++ solution again with the course's own main program, to get its final points.
 
     Args:
         live: The provisional grade, from running `scenarios` in Ringscope's simulator.
+        scenarios: Tests for which `needs_confirmation` is true.
         seeds: The seeds to run. The list is extended to at least `MIN_RUNS` by counting up.
         explains: Whether to search for the cause of lost points, which can double the time.
         jobs: How many commands may run at the same time, or None for one per core.
+
+    Attributes:
+        evidence: What `run` has found.
     """
 
     def __init__(
@@ -149,94 +151,104 @@ class Confirmer:
         jobs: int | None = None,
     ) -> None:
         self._current_grade = live
+        self._live_report = live.report
         self._graded = scenarios
         self._seeds = seeds
         self._explains = explains
         self._jobs = jobs or usable_cores()
         self._scenarios = {str(course_test(scenario)): scenario for scenario in scenarios}
         self._code = cast(CppCode, scenarios[0].code)
-        self._evidence = Evidence(self._code.review)
+        self.evidence = Evidence(self._code.review)
+        self._notes: list[str] = []
+        self._has_own_makefile = True
         losing = {points.name for points in live.scenarios if points.points < points.max}
         losing.add(live.scenario)
         if is_our_limit(live.next):
-            self._evidence.live_limit = live.next
-        if live.next and live.next.kind == "stop":
+            self.evidence.live_limit = live.next
             losing.clear()  # The points that a stop has cost are no reason for doubt.
         self._doubted = [
             test for test, scenario in self._scenarios.items() if scenario.name in losing
         ]
 
-    def run(self, folder: Path | None) -> Iterator[Confirmed]:
+    def run(self, folder: Path | None) -> Iterator[Standing]:
         """Yield the progress, and then the final grade. Close the iterator to cancel.
 
-        `folder` is the folder or zip file that the code was read from, or None if unknown. If the
-        machine prevents the build or the runs, the grade is marked as unconfirmed.
+        `folder` is the folder or zip file that the code was read from, or None if unknown.
         """
-        obstacle = self._evidence.review.main_obstacle
-        is_build_ruled_out = obstacle and obstacle.is_proven
-        if not self._is_advice_enough():
+        evidence = self.evidence
+        obstacle = evidence.review.main_obstacle
+        cause = self._current_grade.next
+        if cause and cause.kind == "start":
+            evidence.why_not_run = "the code is still at an early stage"
+        elif not evidence.review.errors:
             if self._explains:
                 self._current_grade = with_named_branch(self._current_grade, self._graded)
             try:
-                if not is_build_ruled_out:
-                    yield from self._examine(_read_files(self._code, self._graded, folder))
+                if not (obstacle and obstacle.is_proven):
+                    yield from self._examine(_read_files(self._code, folder), cast(Path, folder))
             except (_ImpossibleError, *_MACHINE_ERRORS) as error:
-                self._evidence.why_not_run = str(getattr(error, "strerror", None) or error)
-                # Only the live runs remain, and they have used the student's framework.
-                _, undone, remaining = restore_framework(cast(NodeSources, self._code.sources))
-                self._suspect([edit for edit in (*remaining, *undone) if edit.can_change_runs])
-                # Official runs might have failed, so a save must not turn the grade into a pass.
-                self._evidence.was_saved = isinstance(error, _FolderChangedError | ScenarioError)
+                self._give_up(error)
         yield self._conclude()
 
-    def _is_advice_enough(self) -> bool:
-        """Return whether official runs would add nothing."""
-        cause = self._current_grade.next
-        return bool(self._evidence.review.errors or (cause and cause.kind == "start"))
+    def _give_up(self, error: Exception) -> None:
+        reason = str(getattr(error, "strerror", None) or error)
+        # The folder was readable when the live runs began.
+        self.evidence.why_not_run = _SAVED if isinstance(error, ScenarioError) else reason
+        if self.evidence.official.failures:
+            return
+        self.evidence.official = OfficialRuns()
+        if not isinstance(error, _MissingStoreError):
+            # Only the live runs remain, and they have used the student's framework.
+            _, undone, remaining = restore_framework(cast(NodeSources, self._code.sources))
+            self._suspect([edit for edit in (*remaining, *undone) if edit.can_change_runs])
 
-    def with_obstacle_check(self, report: Report) -> Report:
-        """Return the live `report` with the check for any obstacle that `run` has found."""
-        others = [check for check in report.properties if check.owner != self._code.reference]
-        return replace(report, properties=[*self._list_obstacle_checks(), *others])
-
-    def _list_obstacle_checks(self) -> list[Check]:
-        name = self._graded[0].capabilities.name
-        owner = self._code.reference
-        checks = check_submission(name, self._evidence.review, owner)
-        if self._evidence.was_saved and not checks:
-            return [check_hand_in(name, None, SAVED_MESSAGE, owner)]
-        return checks
-
-    def _examine(self, files: Files) -> Iterator[Confirmed]:
+    def _examine(self, files: Files, folder: Path) -> Iterator[Standing]:
+        evidence = self.evidence
+        self._has_own_makefile = not isinstance(files.get("Makefile"), _SuppliedFile)
         yield self._progress()
         with SeededProgram(files, self._jobs) as program:
-            if read_solution(program.sources, set()) != self._code.sources:
-                raise _FolderChangedError("the folder has changed since it was graded")
+            compared = program.sources if self._has_own_makefile else folder
+            if read_solution(compared, set()) != self._code.sources:
+                raise _ImpossibleError(_SAVED)
             sources = read_solution(program.sources, set(), _DRIVER_FILES)
             program.has_real_time = _measures_time(sources)
             restored = self._build(program, restore_framework(sources))
             if restored is None:
                 return
-            yield from self._run_scenarios(program, self._evidence.official)
-            if self._evidence.official.failures and (edits := self._list_changes(files, restored)):
+            evidence.unlike_live = self._list_unlike_tests(program, restored)
+            yield from self._run_scenarios(program, evidence.official)
+            if evidence.official.failures and (edits := self._list_changes(files, restored)):
                 self._discard_runs(edits)
                 return
-            self._evidence._limited, endless = remove_limited_runs(
-                self._evidence.official, self._scenarios, program, self._current_grade.seed
+            evidence.limited, endless = remove_limited_runs(
+                evidence.official, self._scenarios, program, self._current_grade.seed
             )
             if endless:  # Further runs would each take until the time limit.
                 self._advise_on_endless_loop(*endless)
                 return
-            with suppress(*_MACHINE_ERRORS):  # The verdict is valid without an explanation.
-                if program.has_real_time and self._evidence.official.failures:
+            with suppress(*_MACHINE_ERRORS):  # The points are valid without an explanation.
+                if program.has_real_time and evidence.official.failures:
                     yield from self._find_repeatable_failure(program)
+            with suppress(*_MACHINE_ERRORS):
                 self._note(*self._describe_differences(files, restored))
+                crash = trace_crash(self._current_grade, evidence.official, program)
+                evidence.has_own_crash = is_own_crash(crash)
                 if self._explains:
                     self._note(*self._check_seed(program))
-                    self._note(*point_to_log(self._current_grade, self._evidence.official, program))
+                    self._note(*point_to_log(self._current_grade, evidence.official, program))
                     self._current_grade = explain_official_runs(
-                        self._current_grade, self._scenarios, self._evidence.official, program
+                        self._current_grade, self._scenarios, evidence.official, program, crash
                     )
+
+    def _list_unlike_tests(self, program: SeededProgram, restored: Restored) -> list[str]:
+        """Return the tests in which the code can tell a live run from an official run."""
+        if program.has_real_time or any(edit.can_change_runs for edit in restored.undone):
+            return list(self._scenarios)
+        return [
+            test
+            for test, scenario in self._scenarios.items()
+            if any(describe_driver_differences([scenario], restored.sources))
+        ]
 
     def _list_changes(self, files: Files, restored: Restored) -> list[Edit]:
         """Return the differences from the course's framework that may have failed the runs."""
@@ -247,18 +259,19 @@ class Confirmer:
 
     def _discard_runs(self, edits: Sequence[Edit]) -> None:
         self._suspect(edits)
-        self._evidence._uncounted = self._evidence.official.describe_failures()
-        self._evidence.official = OfficialRuns()
+        failures = self.evidence.official.describe_failures()
+        self.evidence.why_not_run = f"{failures}, but these runs have used your changed framework"
+        self.evidence.official = OfficialRuns()
 
     def _advise_on_endless_loop(self, scenario: Scenario, error: NodeFailed) -> None:
         """Make the endless loop `error` the advice, in place of a limit of the live runs."""
         live = self._current_grade
-        limit = self._evidence.live_limit
+        limit = self.evidence.live_limit
         if limit is None or error.limit:  # The advice is about the loop, or an earlier mistake.
             return
         cause = cause_of_error(error, is_cpp=True)
         if limit.kind == "crash":
-            self._evidence.live_limit = None
+            self.evidence.live_limit = None
             self._current_grade = replace(live, next=cause, scenario=scenario.name)
         else:
             # A live run cannot show the loop, because it is stopped earlier.
@@ -268,10 +281,10 @@ class Confirmer:
     def _build(self, program: SeededProgram, restored: Restored) -> Restored | None:
         """Build the submitted files with the course's framework, or else the student's folder.
 
-        Returns `restored` with the edits that were really undone, or None if the build decides the
-        verdict.
+        Returns `restored` with the edits that were really undone, or None if the submitted files
+        do not build.
         """
-        evidence = self._evidence
+        evidence = self.evidence
         edits = [*restored.remaining, *restored.undone]
         self._suspect(restored.remaining)
         if edits:
@@ -296,29 +309,32 @@ class Confirmer:
     def _record_make_error(self, built: Build) -> None:
         if not built.error:  # The Makefile may well give the program another name.
             raise _ImpossibleError(built.reason)
-        self._evidence.review = self._evidence.review._replace(errors=[_locate_error(built)])
+        if not self._has_own_makefile:
+            raise _ImpossibleError(
+                f"the folder has no Makefile, and a standard one does not build it ({built.error})"
+            )
+        self.evidence.review = self.evidence.review._replace(errors=[_locate_error(built)])
         for name, scenario in self._scenarios.items():
             why = defects.A_PROGRAM, "`make` fails", [built.error]
             section = ProgramTest(scenario).without_points(*why)
             not_run = ProgramRun("not built", False, 0.0, section, "", ())
-            self._evidence.official.runs[name] = dict.fromkeys(self._seeds, not_run)
+            self.evidence.official.runs[name] = dict.fromkeys(self._seeds, not_run)
 
     def _suspect(self, edits: Sequence[Edit]) -> None:
-        review = self._evidence.review
+        review = self.evidence.review
         # The user may have read the obstacle already, and one fix resolves all edits.
         if not review.changes:
-            self._evidence.review = review._replace(changes=describe_untested_edits(edits))
+            self.evidence.review = review._replace(changes=describe_untested_edits(edits))
 
     def _note(self, *notes: str) -> None:
-        self._evidence.notes = [*self._evidence.notes, *notes]
+        self._notes += notes
 
-    def _progress(self, done: int = 0, total: int = 0) -> Confirmed:
-        pending = Confirmation("pending", done=done, total=total)
-        return Confirmed(replace(self._current_grade, confirmation=pending))
+    def _progress(self, done: int = 0, total: int = 0) -> Standing:
+        return as_pending(self._current_grade, done, total)
 
-    def _run_scenarios(self, program: SeededProgram, official: OfficialRuns) -> Iterator[Confirmed]:
+    def _run_scenarios(self, program: SeededProgram, official: OfficialRuns) -> Iterator[Standing]:
         # More seeds only make a pass more certain, and an obstacle rules out a pass.
-        has_obstacle = self._evidence.review.main_obstacle is not None
+        has_obstacle = self.evidence.review.main_obstacle is not None
         thorough = [name for name in self._scenarios if name in TESTS["mp1"] and not has_obstacle]
 
         def list_missing(names: Sequence[str], count: int) -> list[tuple[str, int]]:
@@ -326,7 +342,7 @@ class Confirmer:
             seeds = pad_seeds(self._seeds, count)
             return [(name, seed) for seed in seeds for name in names if seed not in runs[name]]
 
-        def add_runs(names: Sequence[str], count: int) -> Iterator[Confirmed]:
+        def add_runs(names: Sequence[str], count: int) -> Iterator[Standing]:
             wanted = list_missing(names, count)
             total = len(official) + len({*wanted, *list_missing(thorough, THOROUGH_RUNS)})
             for (name, seed), run in zip(wanted, program.run_all(wanted), strict=True):
@@ -346,18 +362,18 @@ class Confirmer:
             if not official.failures:
                 yield from add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
         except _MACHINE_ERRORS:
-            if not official.failures:  # Otherwise the verdict is certain already.
+            if not official.failures:  # Otherwise the runs so far are enough.
                 raise
 
-    def _find_repeatable_failure(self, program: SeededProgram) -> Iterator[Confirmed]:
+    def _find_repeatable_failure(self, program: SeededProgram) -> Iterator[Standing]:
         """Replace runs that have failed in real time by runs that fail with the seeded clock."""
         program.has_real_time = False
         repeatable = OfficialRuns()
         if program.build().built:
             yield from self._run_scenarios(program, repeatable)
         failed = {failure.scenario for failure in repeatable.failures}
-        if failed == {failure.scenario for failure in self._evidence.official.failures}:
-            self._evidence.official = repeatable
+        if failed == {failure.scenario for failure in self.evidence.official.failures}:
+            self.evidence.official = repeatable
             return
         program.has_real_time = True
         program.build()
@@ -368,13 +384,14 @@ class Confirmer:
 
     def _describe_differences(self, files: Files, restored: Restored) -> Iterator[str]:
         """Yield notes on why the official runs may differ from those that the student has seen."""
-        failed = {failure.scenario for failure in self._evidence.official.failures}
-        is_pass = not (failed or self._evidence.review.main_obstacle or self._evidence._limited)
-        if self._doubted and is_pass and not self._evidence.live_limit:
+        failed = {failure.scenario for failure in self.evidence.official.failures}
+        is_pass = not (failed or self.evidence.review.main_obstacle or self.evidence.limited)
+        cause = self._current_grade.next
+        if self._doubted and is_pass and not (cause and cause.kind):
             yield (
                 f"With Ringscope's driver and seed {self._current_grade.seed}, "
-                f"{join_words(self._doubted)} {verb(len(self._doubted), 'fails', 'fail')}. The "
-                "advice is about the run with Ringscope's driver."
+                f"{join_words(self._doubted)} {verb(len(self._doubted), 'loses', 'lose')} "
+                "points. The advice is about the run with Ringscope's driver."
             )
         if undone := [edit for edit in restored.undone if edit.can_change_runs]:
             yield (
@@ -391,7 +408,7 @@ class Confirmer:
 
         If the run now passes, the code is nondeterministic, and the result is a note that says so.
         """
-        official = self._evidence.official
+        official = self.evidence.official
         for name, seed, run in official.failures:
             if official.is_unreliable(name) and not (run.stopped or program.has_real_time):
                 if not has_passed(program.run(name, seed).section):
@@ -402,44 +419,30 @@ class Confirmer:
                 ]
         return []
 
-    def _conclude(self) -> Confirmed:
-        official = self._evidence.official
-        confirmation = decide_verdict(self._evidence)
+    def _conclude(self) -> Standing:
+        evidence = self.evidence
+        official = evidence.official
         current_grade = self._current_grade
-        limit = self._evidence.live_limit
-        has_obstacle = self._evidence.review.errors or self._evidence.review.main_obstacle
-        if (
-            limit
-            and limit == current_grade.next
-            and (confirmation.state == "passed" or has_obstacle)
-        ):
-            if limit.kind == "crash" and confirmation.state == "passed":
-                limit = replace(limit, title="A call takes too long for a live run")
+        limit = evidence.live_limit
+        has_full_points = evidence.is_complete and not official.failures
+        has_obstacle = evidence.review.errors or evidence.review.main_obstacle
+        if limit and limit == current_grade.next and (has_full_points or has_obstacle):
             warnings = (*current_grade.warnings, limit)
             current_grade = replace(current_grade, next=None, scenario="", warnings=warnings)
-        if official:  # The summary already says why the code cannot be simulated.
+        if official:  # The result already says why the code cannot be simulated.
             others = [warning for warning in current_grade.warnings if warning.id != REFUSED]
             current_grade = replace(current_grade, warnings=tuple(others))
-        current_grade = with_obstacle(current_grade, self._evidence.review)
+        confirmation = Confirmation(
+            "unconfirmed",
+            done=len(official),
+            total=len(official),
+            notes=self._notes,
+            limit=evidence.limited.limit if evidence.limited and not official.failures else None,
+        )
         current_grade = replace(current_grade, confirmation=confirmation)
-        is_stopped = limit is not None and limit.kind == "stop"
-        # With only a suspected obstacle, official points say more than those of a stopped run.
-        has_better_points = is_stopped and not (confirmation.limit or self._evidence.why_not_run)
-        if not official or (confirmation.state == "unconfirmed" and not has_better_points):
-            return Confirmed(current_grade)
-        sections = official.worst_sections(official.list_seeds())
-        tests = {scenario.name: test for test, scenario in self._scenarios.items()}
-        points = []
-        for live in current_grade.scenarios:
-            test = tests[live.name]
-            section = sections.get(test)
-            # The dashboard opens this scenario to show the advice, which may be for another seed.
-            shown = self._scenarios[test]
-            if shown.seed != current_grade.seed:
-                shown = shown.with_(seed=current_grade.seed)
-            total = int(section.total) if section else live.points
-            points.append(replace(live, points=total, text=shown.text))
-        return Confirmed(replace(current_grade, scenarios=points), official)
+        assert self._live_report is not None
+        [report] = with_evidence([self._live_report], self._graded, self._code, evidence)
+        return with_result(with_obstacle(current_grade, evidence.review), self._graded, report)
 
 
 def _read_seconds_of_children() -> float:

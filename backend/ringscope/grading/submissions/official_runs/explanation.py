@@ -27,7 +27,6 @@ from ringscope.checking.course.report import Cause
 from ringscope.checking.course.stopped_run import FLOOD, is_our_limit
 from ringscope.checking.result.campaign import find_refusal, grade_seed
 from ringscope.checking.result.decision import is_missing_run
-from ringscope.checking.result.run_verdict import list_costly_settings
 from ringscope.checking.result.verdict import verdict_of
 from ringscope.grading.advice import defects
 from ringscope.grading.advice.crash_notes import HOW_TO_ERASE, with_crash_note
@@ -71,20 +70,44 @@ def explain_official_runs(
     scenarios: Mapping[str, Scenario],
     official: OfficialRuns,
     program: SeededProgram,
+    report: CrashReport | None,
 ) -> Standing:
     """Return the provisional grade `live`, with advice that explains the `official` runs.
 
     Args:
         official: The finished runs with the course's own main program.
-        program: The built solution, which is run again to locate a crash.
+        program: The built solution, which is run again to find memory errors.
+        report: The result of `trace_crash`.
     """
     failure = _choose_failure(live, official)
     if failure is None:
-        return _with_harmless_crash(live, official, program)
-    if list_costly_settings(scenarios[failure.scenario]) and not failure.run.crashed:
-        return live  # Correct code can lose these points, too.
-    explained = _explain_failure(live, failure, scenarios, official, program)
+        return _with_free_crash(live, official, report)
+    explained = _explain_failure(live, failure, scenarios, official, report)
     return with_memory_error(explained, failure, scenarios[failure.scenario], official, program)
+
+
+def trace_crash(
+    live: Standing, official: OfficialRuns, program: SeededProgram
+) -> CrashReport | None:
+    """Repeat an `official` run that has crashed, to find the lines of the student's code.
+
+    Returns None if no run has crashed, or if the memory checker finds no such line.
+    """
+    failure = _choose_failure(live, official)
+    for name, seed, run in [failure, *official] if failure else official:
+        if run.crashed:
+            return program.find_crash(name, seed, run.last_tick)
+    return None
+
+
+def is_own_crash(report: CrashReport | None) -> bool:
+    """Return whether `report` shows that the student's code has caused its crash."""
+    if report is None:
+        return False
+    fatal = report.fatal
+    # The course's template lacks this `return`, which makes some compilers crash at the exit.
+    is_of_template = fatal and "finishUpThisNode" in fatal.function and "returning" in fatal.error
+    return not is_of_template and bool(fatal or report.find_culprit())
 
 
 def _explain_failure(
@@ -92,10 +115,11 @@ def _explain_failure(
     failure: SeededRun,
     scenarios: Mapping[str, Scenario],
     official: OfficialRuns,
-    program: SeededProgram,
+    report: CrashReport | None,
 ) -> Standing:
-    name, seed, run = failure
-    report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
+    name, _, run = failure
+    if not run.crashed:  # The report is about another run.
+        report = None
     known = live.next if live.next and live.next.kind != "build" else None
     if known and known.id == FLOOD and run.full_tick is not None:
         finding = (
@@ -192,26 +216,29 @@ def _choose_failure(live: Standing, official: OfficialRuns) -> SeededRun | None:
     )
 
 
-def _with_harmless_crash(
-    live: Standing, official: OfficialRuns, program: SeededProgram
+def _with_free_crash(
+    live: Standing, official: OfficialRuns, report: CrashReport | None
 ) -> Standing:
-    """Add a warning to the grade `live` if the program crashed in one of the `official` runs.
+    """Add advice to `live` on a crash in the `official` runs that has cost no points.
 
     Such a crash costs no points in the first assignment (MP1), but costs all points in the second.
     """
-    crashed = next((seeded for seeded in official if seeded.run.crashed), None)
-    if crashed is None:
+    crashed = next((seeded.run for seeded in official if seeded.run.crashed), None)
+    if crashed is None or (live.next and live.next.kind == "crash" and not is_our_limit(live.next)):
         return live
-    name, seed, run = crashed
-    if report := program.find_crash(name, seed, run.last_tick):
+    if report:
         cause = _crash_cause(report)
     else:
-        cause = defects.CRASHES.cause(f"The program ends with {run.ended}.")
+        cause = defects.CRASHES.cause(f"The program ends with {crashed.ended}.")
     finding = (
         f"{cause.finding} The MP1 grading script ignores a crash, but the MP2 script gives no "
         "points after a crash."
     )
-    return replace(live, warnings=(replace(cause, finding=finding), *live.warnings))
+    cause = replace(cause, finding=finding)
+    if not is_own_crash(report):
+        return replace(live, warnings=(cause, *live.warnings))
+    kept = [live.next] if live.next else []
+    return replace(live, next=cause, scenario="", warnings=(*kept, *live.warnings))
 
 
 def _with_crash_report(

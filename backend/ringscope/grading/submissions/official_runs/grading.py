@@ -6,15 +6,20 @@ from typing import NamedTuple
 
 from ringscope.checking.course.report import Report
 from ringscope.checking.result.campaign import (
+    GradedScenario,
     has_test,
+    merge_reports,
     needs_confirmation,
-    sections_by_scenario,
-    with_sections,
 )
 from ringscope.checking.result.verdict import worst_of
-from ringscope.grading.submissions.current_grade import Standing, current_grade_in
-from ringscope.grading.submissions.official_runs.result import Confirmation
+from ringscope.grading.submissions.current_grade import (
+    Standing,
+    current_grade_in,
+    restrict_report,
+    with_result,
+)
 from ringscope.peers.python.loading.code import NodeCode
+from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import RunName
 from ringscope.simulation.scenario import Scenario
 from ringscope.support.testcases import Named
@@ -30,15 +35,6 @@ class DecidedGrading(NamedTuple):
 
     reports: list[Report]
     current_grades: list[Standing]
-
-    @property
-    def confirmations(self) -> list[Confirmation]:
-        """The result of running each C++ solution with the course's own driver."""
-        return [
-            current_grade.confirmation
-            for current_grade in self.current_grades
-            if current_grade.confirmation
-        ]
 
 
 def decide_grading(
@@ -63,56 +59,89 @@ def decide_grading(
     current_grades = []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
         tests = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
-        if not tests or not (explains or needs_confirmation(tests[0])):
+        # Any other scenario is judged by itself, and does not keep the tests from official runs.
+        confirmed = list(filter(needs_confirmation, tests))
+        tests = confirmed or tests
+        if not (confirmed or (tests and explains)):
             continue
-        worst = worst_of([_restrict_report(tests, scenarios, report) for report in reports])
+        worst = worst_of([restrict_report(tests, scenarios, report) for report in reports])
         current_grade = current_grade_in(tests, worst)
-        if needs_confirmation(tests[0]):
+        if confirmed:
             from ringscope.grading.submissions.official_runs.confirm import Confirmer
-            from ringscope.grading.submissions.official_runs.reports import (
-                as_undecided,
-                with_official_points,
-            )
+            from ringscope.grading.submissions.official_runs.reports import with_evidence
 
             seeds = [report.seed for report in reports]
-            official = None
             confirmer = Confirmer(current_grade, tests, seeds, explains=explains, jobs=jobs)
-            steps = confirmer.run(folders.get(code.reference))
-            for current_grade, official in steps:  # noqa: B007 (The last values are the result.)
+            for current_grade in confirmer.run(folders.get(code.reference)):
                 on_progress(current_grade)
-            decided = [confirmer.with_obstacle_check(report) for report in decided]
-            if official is not None:
-                decided = with_official_points(decided, scenarios, code, official)
-            elif current_grade.confirmation and current_grade.confirmation.limit:
-                decided = [as_undecided(report, scenarios, code) for report in decided]
+            decided = with_evidence(decided, scenarios, code, confirmer.evidence)
         current_grades.append(current_grade)
     return DecidedGrading(decided, current_grades)
 
 
-def confirm_current_grade(
-    live: Standing, code: NodeCode, membership: str | None, folder: Path
-) -> Iterator[Standing]:
+def confirm_runs(runs: Sequence[RunInputs], reports: Sequence[Report]) -> list[Report]:
+    """Return the `reports`, one on each of the `runs`, with the official runs of any C++."""
+    decided = list(reports)
+    indexes: dict[Scenario, list[int]] = {}
+    for index, run in enumerate(runs):
+        if needs_confirmation(run.scenario):
+            indexes.setdefault(run.scenario, []).append(index)
+    # Without the argument `seeds`, two scenarios of one solution may have different seeds.
+    groups: dict[tuple[NodeCode, tuple[int, ...]], list[Scenario]] = {}
+    for scenario, found in indexes.items():
+        assert scenario.code is not None
+        seeds = tuple(dict.fromkeys(runs[index].seed for index in found))
+        groups.setdefault((scenario.code, seeds), []).append(scenario)
+    for (code, seeds), tests in groups.items():
+        from ringscope.grading.submissions.official_runs.confirm import Confirmer
+        from ringscope.grading.submissions.official_runs.reports import with_evidence
+
+        by_seed = []
+        for place, seed in enumerate(seeds):
+            graded = [GradedScenario(test, reports[indexes[test][place]]) for test in tests]
+            by_seed.append(merge_reports(graded, seed))
+        live = current_grade_in(tests, worst_of(by_seed))
+        confirmer = Confirmer(live, tests, seeds, explains=False)
+        list(confirmer.run(code._solution_path))
+        for test in tests:
+            of_test = [reports[index] for index in indexes[test]]
+            completed = with_evidence(of_test, [test], code, confirmer.evidence)
+            for index, report in zip(indexes[test], completed, strict=True):
+                decided[index] = report
+    return decided
+
+
+def confirm_current_grade(live: Standing, code: NodeCode, folder: Path) -> Iterator[Standing]:
     """Confirm the provisional grade `live` of C++ `code` by running it with the course's driver.
 
-    Yields the updated grade after each step, so the last item is the final grade.
-
-    Args:
-        membership: The name of a built-in membership protocol that replaces the student's, or None.
-        folder: The folder or zip file that the code was read from.
+    Yields the updated grade after each step, so the last item is the final grade. `folder` is the
+    folder or zip file that the code was read from.
     """
     from ringscope.grading.submissions.official_runs.confirm import Confirmer
 
-    scenarios = [run.scenario for run in RunName(code, membership=membership).course_tests()]
-    for step in Confirmer(live, scenarios, [live.seed]).run(folder):
-        yield step.current_grade
+    return Confirmer(live, _list_tests(code), [live.seed]).run(folder)
 
 
-def _restrict_report(
-    chosen: Sequence[Scenario], scenarios: Sequence[Scenario], report: Report
-) -> Report:
-    pairs = zip(scenarios, sections_by_scenario(scenarios, report), strict=True)
-    sections = [section for scenario, section in pairs if any(scenario is s for s in chosen)]
-    return with_sections(chosen, report, sections)
+def give_up_confirmation(live: Standing, code: NodeCode, reason: str) -> Standing:
+    """Return the final grade of `code` without official runs. `reason` is the end of a sentence."""
+    from ringscope.grading.submissions.official_runs.reports import as_unconfirmed
+
+    assert live.report is not None
+    return with_result(live, _list_tests(code), as_unconfirmed(live.report, code, reason))
+
+
+def as_interrupted(scenarios: Sequence[Scenario], report: Report) -> Report:
+    """Return the live `report` on `scenarios`, for a grading that ends before its official runs."""
+    from ringscope.grading.submissions.official_runs.reports import as_unconfirmed
+
+    for code in dict.fromkeys(test.code for test in filter(needs_confirmation, scenarios)):
+        assert code is not None
+        report = as_unconfirmed(report, code, "the grading was interrupted")
+    return report
+
+
+def _list_tests(code: NodeCode) -> list[Scenario]:
+    return [run.scenario for run in RunName(code).course_tests()]
 
 
 def folders_of(runs: Sequence[RunName]) -> dict[str, Path]:

@@ -1,75 +1,165 @@
-"""Put the result of a C++ solution's official runs into the reports on its live runs."""
+"""Put the evidence from a C++ solution's official runs into the reports on its live runs.
 
-from collections.abc import Collection, Sequence
+The official runs replace the points. They remove nothing else: a crash or lost keys in a live run
+stay, unless Ringscope's own limits or driver may have caused them.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from ringscope.checking.course.official import course_test
 from ringscope.checking.course.report import Check, LostPoints, Report, Section
 from ringscope.checking.course.stopped_run import with_undecided_losses
-from ringscope.checking.result.campaign import sections_by_scenario, with_sections
+from ringscope.checking.result.campaign import (
+    needs_confirmation,
+    sections_by_scenario,
+    with_sections,
+)
 from ringscope.checking.result.decision import is_missing_run
-from ringscope.grading.submissions.official_runs.runs import OfficialRuns
+from ringscope.grading.submissions.official_runs.evidence import Evidence, describe_missing_runs
+from ringscope.peers.cpp.review import Review
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.scenario.run_id import run_id
 
+#: A check with this explanation says that a live run is incomplete, and accuses nobody.
+_STOPPED = LostPoints("A run must end.", "a complete run", "a stopped run")
 
-def with_official_points(
-    reports: Sequence[Report], scenarios: Sequence[Scenario], code: object, official: OfficialRuns
+
+def with_evidence(
+    reports: Sequence[Report], scenarios: Sequence[Scenario], code: NodeCode, evidence: Evidence
 ) -> list[Report]:
-    """Return `reports` with the points that the C++ solution `code` got in its `official` runs.
+    """Return the `reports` on `scenarios`, one for each seed, with the `evidence` on `code`.
 
-    Official runs use the course's own main program. Each report gets the result for its own seed.
-    The last report also covers any higher seeds, and gets the worst of those results.
+    Each report gets the official runs of its own seed. The last one also covers the seeds that no
+    report has, and gets the worst of those results.
     """
-    later_seeds = [seed for seed in official.list_seeds() if seed > reports[-1].seed]
-    tests = [course_test(scenario) if scenario.code is code else None for scenario in scenarios]
-    owner = code.reference if isinstance(code, NodeCode) else ""
-    decided = []
+    tests = {
+        index: str(course_test(scenario))
+        for index, scenario in enumerate(scenarios)
+        if scenario.code is code and needs_confirmation(scenario)
+    }
+    if not tests:
+        return list(reports)
+    given = {report.seed for report in reports}
+    further = [seed for seed in evidence.official.list_seeds() if seed not in given]
+    completed = []
     for report in reports:
-        seeds = [report.seed]
-        if report is reports[-1]:
-            seeds += later_seeds
-        decisive = official.worst_sections(seeds)
-        pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
-        sections = [_choose_section(live, decisive.get(test or ""), owner) for test, live in pairs]
-        report = with_sections(scenarios, report, sections)
-        runs = _list_run_ids(scenarios, code, report.seed)
-        report = _exempt_missing_runs(report, runs)
-        if not official.failures:
-            report = _without_crashes(report, runs)
-        decided.append(report)
-    return decided
+        seeds = [report.seed, *further] if report is reports[-1] else [report.seed]
+        report = _with_runs(report, scenarios, tests, evidence, seeds)
+        completed.append(_with_submission(report, code, evidence))
+    return completed
 
 
-def as_undecided(report: Report, scenarios: Sequence[Scenario], code: NodeCode) -> Report:
-    """Return `report` for a solution `code` whose official runs have reached a limit.
+def as_unconfirmed(report: Report, code: NodeCode, reason: str) -> Report:
+    """Return `report` on `code` without any official runs. `reason` is the end of a sentence."""
+    return _with_summary(report, code, describe_missing_runs(reason), is_confirmed=False)
 
-    Its live runs then fail no check, because the same limit may have cost their points.
+
+def _with_submission(report: Report, code: NodeCode, evidence: Evidence) -> Report:
+    """Return `report` with the checks of the solution as a whole, such as its build."""
+    obstacles = _check_submission(code, evidence.review)
+    report = replace(report, properties=[*obstacles, *report.properties])
+    # An obstacle already keeps the solution from passing.
+    is_confirmed = evidence.is_complete or bool(obstacles)
+    return _with_summary(report, code, evidence.describe(), is_confirmed=is_confirmed)
+
+
+def _check_submission(code: NodeCode, review: Review) -> list[Check]:
+    """Return a check for what prevents submitting the solution, if anything does.
+
+    The check has failed if the obstacle is proven, and is undecided if it is only suspected.
     """
-    pairs = zip(scenarios, sections_by_scenario(scenarios, report), strict=True)
-    sections = [
-        with_undecided_losses(section) if scenario.code is code else section
-        for scenario, section in pairs
-    ]
-    report = with_sections(scenarios, report, sections)
-    report = _without_crashes(report, _list_run_ids(scenarios, code, report.seed))
-    explanation = LostPoints("A run must end.", "a complete run", "a stopped run")
+    name = code.name
+    owner = code.reference
+    if review.errors:
+        reason = f"`make` fails, so the course gives no points. {review.errors[0]}"
+        title = f"Build of {name}"
+        return [Check(f"{name}.make", title, 0, 0, False, reason, kind="build", owner=owner)]
+    if (obstacle := review.main_obstacle) is None:
+        return []
+    passed = False if obstacle.is_proven else None
     check = Check(
-        f"{code.name}.official", "Official runs", 0, 0, None, "Ringscope has stopped them.",
-        explanation=explanation, kind="code", owner=code.reference,
+        f"{name}.hand-in", f"Submission of {name}", 0, 0, passed, str(obstacle.diagnostic),
+        kind="hand-in", owner=owner,
+    )  # fmt: skip
+    if review.is_used_by_live_runs(obstacle):
+        rule = "The course builds the submitted files with its own framework."
+        explanation = LostPoints(rule, "the course's framework", "a changed framework")
+        check = replace(check, explanation=explanation)
+    return [check]
+
+
+def _with_summary(report: Report, code: NodeCode, summary: str, *, is_confirmed: bool) -> Report:
+    if summary:
+        report = replace(report, official_runs={**report.official_runs, code.reference: summary})
+    if is_confirmed:
+        return report
+    check = Check(
+        f"{code.name}.official", f"Official runs of {code.name}", 0, 0, None, summary,
+        kind="hand-in", owner=code.reference,
     )  # fmt: skip
     return replace(report, properties=[check, *report.properties])
 
 
-def _list_run_ids(scenarios: Sequence[Scenario], code: object, seed: int) -> list[str]:
-    return [run_id(scenario, seed) for scenario in scenarios if scenario.code is code]
+def _with_runs(
+    report: Report,
+    scenarios: Sequence[Scenario],
+    tests: Mapping[int, str],
+    evidence: Evidence,
+    seeds: Sequence[int],
+) -> Report:
+    """Add the official runs with `seeds`. `tests` has the test of each scenario, by its index."""
+    official = evidence.official.worst_sections(seeds) if evidence.is_complete else {}
+    sections = sections_by_scenario(scenarios, report)
+    for index, test in tests.items():
+        scenario = scenarios[index]
+        assert scenario.code is not None
+        run = run_id(scenario, report.seed)
+        if _may_be_our_fault(report, run, test, evidence):
+            report = _as_stopped(report, run)
+        if test in official:
+            owner = scenario.code.reference
+            sections[index] = _choose_section(sections[index], official[test], owner)
+            report = _exempt_missing_run(report, run)
+        # The limit that has stopped the official runs may also have cost the live points.
+        elif evidence.limited and not evidence.is_complete:
+            sections[index] = with_undecided_losses(sections[index])
+        crashes = _check_crash(scenario, run, evidence, seeds)
+        report = replace(report, properties=[*report.properties, *crashes])
+    return with_sections(scenarios, report, sections)
 
 
-def _exempt_missing_runs(report: Report, runs: Collection[str]) -> Report:
-    """Keep each check which says why one of the live `runs` is missing, but let it not apply."""
-    missing = [check for check in _list_errors(report, runs) if is_missing_run(check)]
+def _may_be_our_fault(report: Report, run: str, test: str, evidence: Evidence) -> bool:
+    """Return whether the live `run` has crashed in a way that the course might never see."""
+    if not any(_is_crash(check, run) for check in report.properties):
+        return False
+    if evidence.limited and evidence.limited.limit == "memory":
+        return True
+    runs = evidence.official.runs.get(test, {}).values()
+    return test in evidence.unlike_live and bool(runs) and all(run.ended_well for run in runs)
+
+
+def _is_crash(check: Check, run: str) -> bool:
+    return check.kind == "code" and check.owner == run and check.passed is False
+
+
+def _as_stopped(report: Report, run: str) -> Report:
+    """Turn the crash of the live `run` into a missing run, whose harm proves nothing."""
+    checks = [
+        replace(check, passed=None, explanation=_STOPPED) if _is_crash(check, run) else check
+        for check in report.properties
+    ]
+    facts = [
+        replace(facts, tolerance=None) if facts.run == run else facts for facts in report.facts
+    ]
+    return replace(report, properties=checks, facts=facts)
+
+
+def _exempt_missing_run(report: Report, run: str) -> Report:
+    """Keep the check which says why the live `run` is missing, but let it not apply."""
+    missing = [check for check in report.properties if check.owner == run and is_missing_run(check)]
     checks = [
         replace(check, applies=False) if check in missing else check for check in report.properties
     ]
@@ -77,30 +167,28 @@ def _exempt_missing_runs(report: Report, runs: Collection[str]) -> Report:
     return replace(report, properties=checks, unchecked=unchecked)
 
 
-def _without_crashes(report: Report, runs: Collection[str]) -> Report:
-    """Drop the crashes of `runs` in the simulator. They do not count if no official run fails."""
-    errors = [check for check in _list_errors(report, runs) if not is_missing_run(check)]
-    crashed = {check.owner for check in errors if not check.passed}
-    return replace(
-        report,
-        properties=[check for check in report.properties if check not in errors],
-        facts=[replace(run, tolerance=None) if run.run in crashed else run for run in report.facts],
-    )
+def _check_crash(
+    scenario: Scenario, run: str, evidence: Evidence, seeds: Sequence[int]
+) -> Iterator[Check]:
+    """Yield a failed check if the submitted code has crashed with the course's driver."""
+    runs = evidence.official.runs.get(str(course_test(scenario)), {})
+    crashed = [seed for seed in seeds if seed in runs and runs[seed].crashed]
+    if crashed and evidence.has_own_crash:
+        seed = crashed[0]
+        reason = (
+            f"The program crashes with the course's driver and seed {seed} ({runs[seed].ended})."
+        )
+        name = scenario.name
+        yield Check(f"{name}.crash", f"Code in {name}", 0, 0, False, reason, kind="code", owner=run)
 
 
-def _list_errors(report: Report, runs: Collection[str]) -> list[Check]:
-    return [check for check in report.properties if check.kind == "code" and check.owner in runs]
-
-
-def _choose_section(live: Section, official: Section | None, owner: str) -> Section:
+def _choose_section(live: Section, official: Section, owner: str) -> Section:
     """Choose between a scenario's results in the simulator and with the course's main program.
 
     The latter (`official`) count if they differ. Otherwise the simulator's (`live`) are kept,
     because the user can watch that run in the dashboard. A check that only the official run loses
     gets the solution as its `owner`, because no live run can explain it.
     """
-    if official is None:
-        return live
     live_results = [(check.points, check.passed) for check in live.checks]
     official_results = [(check.points, check.passed) for check in official.checks]
     if live_results == official_results:

@@ -1,4 +1,4 @@
-"""The result of checking a C++ solution's provisional points with the course's own main program."""
+"""The progress of checking a C++ solution's provisional points with the course's main program."""
 
 from collections.abc import Sequence
 from typing import Literal
@@ -11,20 +11,16 @@ SandboxLimit = Literal["time", "output", "memory"]
 
 
 class Confirmation(msgspec.Struct, frozen=True):
-    """The result of running a C++ solution with the course's own `make` and `Application`.
+    """The state of running a C++ solution with the course's own `make` and `Application`.
 
     Attributes:
-        state: "passed" or "failed" is the verdict. "pending" means that the points are still
-            provisional. "unconfirmed" means that the runs were impossible, or that an obstacle to
-            submission is suspected. The points are then those from Ringscope's simulator.
-        summary: The result in sentences. It is empty while pending, or if there is nothing to add.
+        state: "pending" means that the points are still provisional. Any other value only repeats
+            the result of the grading, in which "unconfirmed" stands for "Not decided".
+        summary: What the official runs have shown, or why there are none. The result has it too.
         done: The number of runs that have finished.
         total: The number of runs that are planned.
         notes: Further hints, for example that the student has changed a scenario file.
-        live_runs_decide: Whether the live runs give the verdict. They do if the state is
-            "unconfirmed" only because there were no official runs.
-        limit: The limit of the sandbox that has prevented the official runs, if any. The result is
-            then "Not decided", whatever the live runs show.
+        limit: The limit of the sandbox that has prevented the official runs, if any.
     """
 
     state: ConfirmationState
@@ -32,5 +28,4 @@ class Confirmation(msgspec.Struct, frozen=True):
     done: int = 0
     total: int = 0
     notes: Sequence[str] = ()
-    live_runs_decide: bool = False
     limit: SandboxLimit | None = None

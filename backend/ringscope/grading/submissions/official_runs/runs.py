@@ -84,6 +84,8 @@ class OfficialRuns:
             groups = names_by_count.items()
             seeds = "; ".join(f"{count} seeds for {join_words(names)}" for count, names in groups)
         text = f"All {len(self)} runs with the course's driver earn full points ({seeds})."
+        if crashes := sum(seeded.run.crashed for seeded in self):
+            return f"{text} But the program crashes in {crashes} of them."
         if fewest < THOROUGH_RUNS:
             text += f" To look for rarer failures, grade with --seeds 1-{THOROUGH_RUNS}."
         return text
