@@ -100,8 +100,8 @@ def test_a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
 
 
 def test_a_word_without_an_effect_is_named_below_the_text(page: Page, text: Locator) -> None:
-    append(page, text, "AT 140 READ tea ALL")
-    expect(page.locator(".verdict")).to_contain_text("Line 8: the value 'ALL' in this READ line")
+    append(page, text, "AT 140 FAIL REPLICAS 4 tea")
+    expect(page.locator(".verdict")).to_contain_text("Line 8: a key has only 3 replicas")
 
 
 def test_verbs_are_completed_and_explained(page: Page, text: Locator) -> None:

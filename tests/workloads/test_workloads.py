@@ -260,11 +260,11 @@ def test_generated_request_line_parses_back_to_the_same_request(words):  # fmt: 
     assert (read.timeline, read.notes) == ((asked,), ())
 
 
-def test_only_the_store_warns_that_an_extra_word_may_be_part_of_the_key():
+def test_only_the_store_refuses_a_second_word_in_a_delete():
     keyed = TAGS.replace("above", "delete").replace("least)", "least, unused)")
     assert scenario(keyed, "10 DELETE 1 2").notes == ()
-    [note] = rs.load("MAX_NNB: 3\nAT 10 DELETE green tea").notes
-    assert "only 'green' is read as the key; put a key that contains spaces in quotes" in note
+    with pytest.raises(rs.ScenarioError, match="put a key that contains spaces in quotes"):
+        rs.load("MAX_NNB: 3\nAT 10 DELETE green tea")
 
 
 @pytest.mark.parametrize("value", ["tea", "7"])

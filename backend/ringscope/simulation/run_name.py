@@ -82,7 +82,8 @@ class RunName:
     def scenario(self) -> Scenario:
         """The scenario with all overrides applied, except for the seed, which `inputs` applies."""
         scenario = fit_shipped(self._with_node())
-        check_unless_saved(scenario)  # After the overrides, every text may have a RULES line.
+        if self.node or not isinstance(self.source, Scenario):
+            check_unless_saved(scenario)  # After the overrides, every text may have a RULES line.
         for key, value in ("MEMBERSHIP", self.membership), ("RULES", self.rules):
             if value is not None:
                 setting = SETTINGS[key]

@@ -167,7 +167,19 @@ def test_response_to_a_posted_scenario_includes_its_notes(client: FlaskClient, p
         answer = client.post(f"/api/{path}", json={"name": line, "text": f"MAX_NNB: 5\n{line}"})
         return [note[:23] for note in answer.json["notes"]]
 
-    assert (notes("AT 40 READ tea ALL"), notes("AT 40 READ tea")) == (
-        ["line 2: the value 'ALL'"],
+    assert (notes("AT 40 FAIL REPLICAS 4 tea"), notes("AT 40 READ tea")) == (
+        ["line 2: a key has only "],
         [],
     )
+
+
+@pytest.mark.slow
+def test_a_read_with_a_value_is_refused_unless_it_comes_from_a_link(client: FlaskClient) -> None:
+    body = {"name": "old", "text": "MAX_NNB: 5\nAT 40 READ tea purple\n", "paused": True}
+    for path in "scenarios", "runs":
+        answer = client.post(f"/api/{path}", json={"name": "old", "text": body["text"]})
+        assert (answer.status_code, "READ takes no value" in answer.text) == (422, True)
+    run = client.post("/api/runs", json=body | {"run_id": "0" * 16})
+    assert run.status_code == 201
+    answer = client.post(f"/api/runs/{run.json['id']}/actions", json={"line": "READ tea -> red"})
+    assert (answer.status_code, "READ takes no value" in answer.text) == (422, True)

@@ -24,20 +24,24 @@ def notes(lines: str, node: str = "") -> tuple[str, ...]:
 # --- lines ----------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("word", ["ALL", "one", "Quorum", "LOCAL_QUORUM", "R=1", "(all)"])
-@pytest.mark.parametrize(("verb", "setting"), [("READ", "READ_QUORUM"), ("DELETE", "WRITE_QUORUM")])
-@pytest.mark.parametrize("key", ["tea", "never-created"])
-def test_a_consistency_level_after_a_key_gets_a_note_naming_the_quorum_setting(
-    word, verb, setting, key
-):
-    [note] = notes(f"AT 40 {verb} {key} {word} VIA 2; AT 50 {verb} {key} {word}")
-    assert note.startswith(f"line 4: the value '{word}' in this {verb} line")
-    assert setting in note
+@pytest.mark.parametrize("verb", ["READ", "DELETE"])
+@pytest.mark.parametrize(
+    "extra", ["-> purple", "= purple", "purple", "value7", "ALL VIA 2", '""', "is not purple"]
+)
+def test_text_after_the_key_of_a_read_or_delete_is_refused_in_new_input(verb, extra):
+    line = f"AT 40 {verb} tea {extra}"
+    for arguments in (TEA + line,), (TEA, line), (f"{TEA}RULES: 13\n", line):
+        if "RULES" in arguments[0] and extra == "value7":
+            continue  # A saved run may have the values of the course's test.
+        with pytest.raises(ScenarioError, match=f"{verb} takes no value"):
+            rs.load(*arguments)
 
 
-def test_the_note_on_a_consistency_level_refers_to_the_code_of_a_custom_node():
-    [note] = notes("AT 40 READ tea ALL", "store")
-    assert "the code of store decides" in note
+def test_a_saved_run_with_a_value_in_a_read_still_loads_and_can_get_more_lines():
+    saved = rs.load(f"{TEA}AT 40 READ tea purple\nRULES: 13\n")
+    [note] = saved.notes
+    assert note.startswith("line 4: the value 'purple' in this READ line is only written")
+    assert len(rs.load(saved, "AT 50 FAIL 2").timeline) == 3
 
 
 def test_a_consistency_level_is_refused_after_a_value_but_accepted_as_a_value():
@@ -46,21 +50,8 @@ def test_a_consistency_level_is_refused_after_a_value_but_accepted_as_a_value():
     assert notes("AT 40 UPDATE tea ALL") == ()
 
 
-@pytest.mark.parametrize(
-    ("line", "message"),
-    [
-        ("READ tea hot", "only written to the log"),
-        ("READ tea @3", "VIA 3"),
-        ("READ green tea", "contains spaces in quotes"),
-    ],
-)
-def test_an_extra_word_after_a_key_gets_a_single_note(line, message):
-    [note] = notes(f"AT 40 {line}")
-    assert message in note
-
-
 def test_spelling_notes_do_not_hide_the_note_on_an_ignored_word():
-    assert "READ_QUORUM" in notes("AT 40 READ tea, ALL; " + "AT 41 UPDATE tea = a; " * 30)[-1]
+    assert "only written" in notes("AT 40 READ tea, ALL; " + "AT 41 UPDATE tea = a; " * 30)[-1]
 
 
 @pytest.mark.parametrize(("node", "is_noted"), [("gossip", True), ("raft", False), ("", False)])
@@ -180,10 +171,10 @@ def test_each_command_prints_a_note_once(command, tmp_path, monkeypatch, caplog)
 
 
 def test_load_logs_notes_only_for_newly_given_settings_and_lines(caplog):
-    scenario = rs.load(TEA, "AT 40 READ tea ALL", keys=5)
+    scenario = rs.load(TEA, "AT 40 FAIL REPLICAS 4 tea", keys=5)
     setting, line = caplog.messages
     assert "sets KEYS, which" in setting
-    assert "the value 'ALL' in this READ line" in line
+    assert "a key has only 3 replicas" in line
     caplog.clear()
     rs.load(scenario, seed=2)
     assert caplog.messages == []

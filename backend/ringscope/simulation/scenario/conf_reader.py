@@ -12,11 +12,10 @@ import msgspec
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token
-from ringscope.actions.operations import ClientOperation, Delete, Read
+from ringscope.actions.operations import ClientOperation
 from ringscope.simulation.faults.registry import parse_line, parse_tokens, split_tick, validate
 from ringscope.simulation.faults.validation import TimelineValidator
 from ringscope.simulation.scenario.conf_syntax import ErrorCollector, parse_entries
-from ringscope.simulation.scenario.ineffective_lines import is_level
 from ringscope.simulation.scenario.settings import (
     MAX_PEERS,
     MAX_POSITIONS,
@@ -174,8 +173,7 @@ class ConfReader:
     def _note_similar_keys(self, timeline: Sequence[NumberedAction]) -> None:
         """Add a note for each key that is never created and is probably a mistake.
 
-        The key may differ from a created key only in case or punctuation, or be the first word of a
-        key that needs quotes.
+        Such a key differs from a created key only in case or punctuation.
         """
         actions = [numbered.action for numbered in timeline]
         created = [
@@ -196,17 +194,7 @@ class ConfReader:
                     "created",
                     numbered.line,
                 )
-            elif isinstance(action, Read | Delete) and _may_be_key(action.value):
-                self._complaints.note(
-                    f"only {shown(action.key)} is read as the key; put a key that contains spaces "
-                    'in quotes, as in "my key"',
-                    numbered.line,
-                )
 
 
 def _letters_of(key: str) -> str:
     return re.sub(r"^key=|[\W_]", "", key.casefold()) or key
-
-
-def _may_be_key(word: str | None) -> bool:
-    return bool(word and not is_level(word))

@@ -5,6 +5,9 @@ course's tests never use such operations. So they say nothing about the student'
 
 New input is refused by the `check_` functions. The parser itself accepts these lines, because
 stored runs and links may contain them. The result of such a run names the limit instead.
+
+These functions also refuse a value after the key of a read or delete, for peers of any kind. It has
+no effect, but it looks like an expected answer.
 """
 
 import re
@@ -14,8 +17,9 @@ from typing import NamedTuple
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.actions.operations import ClientOperation, Create, Delete
+from ringscope.actions.operations import ClientOperation, Create, Delete, Read
 from ringscope.simulation.scenario.course_driver import course_timeline
+from ringscope.simulation.scenario.ineffective_lines import is_driver_value
 from ringscope.simulation.scenario.scenario import Scenario, load_scenario, parse_scenario
 from ringscope.support.phrasing import clip
 from ringscope.support.testcases import shipped
@@ -118,7 +122,9 @@ def fit_shipped(scenario: Scenario) -> Scenario:
 def list_errors(scenario: Scenario) -> list[ScenarioError]:
     """Return an error for each line of `scenario` that the framework cannot handle."""
     errors = []
-    for index, error in _list_unsupported(scenario, scenario.seed, scenario.timeline):
+    unsupported = _list_unsupported(scenario, scenario.seed, scenario.timeline)
+    extra = _list_extra_values(scenario.timeline, is_saved=_is_saved(scenario))
+    for index, error in (*extra, *unsupported):
         errors.append(error.with_location(f"{scenario.name}.conf", scenario.lines[index]))
     return errors
 
@@ -137,7 +143,7 @@ def check_scenario(scenario: Scenario, known: Scenario | None = None) -> None:
 
 def check_unless_saved(scenario: Scenario) -> None:
     """Call `check_scenario`, except for the text of a stored run, a recording or a link."""
-    if has_framework(scenario) and not _is_saved(scenario):
+    if not _is_saved(scenario):
         check_scenario(scenario)
 
 
@@ -154,11 +160,25 @@ def check_added(
     """
     if not any(isinstance(action, ClientOperation) for action in added):
         return
+    for _, error in _list_extra_values(added, is_saved=False):
+        raise error
     earlier = [*scenario.timeline, *done]
     accepted = {index for index, _ in _list_unsupported(scenario, seed, earlier)}
     for index, error in _list_unsupported(scenario, seed, [*earlier, *added]):
         if index not in accepted:
             raise error
+
+
+def _list_extra_values(
+    actions: Sequence[Action], *, is_saved: bool
+) -> Iterator[tuple[int, ScenarioError]]:
+    """Yield the index and the error of each read or delete that has a value."""
+    for index, action in enumerate(actions):
+        if not isinstance(action, Read | Delete) or action.value is None:
+            continue
+        # Ringscope writes such values when it saves a course test as `AT` lines.
+        if not (is_saved and is_driver_value(action.value)):
+            yield index, action.extra_text_error(action.value)
 
 
 class _Numbered(NamedTuple):

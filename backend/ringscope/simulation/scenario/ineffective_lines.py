@@ -8,7 +8,6 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
 from posixpath import basename
-from string import punctuation
 from typing import TYPE_CHECKING, NamedTuple
 
 from ringscope.actions.action import Action
@@ -24,11 +23,6 @@ from ringscope.support.phrasing import join_words, pluralize
 if TYPE_CHECKING:
     from ringscope.peers.python.loading.code import NodeCode
 
-#: Matches consistency levels as clients of Cassandra, Riak and MongoDB write them.
-_LEVEL = lazy_pattern(
-    r"(?i)((CL|CONSISTENCY|LEVEL|[RW])[=:]\w+"
-    r"|((LOCAL|EACH)_)?(ONE|TWO|THREE|ANY|ALL|QUORUM|MAJORITY|SERIAL))"
-)
 #: Matches the values that the course's driver logs next to a key. They get no note, because
 #: Ringscope itself writes them when it turns a course test into `AT` lines.
 _DRIVER_VALUE = lazy_pattern(r"value\d+")
@@ -62,22 +56,21 @@ class IdleWords(NamedTuple):
         unread = self._unread_settings()
         return [f"sets {name}, {unread[name]}" for name in names if name in unread]
 
-    def note_all(self, given: Collection[str], noted: Collection[int]) -> list[str]:
+    def note_all(self, given: Collection[str]) -> list[str]:
         """Return warnings such as "sets FANOUT, which raft never reads", for the whole scenario.
 
         Args:
             given: The names of the settings in the scenario's file.
-            noted: The lines that already have a warning. They get none about an unused value.
         """
         first: dict[str, int] = {}
         for line, action in zip(self.lines, self.timeline, strict=True):
-            if sentence := self._describe_action(action, line in noted):
+            if sentence := self._describe_action(action):
                 first.setdefault(sentence, line)
         chosen = (name for name in given if self._is_chosen(name, given))
         about_lines = [f"line {line}: {sentence}" for sentence, line in first.items()]
         return self.note_settings(chosen) + about_lines
 
-    def _describe_action(self, action: Action, is_noted: bool) -> str:
+    def _describe_action(self, action: Action) -> str:
         offered = self.offered
         replicas = self.settings.replicas
         if isinstance(action, Restart) and action.keep and "KEEP" in offered.unread:
@@ -90,22 +83,12 @@ class IdleWords(NamedTuple):
                 f"a key has only {pluralize(replicas, 'replica')} (the setting REPLICAS), so this "
                 f"line crashes fewer than {action.count} peers"
             )
-        if not isinstance(action, Read | Delete) or not action.value:
-            return ""
-        return self._describe_unused_value(action, action.value, is_noted=is_noted)
-
-    def _describe_unused_value(self, action: Read | Delete, value: str, *, is_noted: bool) -> str:
-        offered = self.offered
-        logged = (
-            f"the value {shown(value)} in this {action.kind.upper()} line is only written "
-            "to the log and has no other effect"
-        )
-        if not is_level(value):
-            return "" if is_noted or _DRIVER_VALUE.fullmatch(value) else logged
-        quorum = "WRITE_QUORUM" if action.writes else "READ_QUORUM"
-        if quorum in offered.unread:
-            return f"{logged}; the code of {offered.name} decides how many replicas must answer"
-        return f"{logged}; the setting {quorum} decides how many replicas must answer"
+        if isinstance(action, Read | Delete) and action.value and not is_driver_value(action.value):
+            return (
+                f"the value {shown(action.value)} in this {action.verb()} line is only written to "
+                "the log and has no other effect"
+            )
+        return ""
 
     def _is_chosen(self, name: str, given: Collection[str]) -> bool:
         """Return whether the setting `name` seems chosen on purpose, and is not just a default.
@@ -184,9 +167,9 @@ class IdleWords(NamedTuple):
         return None
 
 
-def is_level(word: str) -> bool:
-    """Return whether `word` looks like a consistency level, such as `QUORUM` or `R=2`."""
-    return bool(_LEVEL.fullmatch(word.strip(punctuation)))
+def is_driver_value(value: str) -> bool:
+    """Return whether `value` has the form of the values in the course's tests, like `value96`."""
+    return bool(_DRIVER_VALUE.fullmatch(value))
 
 
 @lru_cache(maxsize=64)

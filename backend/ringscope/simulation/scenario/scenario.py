@@ -505,7 +505,7 @@ def _read_timeline(draft: Scenario, conf: ConfReader, complaints: ErrorCollector
     timeline = conf.read_timeline(draft.validator(), draft.ticks, draft.workload)
     draft = draft._with_timeline(timeline, draft.text)
     given = [entry.key for entry in conf.entries if entry.key]
-    return draft._with_attributes(idle_words=tuple(draft._words.note_all(given, complaints.notes)))
+    return draft._with_attributes(idle_words=tuple(draft._words.note_all(given)))
 
 
 def _has_older_rules(text: str) -> bool:

@@ -183,10 +183,11 @@ def test_file_needs_a_test_and_a_new_name_for_each_scenario(read, options):
 @pytest.mark.parametrize(("text", "fields", "complaint"), [
     ("", "", r"^big\.conf: "),
     ("MAX_NNB: many\n", "", "MAX_NNB"),
+    (WITHOUT_RUBRIC + "AT 40 READ a -> c\n", "nodes = true", "READ takes no value"),
     (OF_MP2, "recovers_within = 0", r"^tests\.toml: test 1: `recovers_within` must be"),
     (OF_MP2, "zzz = 1", "the fields are conf, points"),
     (OF_MP2, "succeed = " + "9" * 5000, "too many digits"),
-], ids=["no scenario", "scenario", "value", "field", "number"])  # fmt: skip
+], ids=["no scenario", "scenario", "read", "value", "field", "number"])  # fmt: skip
 def test_mistake_in_a_test_or_its_scenario_is_named(read, text, fields, complaint):
     with pytest.raises(IntakeError, match=complaint):
         read(text, fields)

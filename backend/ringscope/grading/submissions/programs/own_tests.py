@@ -27,6 +27,7 @@ from ringscope.simulation.scenario import (
     ScenarioError,
     parse_scenario,
 )
+from ringscope.simulation.scenario.framework_limits import check_unless_saved
 from ringscope.simulation.scenario.settings import ScenarioSettings
 from ringscope.support.intake.decoding import NotedText, read_file
 from ringscope.support.intake.files import IntakeError
@@ -242,6 +243,7 @@ def _with_scenario(test: OwnTest, find: Callable[[str], Path]) -> OwnTest:
     try:
         text = test.text or read_file(find(test.conf), MAX_FILE).log_notes(test.conf)
         scenario = parse_scenario(text, test.name)
+        check_unless_saved(scenario)
     except ScenarioError as error:
         raise IntakeError(str(error)) from None
     except (IntakeError, OSError) as error:

@@ -46,7 +46,7 @@ def read_node(server: Services, conf: str) -> dict[str, str | None] | None:
     Returns None if the scenario is invalid or has no node.
     """
     with suppress(ProblemError):
-        if code := server.library.check(conf, "shared").code:
+        if code := server.library.check(conf, "shared", is_shared=True).code:
             return {"node": code.name, "source": code.sources.text if code.sources else None}
     return None
 
