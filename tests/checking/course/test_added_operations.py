@@ -11,6 +11,7 @@ from ringscope.checking.course.official import grade_run, read_log
 from ringscope.checking.course.premises import list_operation_premises
 from ringscope.events import OperationStarted
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import parse_scenario
 
 needs_cpp = pytest.mark.posix("C++ and programs with sockets")
 
@@ -80,7 +81,9 @@ def test_operations_on_other_keys_cost_no_points_in_a_store_test(node, test):
     settings = {"node": node} if node else {}
     for seed in range(3):
         lines = draw_operations(Random(f"{test} {seed}"))
-        assert points_of(rs.load(test, lines, ticks=330, **settings)) == STORE_POINTS[test], lines
+        # Unlike `rs.load`, the parser lets C++ create a key twice, as a saved run may do.
+        text = rs.load(test, ticks=330, **settings).text
+        assert points_of(parse_scenario(f"{text}\n{lines}", test)) == STORE_POINTS[test], lines
 
 
 @pytest.mark.slow

@@ -54,6 +54,35 @@ def test_other_peers_still_accept_the_line(timeline: str, word: str) -> None:
     rs.load(HEAD + timeline, node=SOLUTION.with_name("blank"))  # It has no store.
 
 
+@pytest.mark.slow
+@each_refused
+def test_saved_run_names_the_limit_and_accuses_nobody(timeline: str, word: str) -> None:
+    run = rs.run(f"{HEAD}RULES: 13\n{timeline}\nAT 130 FAIL 3", node=SOLUTION)
+    assert (run.verdict.outcome, word in str(run.verdict)) == ("undecided", True)
+    assert "bug" not in str(run.verdict)
+    assert "TICKS" not in str(run.verdict)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("head", [HEAD, "MAX_NNB: 10\nCRUD_TEST: READ\n"])
+def test_crash_after_such_an_operation_is_no_bug(tmp_path: Path, head: str) -> None:
+    check = "assert(value.find(':') == string::npos); auto &table"
+    folder = edited(tmp_path / "mine", old="auto &table", new=check)
+    verdict = rs.run(f"{head}RULES: 13\nAT 120 CREATE a 12:30", node=folder).verdict
+    assert (verdict.outcome, "colons" in str(verdict)) == ("undecided", True)
+
+
+@pytest.mark.slow
+def test_create_after_a_delete_that_did_not_succeed_names_the_limit() -> None:
+    timeline = """AT 60 CREATE a one
+        AT 70 DROP 1 UNTIL 73
+        AT 70 DELETE a
+        AT 100 CREATE a two"""
+    verdict = rs.run(HEAD, timeline, node=SOLUTION).verdict
+    assert (verdict.outcome, "AT 100 CREATE a two" in str(verdict)) == ("undecided", True)
+
+
+@pytest.mark.slow
 def test_operations_just_within_the_limits_pass() -> None:
     timeline = f"""AT 53 CREATE a {"x" * 3899}
         AT 60 READ a 12:30
@@ -73,6 +102,7 @@ def test_library_refuses_added_lines_and_settings() -> None:
         rs.sweep(f"{HEAD}AT 55 READ a", rs.measures.outcomes, node=SOLUTION, peers=[10, 40])
 
 
+@pytest.mark.slow
 def test_key_of_the_courses_test_cannot_be_created_again() -> None:
     key = rs.run("create", node=SOLUTION).operations["key"].iloc[0]
     for tick in (90, 110):
@@ -85,6 +115,7 @@ def test_shipped_scenario_creates_its_keys_when_the_store_starts() -> None:
     assert rs.load("crash", node=SOLUTION).timeline[0].tick == 53
 
 
+@pytest.mark.slow
 def test_server_refuses_new_input_and_opens_a_saved_run(tmp_path: Path) -> None:
     text = f"{HEAD}AT 100 CREATE a 12:30\nNODE: mine\n"
     with application(Config(tmp_path / "instance", files=(edited(tmp_path / "mine"),))) as client:

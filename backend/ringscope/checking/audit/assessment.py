@@ -38,6 +38,7 @@ from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import ToleranceReport, rank_of
 from ringscope.checking.audit.survival import Survival
+from ringscope.checking.audit.unsupported import describe_unsupported
 from ringscope.checking.audit.wording import describe_damage, name_faults, survival_headline
 from ringscope.checking.properties import PropertySummary, faults, new_monitor, summarize_properties
 from ringscope.simulation.cluster import Cluster
@@ -89,8 +90,12 @@ class ToleranceChecker:
 
         This may compute copies of the run. Their results are kept for later calls.
         """
-        answers = list(self._answer_episodes(tick))
         has_ended = tick >= self._run.scenario.ticks
+        if reason := describe_unsupported(self._record, tick):
+            # Such an operation can corrupt any state of the peers, so no harm is evidence.
+            ending = Ending("", doubts=(FinalDoubt("unsupported", reason),))
+            return replace(report_untested(reason), ending=ending if has_ended else None)
+        answers = list(self._answer_episodes(tick))
         needs_audit = self._may_hide_damage(tick) and (has_ended or not answers)
         audit = self._run.audit(tick) if needs_audit else None
         planned = {transaction for answer in answers for transaction in answer.planned}

@@ -82,6 +82,8 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str] = ()
     `required` has the guarantees that the user has asked for. They apply under any faults.
     """
     ending = facts.ending
+    if ending.doubts and ending.doubts[0].kind == "unsupported":
+        return _with_survival_check(_without_run_checks(report), facts, None, ending.doubts[0].text)
     harm = next(iter(list_failing_harm(facts)), None)
     # In an unchanged test, the course's script says how much evidence is enough.
     doubt = ending.doubts[0] if ending.doubts and not facts.is_course_test else None
@@ -107,6 +109,25 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str] = ()
     if doubt and deciding_check(report) is None:
         return _with_survival_check(report, facts, None, doubt.text)
     return report
+
+
+def _without_run_checks(report: Report) -> Report:
+    """Return the `report` of one run, in which only the checks of the submitted files apply."""
+
+    def exempt(checks: Sequence[Check]) -> list[Check]:
+        return [
+            check if check.kind in ("build", "hand-in") else replace(check, applies=False)
+            for check in checks
+        ]
+
+    properties = exempt(report.properties)
+    return replace(
+        report,
+        mp1=replace(report.mp1, checks=exempt(report.mp1.checks)),
+        mp2=replace(report.mp2, checks=exempt(report.mp2.checks)),
+        properties=properties,
+        unchecked=[check.id for check in properties if not check.applies],
+    )
 
 
 def _with_exemption(
