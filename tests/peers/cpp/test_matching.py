@@ -1,7 +1,9 @@
 """Which operation a coordinator's line belongs to, whatever ids a solution logs, and whenever."""
 
 import pytest
+from tests.peers.cpp.conftest import edited
 
+import ringscope as rs
 from ringscope.events import (
     OperationAnsweredLate,
     OperationEnded,
@@ -170,3 +172,52 @@ def test_late_answer_has_its_tick_and_outcome(is_deleted, ok, expected) -> None:
     read = peer.start(285, "read", replicas=())
     peer.log(296, read, "read", ok=ok)
     assert peer.events[-1] == OperationAnsweredLate(296, read, *expected)
+
+
+# --- whole runs -----------------------------------------------------------------------------------
+
+RESULT = "report(true, ok, id, open.type, open.key, value);"
+SWEEP = "report(true, false, it->first,"
+OPERATIONS = """MAX_NNB: 10
+TICKS: 300
+AT 100 CREATE a one VIA 2
+AT 120 READ a VIA 2
+AT 120 READ a VIA 2
+AT 140 UPDATE a two VIA 2
+AT 160 DELETE a VIA 2
+AT 180 READ a VIA 2
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("logged_id", ["0", "id + 1000", "lines++"])
+def test_store_that_logs_other_ids_after_its_loop_passes(tmp_path, logged_id) -> None:
+    folder = edited(
+        tmp_path / "mine", old=f"{RESULT}\n  pending.erase(id);", new="open.value = value;"
+    )
+    edited(folder, old="g_transID = 0;", new="g_transID = 0, lines = 0;")
+    edited(
+        folder,
+        old="if (par->getcurrtime() -",
+        new="if (max(it->second.yes, it->second.no) < 2 && par->getcurrtime() -",
+    )
+    edited(
+        folder, old=SWEEP, new=f"int id = it->first; report(true, it->second.yes > 1, {logged_id},"
+    )
+    run = rs.run(OPERATIONS, node=folder)
+    assert list(run.operations["outcome"]) == ["success"] * 5 + ["failure"]
+    assert run.verdict.outcome == "passed"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("fault", "is_late"), [("", False), ("AT 110 FAIL 3", False), ("", True)])
+def test_result_quotes_a_line_that_cannot_be_matched(tmp_path, fault, is_late) -> None:
+    folder = edited(tmp_path / "mine", old="TIMEOUT = 10", new=f"TIMEOUT = {15 if is_late else 3}")
+    edited(folder, old=f"{RESULT}\n  pending.erase(id);", new="")
+    edited(
+        folder,
+        old=f"{SWEEP} it->second.type, ",
+        new='report(true, true, it->first, it->second.type, "x" + ',
+    )
+    verdict = rs.run(OPERATIONS + fault, node=folder).verdict
+    assert (verdict.outcome, "key=xa" in str(verdict)) == ("undecided", True), verdict

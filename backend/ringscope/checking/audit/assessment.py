@@ -39,7 +39,12 @@ from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import ToleranceReport, rank_of
 from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.unsupported import describe_unsupported
-from ringscope.checking.audit.wording import describe_damage, name_faults, survival_headline
+from ringscope.checking.audit.wording import (
+    describe_damage,
+    describe_missing_answer,
+    name_faults,
+    survival_headline,
+)
 from ringscope.checking.properties import PropertySummary, faults, new_monitor, summarize_properties
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.fault import Fault
@@ -271,11 +276,12 @@ def conclude(period: Period, answers: Sequence[EpisodeAnswer]) -> Ending:
     else:
         incidents = list_incidents(period.run.record.faults_before(period.tick))
     harms = tuple(_as_final_harm(period, harm) for harm in _list_harms(period, answers))
+    unmatched = _list_unmatched(period)[:1]
     if not incidents:
-        return Ending("", harms, tuple(_list_doubts_without_faults(period, answers)))
+        return Ending("", harms, (*unmatched, *_list_doubts_without_faults(period, answers)))
     name = f"{'your' if answers else 'the'} {name_faults(incidents)}"
     survival = Survival(period, incidents)
-    found = dict.fromkeys(_list_doubts(period, answers, survival))
+    found = dict.fromkeys([*unmatched, *_list_doubts(period, answers, survival)])
     # A fault that is still active may be the reason for the other doubts, so it has to end first.
     doubts = tuple(sorted(found, key=lambda doubt: doubt.kind != "active-fault"))
     return Ending(name, harms, doubts, "" if doubts else survival.describe(incidents, period))
@@ -322,6 +328,12 @@ def _as_final_harm(period: Period, harm: Harm) -> FinalHarm:
         tick=finding.tick,
         transaction=finding.transaction,
     )
+
+
+def _list_unmatched(period: Period) -> list[FinalDoubt]:
+    """Return a doubt for each operation of C++ whose result we may have missed in its log."""
+    entries = (entry for entry in period.run.record.unanswered if entry.line and not entry.limit)
+    return [FinalDoubt("unmatched", describe_missing_answer(entry)) for entry in entries]
 
 
 def _list_doubts_without_faults(

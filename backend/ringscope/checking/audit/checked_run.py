@@ -104,15 +104,15 @@ class CheckedRun:
         start = partial(measure_limit, timeout, self._new_copy)
         return self._experiments.get(("limit", timeout.operation.transaction, self._without), start)
 
-    def find_late_answer(self, transaction: int, tick: int) -> int | None:
-        """Return when C++ answers an operation that timed out in `tick`, or None if it does not.
+    def find_late_answer(self, transaction: int, tick: int) -> OperationEnded | None:
+        """Return how C++ ends an operation that timed out in `tick`, if the result may be right.
 
         This looks ahead, in a copy whose clients wait as long as the course does.
         """
         start = partial(self._await_answer, transaction, tick)
         return self._experiments.get(("late", transaction, self._without), start)
 
-    def _await_answer(self, transaction: int, tick: int) -> Steps[int | None]:
+    def _await_answer(self, transaction: int, tick: int) -> Steps[OperationEnded | None]:
         ends: list[OperationEnded] = []
 
         def collect(events: Sequence[AnyEvent]) -> None:
@@ -124,7 +124,10 @@ class CheckedRun:
             yield from advance(copy, tick, collect)
             while not (ends or copy.finished):
                 yield from advance(copy, copy.tick + 1, collect)
-        return next((end.tick for end in ends if end.outcome in ("success", "failure")), None)
+        for end in ends:
+            if end.outcome in ("success", "failure") or end.logged == "unclear":
+                return end
+        return None
 
     def list_removable_faults(self, tick: int) -> list[Fault]:
         """Return the faults before `tick` to remove for the next simpler run, if there is one.

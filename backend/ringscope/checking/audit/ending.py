@@ -22,11 +22,12 @@ HarmKind = Literal["code", "data", "unreadable", "wrong-answer", "lists", "guara
 #: - "values": Reads return values that nobody wrote, which the node may have computed.
 #: - "outside": The run has broken the node's assumptions.
 #: - "too-large": The run is too large to be examined.
+#: - "unmatched": A result that C++ has logged could not be matched to its operation.
 #: - "unsupported": The course's C++ framework cannot handle an operation of the run.
 #: - "unchecked": The run has not tested something that a pass needs.
 DoubtKind = Literal[
     "no-effect", "active-fault", "too-early", "too-many-down", "timeout", "removal", "suspicion",
-    "values", "outside", "too-large", "unsupported", "unchecked",
+    "values", "outside", "too-large", "unmatched", "unsupported", "unchecked",
 ]  # fmt: skip
 
 

@@ -362,10 +362,10 @@ class Period:
         entry = self._find_unanswered(finding)
         if entry is None or entry.logged or self.run.scenario.capabilities.kind != "C++":
             return finding
-        late_tick = self.run.find_late_answer(entry.operation.transaction, entry.tick)
-        if late_tick is None:
+        late = self.run.find_late_answer(entry.operation.transaction, entry.tick)
+        if late is None:
             return finding
-        text = describe_missing_answer(entry, late_tick)
+        text = describe_missing_answer(entry._replace(line=late.line), late.tick)
         return finding._replace(result="unchecked", text=text, is_only_slow=True)
 
     def _is_slow_in_test(self, finding: Finding) -> bool:

@@ -39,6 +39,7 @@ class Unanswered(NamedTuple):
         is_due_to_added: Whether the faults that the user added explain it on their own.
         is_due_to_scenario: Whether the other faults explain it on their own.
         logged: What C++ has logged in place of an answer. See `OperationEnded`.
+        line: A logged result that may be the answer, but could not be matched to the operation.
     """
 
     tick: int
@@ -48,6 +49,7 @@ class Unanswered(NamedTuple):
     is_due_to_added: bool = False
     is_due_to_scenario: bool = False
     logged: LoggedEnd = ""
+    line: str = ""
 
 
 def explain_unanswered(
@@ -68,7 +70,12 @@ def explain_unanswered(
     of_script = causes(lambda incident: is_scripted(incident.action)).find_direct_limit()
     limit = of_script or of_all.find_direct_limit() or of_all.find_recovery_limit()
     unanswered = Unanswered(
-        ended.tick, started, limit, is_scripted=of_script is not None, logged=ended.logged
+        ended.tick,
+        started,
+        limit,
+        is_scripted=of_script is not None,
+        logged=ended.logged,
+        line=ended.line,
     )
     if not added:
         return unanswered._replace(is_due_to_scenario=limit is not None)

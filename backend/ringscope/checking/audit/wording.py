@@ -148,6 +148,8 @@ def describe_missing_answer(entry: Unanswered, late_tick: int | None = None) -> 
     """Say what became of an operation. `late_tick` is the tick of its late answer, if any."""
     operation = entry.operation
     subject = f"“{operation.asked}” through peer {operation.coordinator}"
+    if entry.line:
+        return f"The logged line “{entry.line}” could not be matched to {subject}."
     if late_tick is not None:
         return f"{subject} timed out at tick {entry.tick}, and was answered at tick {late_tick}."
     if entry.logged == "fail":

@@ -180,8 +180,6 @@ class Progress(FaultFreeProperty):
             end = self._logged.get(op.transaction)
             if end and end.logged == "unclear":
                 text = f"The log does not show whether the {_name(op)} got the right result."
-                if end.line:
-                    text += f" This line could not be matched to it: “{end.line}”."
                 return _verdict_about(op, "open", "timeout", text)
             text = (
                 f"The {self._describe_end(op)}, and no operation on this key has been answered "

@@ -47,6 +47,7 @@ _ADVICE_ON_DOUBTS: dict[DoubtKind, str] = {
     "values": "Fix the code if it should return the written value. Otherwise give it a workload.",
     "outside": "Use only faults that the node's assumptions allow.",
     "too-large": "Use fewer peers or keys.",
+    "unmatched": "Change the code to log each result with its own kind, key and transID.",
     "unsupported": "Change or remove this operation, and run again.",
     "unchecked": "Extend the scenario to test this, and run again.",
 }
