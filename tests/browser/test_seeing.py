@@ -159,6 +159,27 @@ def test_why_shows_its_headline_and_pictures_and_folds_the_proof_and_the_steps(p
     expect(why.locator("[aria-current=step]")).to_be_focused()
 
 
+#: Puts the second side below the first, as a narrower card does. Returns by how many pixels its
+#: label leaves the card, in the worst moment of that move.
+LABEL_OVERFLOW = """(side) => {
+    side.getAnimations().forEach(move => move.finish());
+    side.getBoundingClientRect();
+    Object.assign(side.style, { left: "0%", top: "50%", width: "100%", height: "50%" });
+    const moves = side.getAnimations(), card = side.closest("figure").getBoundingClientRect();
+    return Math.max(...[0, 100, 200, 300, 400].map(time => {
+        for (const move of moves) move.currentTime = time;
+        return side.querySelector(":scope > p").getBoundingClientRect().bottom - card.bottom;
+    }));
+}"""
+
+
+def test_label_of_a_split_stays_in_its_card_while_the_rings_move(open_page, split):
+    page = open_page(viewport={"width": 1280, "height": 800}, reduced_motion="no-preference")
+    visit(page, f"{split}?why=operation%3D3")
+    expect(page.locator("[data-other-run] [data-caption]")).to_be_visible()
+    assert page.locator("[data-what-happened] [data-side='1']").evaluate(LABEL_OVERFLOW) <= 0
+
+
 def test_an_explanation_without_a_headline_shows_its_answer_and_notes_are_not_folded(page, split):
     explanation = {"question": "Why?", "answer": "Because.", "steps": [], "notes": ["Mend it."]}
     page.route("**/why?*", lambda route: route.fulfill(json=explanation))

@@ -18,6 +18,7 @@ from ringscope.events import (
     MessagesReleased,
     MessagesSent,
     NodeFailed,
+    OperationEnded,
     OperationStarted,
     PeerLeft,
 )
@@ -81,24 +82,28 @@ class RerunCache:
 
     Attributes:
         operations: The client operations of the ticks computed so far, by transaction number.
+        ends: The ends of these operations, by transaction number.
         alternatives: If not None, `analysis.why.alternatives` caches its results here between
             queries.
     """
 
     def __init__(self, checkpoints: Checkpoints | None = None) -> None:
         self.operations: dict[int, OperationStarted] = {}
+        self.ends: dict[int, OperationEnded] = {}
         self.alternatives: dict[Any, Any] | None = None
         self._checkpoints = checkpoints
         self._last: Cluster | None = None
 
     def on_tick(self, tick: ComputedTick, saves: bool = True) -> None:
-        """Record the client operations that started in `tick`.
+        """Record the client operations that started or ended in `tick`.
 
         If `saves` is True, this also saves a checkpoint when one is due.
         """
         for event in tick.events:
             if type(event) is OperationStarted:
                 self.operations[event.transaction] = event
+            elif type(event) is OperationEnded:
+                self.ends[event.transaction] = event
         if saves and self._checkpoints is not None:
             self._checkpoints.save(tick.cluster)
 

@@ -197,7 +197,10 @@
     position: absolute;
     display: grid;
     grid-template: minmax(0, 1fr) / minmax(0, 1fr);
+    /* Position and size move together. Otherwise a side would leave the picture on its way. */
     transition:
+      top 0.5s,
+      left 0.5s,
       width 0.5s,
       height 0.5s;
   }

@@ -33,6 +33,8 @@ def test_every_fact_class_is_in_the_any_fact_union_and_has_a_check():
     ("kind", "seed"),
     [
         ("course", 0),
+        *(pytest.param("C++", n, marks=pytest.mark.posix("C++")) for n in range(2)),
+        ("graded", 1),
         ("planted", 1),
         ("planted", 20),
         *(("store", n) for n in range(4)),

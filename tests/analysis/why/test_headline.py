@@ -1,7 +1,15 @@
 """An explanation begins with one short sentence, cause first, and its print fits a screen."""
 
+import re
+import shutil
+from collections import Counter
+
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
+from tests.analysis.why.fact_checks import check_headline
+from tests.analysis.why.observed import SimulatedRun
+from tests.analysis.why.random_questions import SOLUTION, edited_node, false_facts
 
 from ringscope.analysis.why.detection import WhyDetection
 from ringscope.analysis.why.explanation import SCREEN_WORDS, words_in
@@ -9,7 +17,10 @@ from ringscope.analysis.why.operation import WhyOperation
 from ringscope.analysis.why.violation import WhyProperty
 from ringscope.cli import main
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import parse_scenario
+from ringscope.simulation.scenario.with_node import node_code, parse_with_node
 
+needs_cpp = pytest.mark.posix("C++")
 TEN = "MAX_NNB: 10\nTICKS: 120\n"
 COFFEE = f"{TEN}AT 50 CREATE coffee black\n"
 
@@ -51,7 +62,89 @@ def explain(text, query, *clicks):
     ],
 )
 def test_headline_starts_with_the_cause(text, query, headline):
-    assert explain(text, query).headline.startswith(headline)
+    explanation = explain(text, query)
+    assert explanation.headline.startswith(headline)
+    check_headline(explanation, SimulatedRun(RunInputs("test", text, 425)))
+
+
+def checked(text, query, code=None):
+    """Return an explanation, after checking its headline and all its facts."""
+    scenario = parse_with_node(text, "test", "test", code) if code else parse_scenario(text, "test")
+    run = SimulatedRun(RunInputs.of(scenario))
+    explanation = query.answer(run.inputs.rerun())
+    assert list(false_facts(explanation, run, Counter())) == []
+    return explanation
+
+
+def test_no_replica_is_said_to_miss_a_write_that_all_replicas_had():
+    text = f"{COFFEE}AT 60 FAIL REPLICAS 3 coffee\nAT 110 READ coffee"
+    explanation = checked(text, WhyOperation(2))
+    assert explanation.headline.startswith("Peers 1, 6 and 9 crashed, so peer ")
+    assert "missed" not in explanation.in_full()
+
+
+def test_count_that_reaches_the_quorum_has_no_cause():
+    # The read is slow without peer 1 and with an old copy on peer 6, but it succeeds either way.
+    text = f"{COFFEE}AT 60 CUT FROM 2 TO 6 UNTIL 67\nAT 60 UPDATE coffee white VIA 2\n"
+    explanation = checked(f"{text}AT 66 FAIL 1\nAT 67 READ coffee VIA 2", WhyOperation(3))
+    assert explanation.without
+    assert explanation.headline == "The read got 2 confirmations and needed 2, and it succeeded."
+
+
+def test_exception_stands_beside_the_effect_because_no_run_can_leave_it_out():
+    code = edited_node(
+        "store.py", "def on_request(", "def on_request(self, *_, **__): 1 / 0\n    def unused("
+    )
+    explanation = checked(f"{TEN}AT 50 CREATE coffee black VIA 2", WhyOperation(1), code)
+    assert explanation.headline.startswith("The create got no answer in time. Peers ")
+
+
+def edited_solution(tmp_path, old, new):
+    folder = shutil.copytree(SOLUTION, tmp_path / "store")
+    source = (folder / "MP2Node.cpp").read_text("utf-8")
+    assert old in source
+    (folder / "MP2Node.cpp").write_text(source.replace(old, new), "utf-8")
+    return node_code(folder)
+
+
+@needs_cpp
+@pytest.mark.slow
+def test_late_failure_of_cpp_is_named_and_the_right_count_gets_no_cause(tmp_path):
+    code = edited_solution(tmp_path, "TIMEOUT = 10", "TIMEOUT = 14")
+    text = "MAX_NNB: 10\nTICKS: 200\nAT 100 CREATE a one\n"
+    text += "AT 150 FAIL REPLICAS 2 a\nAT 152 READ a VIA 2"
+    explanation = checked(text, WhyOperation(2), code)
+    assert explanation.headline == "Peers 5 and 7 crashed, so the read got no answer in time."
+    assert "The code reported a failure at tick 16" in repr(explanation)
+
+
+@needs_cpp
+@pytest.mark.slow
+def test_cpp_whose_message_is_too_large_is_not_said_to_send_nothing(tmp_path):
+    code = edited_solution(tmp_path, '"::" + second)', '"::" + second + string(5000, 32))')
+    text = "MAX_NNB: 5\nTICKS: 120\nAT 101 CREATE a one VIA 1\nAT 102 CREATE b two VIA 1"
+    shown = checked(text, WhyOperation(2), code).in_full()
+    assert re.search("tried to send 3 messages of up to 5,0.. bytes, which the course's", shown)
+    assert "sent nothing" not in shown
+
+
+@pytest.mark.parametrize(
+    "headline",
+    [
+        "The scenario paused peer 2, so the read got 1 answer and needed 2.",
+        "Peers 6 and 9 crashed, so the read got 2 answers and needed 2.",
+        "Peers 6 and 9 crashed, so a replica missed a write.",
+        "Peers 3 and 9 crashed, so the read got 1 answer and needed 2.",
+    ],
+)
+def test_check_rejects_a_false_or_unknown_headline(headline):
+    pause = "AT 20 PAUSE 2 UNTIL 22"
+    text = f"{COFFEE}{pause}\nAT 69 FAIL REPLICAS 2 coffee\nAT 70 READ coffee"
+    explanation = replace(explain(text, WhyOperation(2)), headline=headline)
+    if "paused" in headline:
+        explanation = replace(explanation, without=(pause,))
+    with pytest.raises(AssertionError):
+        check_headline(explanation, SimulatedRun(RunInputs("test", text, 425)))
 
 
 @pytest.mark.parametrize(

@@ -323,6 +323,7 @@ def new_explanation(
         [step.fact for step in steps if step.fact],
         injected,
         rerun.cache.operations.get(transaction),
+        rerun.cache.ends.get(transaction),
         takes_all,
     )
     return Explanation(

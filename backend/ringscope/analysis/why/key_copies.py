@@ -147,6 +147,7 @@ class _KeyHistory:
         self._last = last
         self._changes: list[CopyStored | CopyDropped] = []
         self._held: dict[int, str | None] = {}
+        self._held_by_tick: dict[int, dict[int, str | None]] = {}  # After each tick with a change.
         self._last_write: OperationEnded | None = None  # It is the last one that was confirmed.
         for span in rerun.spans(last + 1):
             self.incidents.on_tick(span)
@@ -163,6 +164,7 @@ class _KeyHistory:
     def _on_stop(self, event: PeerFailed | PeerLeft) -> None:
         if event.peer in self._held:
             del self._held[event.peer]
+            self._held_by_tick[event.tick] = dict(self._held)
             if stop := self.incidents.last(event.peer, event.tick, *ABSENCES):
                 self.stops.append(stop)
 
@@ -172,6 +174,7 @@ class _KeyHistory:
             self._held[event.peer] = event.value
         else:
             self._held.pop(event.peer, None)
+        self._held_by_tick[event.tick] = dict(self._held)
 
     @property
     def _write_ticks(self) -> range:
@@ -191,17 +194,18 @@ class _KeyHistory:
         return as_essential([new_step(got)])
 
     def copy_steps(self) -> list[ExplanationStep]:
-        """Return the last change before that write, the write's changes, and the latest changes."""
+        """Return the holders before that write, the write's changes, and the latest changes."""
         ticks = self._write_ticks
         facts = merge_facts(map(CopiesChanged.of, self._changes))
-        before = [fact for fact in facts if fact.tick < ticks.start]
         during = [fact for fact in facts if fact.tick in ticks]
         after = [fact for fact in facts if fact.tick >= ticks.stop]
-        return [
-            *map(new_step, before[-1:]),
-            *as_essential(map(new_step, during[:_CHANGES])),
-            *as_essential(map(new_step, after[-_CHANGES:])),
-        ]
+        steps = [new_step(fact) for fact in (*during[:_CHANGES], *after[-_CHANGES:])]
+        if len(after) > _CHANGES:
+            skipped = after[:-_CHANGES]
+            steps.append(new_step(self._holders_after(skipped[-1].tick)))
+        if (before := self._holders_after(ticks.start - 1)).holders:
+            steps.append(new_step(before))
+        return as_essential(steps)
 
     def stops_and_restarts(self) -> Iterator[Incident]:
         """Yield the latest `stops`, each with the restart that followed it."""
@@ -222,11 +226,16 @@ class _KeyHistory:
         """State which running peers have which value at the end."""
         if self._rerun.scenario.code and not self._changes:
             return CopiesUnseen(self._last, (), self._key)
+        return self._holders_after(self._last)
+
+    def _holders_after(self, tick: int) -> KeyHolders:
+        changed = max((other for other in self._held_by_tick if other <= tick), default=None)
+        held = {} if changed is None else self._held_by_tick[changed]
         holders: dict[str, list[int]] = defaultdict(list)
-        for peer, value in sorted(self._held.items()):
+        for peer, value in sorted(held.items()):
             if value is not None:
                 holders[value].append(peer)
-        return KeyHolders(self._last, (), self._key, 0, dict(holders))
+        return KeyHolders(tick, (), self._key, 0, dict(holders))
 
 
 class KeyCopies:

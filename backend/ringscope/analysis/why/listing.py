@@ -213,7 +213,7 @@ class Listing:
             (call.peer,),
             member=self._member,
             trigger=trigger_of(call),
-            sent_nothing=not call.sent,
+            sent_nothing=not (call.sent or call.refused),
         )
         return [fact]
 

@@ -177,7 +177,9 @@ class ExplainedOutcome(ABC):
         started = self._traced.started
         got = shown_result(started, ended.outcome, ended.value) if self.wrong else ""
         about = ended.transaction, ended.outcome, got
-        return ClientGot(ended.tick, (ended.coordinator,), *about, logged=ended.logged)
+        return ClientGot(
+            ended.tick, (ended.coordinator,), *about, logged=ended.logged, line=ended.line
+        )
 
     def notes(self) -> list[AnyFact]:
         """Return the explanation's closing notes: caveats, and fixes such as a longer timeout."""

@@ -19,7 +19,14 @@ from ringscope.analysis.why.nodes import has_handlers
 from ringscope.analysis.why.store.rounds import Round, RoundTracker
 from ringscope.checking.properties import properties_of
 from ringscope.checking.properties.store import Consistency
-from ringscope.events import CopyDropped, CopyStored, OperationEnded, OperationStarted, PeerFailed
+from ringscope.events import (
+    CopyDropped,
+    CopyStored,
+    OperationAnsweredLate,
+    OperationEnded,
+    OperationStarted,
+    PeerFailed,
+)
 from ringscope.peers.store.messages import TRANSACTION, Copy, Version
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
@@ -84,6 +91,14 @@ class TracedRun:
         wrong = self.calls.checked_answers(started.key).wrong.get(started.transaction)
         others = wrong.others if wrong else ()
         return [self.operations[other.transaction] for other in others if not other.observes]
+
+    @cached_property
+    def late_answers(self) -> dict[int, OperationAnsweredLate]:
+        """The results that came after a timeout, by transaction number. This costs one rerun."""
+        events = (event for span in self.rerun.spans() for event in span.events)
+        return {
+            event.transaction: event for event in events if type(event) is OperationAnsweredLate
+        }
 
     @cached_property
     def handlers(self) -> "HandlerTracker":

@@ -25,6 +25,15 @@ def _(fact, run, refs=()):
     has_ended(run, fact.transaction, fact.tick, fact.outcome)
     assert shows(fact.got, run.ended[fact.transaction])
     assert fact.name or fact.logged == run.ended[fact.transaction].logged
+    assert fact.line in ("", run.ended[fact.transaction].line)
+
+
+@of(clients.AnsweredLate)
+def _(fact, run, refs=()):
+    [late] = run.of(e.OperationAnsweredLate, transaction=fact.transaction, tick=fact.tick)
+    assert fact.is_success == (late.outcome == "success")
+    assert fact.took == fact.tick - run.started[fact.transaction].tick
+    assert run.ended[fact.transaction].outcome == "timeout"
 
 
 @of(clients.WrongResult)

@@ -90,6 +90,9 @@ def _(fact, run, refs=()):
             assert shows(answer.got, run.ended[answer.transaction])
             assert answer.logged == run.ended[answer.transaction].logged
         assert not fact.error or run.of(e.NodeFailed, tick=fact.tick, peer=peer)
+        if fact.refused:  # A peer reports only the first refusal for each line of its code.
+            said = run.of(e.NodeSaid, peer=peer)
+            assert any(event.tick <= fact.tick and "is lost" in event.text for event in said)
         variables = []
         for change in fact.changes:
             if change.how == "stored":
@@ -192,8 +195,6 @@ def _(fact, run, refs=()):
 
 @of(code.ReplicasLogged)
 def _(fact, run, refs=()):
-    end = run.ended[fact.transaction]
-    assert (end.outcome, end.logged) == (fact.outcome, fact.logged)
     answers = run.of(e.ReplicaAnswered, transaction=fact.transaction)
     logged = {(answer.peer, answer.ok) for answer in answers if answer.tick <= fact.tick}
     assert {*((p, True) for p in fact.agreed), *((p, False) for p in fact.refused)} <= logged

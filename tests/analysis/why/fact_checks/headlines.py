@@ -195,9 +195,14 @@ def no_time_left(claim, run):
     return has_outcome(claim, run, "timeout")
 
 
-@effect(rf"{_ASKED} got no valid answer in time")
+@effect(rf"{_ASKED} got no answer in time")
 def timed_out(claim, run):
-    return has_outcome(claim, run, "timeout")
+    return has_outcome(claim, run, "timeout") and not claim.end_in(run).logged
+
+
+@effect(rf"the log has no clear result for {_ASKED}")
+def unclear_result(claim, run):
+    return has_outcome(claim, run, "timeout") and claim.end_in(run).logged == "unclear"
 
 
 @effect(rf"the coordinator reported a failure for {_ASKED}")

@@ -44,6 +44,7 @@ AnyFact = (
     | counterfactuals.FailsAnyway
     | clients.ClientAsked
     | clients.ClientGot
+    | clients.AnsweredLate
     | clients.WrongResult
     | clients.CoordinatorLost
     | clients.NeverWritten

@@ -68,6 +68,7 @@ class ClientGot(Fact, frozen=True):
         got: The result as displayed, if it matters for the explanation.
         name: The request, such as `read x`. If it is set, the text names the operation.
         logged: For a timeout, what a student's C++ logged instead of a valid result.
+        line: A logged result that may be about this operation, but could not be matched to it.
     """
 
     transaction: int
@@ -75,6 +76,7 @@ class ClientGot(Fact, frozen=True):
     got: str = ""
     name: str = ""
     logged: LoggedEnd = ""
+    line: str = ""
 
     @property
     def text(self) -> str:
@@ -85,6 +87,8 @@ class ClientGot(Fact, frozen=True):
             return f"The client got {self.got}."
         if self.logged == "fail":
             return "The log has a failure, although the state of the key allowed the operation."
+        if self.line:
+            return f"The log has “{self.line}”. This line may be about another operation."
         if self.logged:
             return "The log has no clear result."
         return {
@@ -93,6 +97,24 @@ class ClientGot(Fact, frozen=True):
             "timeout": "The client got no result in time.",
             "lost": "The client got no answer, and will never get one.",
         }[self.outcome]
+
+
+class AnsweredLate(Fact, frozen=True):
+    """States that the code reported a result in `tick`, `took` ticks after the operation began.
+
+    By then, the operation had timed out.
+    """
+
+    transaction: int
+    is_success: bool
+    took: int
+
+    @property
+    def text(self) -> str:
+        return (
+            f"The code reported {'a success' if self.is_success else 'a failure'} at tick "
+            f"{self.tick}, {self.took} ticks after the request."
+        )
 
 
 class WrongResult(Fact, frozen=True):

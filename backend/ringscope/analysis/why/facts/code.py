@@ -216,6 +216,7 @@ class HandlerRan(Fact, frozen=True):
         is_complete: Whether all variables were compared, so that `changes` is complete.
         goes_on: Whether the exception ended only one thread of a program, and not the peer.
         unusual: Why the call is suspicious, if it is.
+        refused: The sizes in bytes of the messages that the course's network did not accept.
     """
 
     trigger: Trigger
@@ -229,6 +230,7 @@ class HandlerRan(Fact, frozen=True):
     is_complete: bool = False
     goes_on: bool = False
     unusual: Unusual | None = None
+    refused: tuple[int, ...] = ()
 
     @property
     def text(self) -> str:
@@ -256,11 +258,16 @@ class HandlerRan(Fact, frozen=True):
         if self.sendings:
             sent = [sending.clause(long_values) for sending in self.sendings]
             clauses.append(f"sent {join_words(sent, NAMED // 2)}")
+        if self.refused:
+            clauses.append(
+                f"tried to send {pluralize(len(self.refused), 'message')} of up to "
+                f"{max(self.refused):,} bytes, which the course's network refused"
+            )
         if self.timers:
             clauses.append(f"set a timer for {join_words(self.timers)}")
         if self.cancelled:
             clauses.append(f"cancelled the timer for {join_words(self.cancelled)}")
-        is_silent = not (self.sendings or self.answers or self.error)
+        is_silent = not (self.sendings or self.refused or self.answers or self.error)
         if clauses and is_silent and not self.is_complete:
             clauses.append("sent nothing")
         if self.error:
@@ -363,7 +370,7 @@ class ReplicasLogged(Fact, frozen=True):
     """What the replicas logged for an operation: success (`agreed`) or failure (`refused`).
 
     `lacking` lists the replicas in `refused` that had no copy of `key`. `silent` lists the replicas
-    that logged nothing. `outcome` and `logged` say how the operation ended, as in `ClientGot`.
+    that logged nothing.
     """
 
     transaction: int
@@ -373,8 +380,6 @@ class ReplicasLogged(Fact, frozen=True):
     lacking: Sequence[int]
     silent: Sequence[int]
     quorum: int
-    outcome: Outcome = "timeout"
-    logged: LoggedEnd = ""
 
     @property
     def text(self) -> str:

@@ -49,7 +49,7 @@ from ringscope.analysis.why.facts.store import (
     StoreWaits,
 )
 from ringscope.analysis.why.facts.verdicts import CheckOutgrown, OperationBehind, PropertyViolated
-from ringscope.events import OperationStarted
+from ringscope.events import OperationEnded, OperationStarted
 from ringscope.support.phrasing import (
     capitalize,
     count,
@@ -84,6 +84,7 @@ class Headline(NamedTuple):
         steps: The statements of the whole timeline, in order.
         injected: The actions that the user added during the run, by scenario line.
         operation: The client operation that the explanation is about, if any.
+        ended: The end of that operation, if it has ended.
         takes_all: Whether the problem needs all root causes together.
     """
 
@@ -92,6 +93,7 @@ class Headline(NamedTuple):
     steps: Sequence[Fact]
     injected: Mapping[str, object]
     operation: OperationStarted | None = None
+    ended: OperationEnded | None = None
     takes_all: bool = False
 
     @property
@@ -129,7 +131,7 @@ class Headline(NamedTuple):
         if isinstance(fact, RoundTally):
             return fact.outcome == "success"
         otherwise = self._find(OperationOtherwise)
-        has_logged_failure = isinstance(fact, ReplicasLogged) and fact.logged == "fail"
+        has_logged_failure = self.ended is not None and self.ended.logged == "fail"
         return has_logged_failure and not (otherwise and otherwise.outcome == "success")
 
     def _find[FactT: Fact](self, kind: type[FactT]) -> FactT | None:
@@ -329,12 +331,10 @@ class Headline(NamedTuple):
         match fact:
             case RoundTally():
                 return self._tally(fact)
-            case ReplicasLogged() if fact.outcome == "failure" or fact.logged == "fail":
-                return f"the coordinator reported a failure for {asked}"
             case NoResult(is_over=False):
                 return f"{asked} has no answer yet"
             case ReplicasLogged() | NoResult() | PeerAnswered(outcome="timeout"):
-                return f"{asked} got no valid answer in time"
+                return self._without_success()
             case WrongResult():
                 after = f" after a confirmed {fact.after}" if fact.after else ""
                 return f"peer {fact.peers[0]} wrongly {fact.deed}{after}"
@@ -350,6 +350,15 @@ class Headline(NamedTuple):
                 did = "answered" if fact.outcome == "success" else "refused"
                 return f"peer {fact.peers[0]} {did} {asked} {_when(fact.trigger)}"
         return ""
+
+    def _without_success(self) -> str:
+        ended = self.ended
+        assert ended is not None
+        if ended.outcome == "failure" or ended.logged == "fail":
+            return f"the coordinator reported a failure for {self._asked}"
+        if ended.logged:
+            return f"the log has no clear result for {self._asked}"
+        return f"{self._asked} got no answer in time"
 
     def _tally(self, fact: RoundTally) -> str:
         asked = self._asked

@@ -61,6 +61,7 @@ class HandlerCall:
         setter: The call that set the timer which triggered this call.
         lines: The executed lines, if lines were recorded.
         locations: For C++, the location of the line that added or removed a member, by member.
+        refused: For C++, the sizes of the messages that the course's network did not accept.
         number: The position of the call among all recorded calls, from 1.
         is_handler: False for a standalone program, where a "call" is a short run of its threads.
         is_routine: Whether such a run did nothing but send or receive TCP acknowledgements.
@@ -86,6 +87,7 @@ class HandlerCall:
     setter: "HandlerCall | None" = None
     lines: list[CodeLine] = field(default_factory=list)
     locations: Mapping[int, str] = field(default_factory=dict)
+    refused: Sequence[int] = ()
     number: int = 0
     is_routine: bool = False
     is_handler: bool = True
@@ -182,6 +184,7 @@ class HandlerTracker:
 
     def _watch_cpp(self, cluster: Cluster) -> None:
         """Set up recording for a student's C++. Of its variables, we see only the member list."""
+        from ringscope.peers.cpp import wire
         from ringscope.peers.cpp.peer import logged_members
         from ringscope.peers.cpp.reply import CppCall
 
@@ -199,7 +202,9 @@ class HandlerTracker:
             logged = logged_members(call.records) if call.peer in self.detailed else ()
             locations = {member: host.code.lines.origin(stack) for member, _, stack in logged}
             head = call.tick, call.peer, call.name, call.transaction, call.handled
-            self.record(HandlerCall(*head, changes, call.events, locations=locations), call.sent)
+            recorded = HandlerCall(*head, changes, call.events, locations=locations)
+            recorded.refused = [record[2] for record in call.records if record[0] == wire.REFUSED]
+            self.record(recorded, call.sent)
 
         host.watched = self.watched
         host.watcher = watch

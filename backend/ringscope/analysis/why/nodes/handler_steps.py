@@ -79,6 +79,7 @@ def call_fact(
         tuple(_answering(ended, operations.get(ended.transaction)) for ended in ends),
         error=f"{error.file}:{error.line}: {error.error}" if error else "",
         is_complete=call.is_complete,
+        refused=tuple(call.refused),
         goes_on=bool(error and error.peer_goes_on),
     )
 

@@ -13,7 +13,9 @@ from ringscope.analysis.why.explanation import (
     in_order,
     new_step,
 )
+from ringscope.analysis.why.facts import AnyFact
 from ringscope.analysis.why.facts.clients import (
+    AnsweredLate,
     ClientAsked,
     CopiesChanged,
     KeyHolders,
@@ -85,7 +87,12 @@ def _no_result(traced: TracedOperation) -> NoResult:
         return NoResult(traced.last_tick, (started.coordinator,), *about)
     last = calls[-1]
     return NoResult(
-        traced.last_tick, (last.peer,), *about, last.tick, trigger_of(last), not last.sent
+        traced.last_tick,
+        (last.peer,),
+        *about,
+        last.tick,
+        trigger_of(last),
+        not (last.sent or last.refused),
     )
 
 
@@ -126,6 +133,15 @@ class NodeOutcome(ExplainedOutcome):
         lineage_steps = _lineage_steps(self._traced, "root" if self._is_plain else "cause")
         copies = self._copy_steps() if self.wrong or self._lacks_copies else ()
         return in_order(copies, self._before, lineage_steps, others, self._errors)
+
+    def suggested_fixes(self) -> list[AnyFact]:
+        """Return suggested fixes for a timeout, after the result that came too late, if any."""
+        fixes = super().suggested_fixes()
+        number = self._ended.transaction
+        if self._ended.outcome == "timeout" and (late := self._run.late_answers.get(number)):
+            took = late.tick - self._started
+            fixes.insert(0, AnsweredLate(late.tick, (), number, late.outcome == "success", took))
+        return fixes
 
     def _decided(self) -> list[str]:
         peers = [peer for step in self._errors for peer in step.peers]
@@ -179,8 +195,6 @@ class NodeOutcome(ExplainedOutcome):
             [peer for peer in refused if traced.stored and not self._holds(peer)],
             sorted(set(started.replicas) - set(reports)),
             started.quorum,
-            self._ended.outcome,
-            self._ended.logged,
         )
 
     def _holds(self, peer: int) -> bool:
