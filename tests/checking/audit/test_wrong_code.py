@@ -88,10 +88,12 @@ def test_wrong_cpp_detector_is_broken(tmp_path):
         ("update", "", "survived", ""),  # It writes the same value several times.
         ("create", "AT 200 JOIN 11", "survived", ""),  # The old replicas keep spare copies.
         ("multifailure", SPLIT, "beyond_limits", "removed-for-good"),
-        ("singlefailure", "AT 1 FAIL 1", "unchecked", ""),  # Nobody answers the join requests.
-        ("singlefailure", "AT 3 FAIL 1", "unchecked", ""),
-        ("singlefailure", "AT 150 FAIL 1\nAT 200 JOIN 11", "unchecked", ""),
-        ("create", "AT 150 FAIL 1\nAT 250 RESTART 1 KEEP", "unchecked", ""),  # It starts a group.
+        # Nobody answers the join requests.
+        ("singlefailure", "AT 1 FAIL 1", "beyond_limits", "no-introducer"),
+        ("singlefailure", "AT 3 FAIL 1", "beyond_limits", "no-introducer"),
+        ("singlefailure", "AT 150 FAIL 1\nAT 200 JOIN 11", "beyond_limits", "no-introducer"),
+        # The restarted introducer starts a group of its own.
+        ("create", "AT 150 FAIL 1\nAT 250 RESTART 1 KEEP", "beyond_limits", "no-introducer"),
     ],
 )
 def test_correct_cpp_is_held_only_to_the_assignment(name, timeline, result, limit):
@@ -133,10 +135,10 @@ def test_a_removal_is_a_bug_unless_a_fault_has_already_divided_the_group(tmp_pat
 
 
 @needs_cpp
-def test_the_removal_of_a_restarted_peer_belongs_to_its_restart_and_may_be_no_bug(tmp_path):
+def test_the_removal_of_a_restarted_peer_belongs_to_its_restart_and_is_beyond_limits(tmp_path):
     hasty = "> TREMOVE || (list[i].id == 3 && member->addr.id() == 2 && par->getcurrtime() == 230)"
     node = edited(tmp_path / "hasty", "MP1Node.cpp", "> TREMOVE", hasty)
-    for peer, result in (3, "unchecked"), (4, "broken"):
+    for peer, result in (3, "beyond_limits"), (4, "broken"):
         report = report_on(
             "create", f"AT 200 FAIL {peer}\nAT 201 RESTART {peer}", node=node, keys=1
         )

@@ -35,7 +35,8 @@ class CopiesState(NamedTuple):
         missing: For the first few of those keys, the replicas that lack them.
         lost: A key that no running peer has any more, or None.
         is_lost_in_crash: Whether the last holder of a lost key went down with it.
-        is_hidden: Whether there are such keys, but none of them was ever seen in a store.
+        is_hidden: Whether there are such keys, but none of them was ever seen in a store, or C++
+            has confirmed a copy that its table does not show.
     """
 
     tick: int = -1
@@ -63,6 +64,8 @@ class CopyWatcher:
         self._used: list[str] = []  # in this tick
         self._missing: dict[str, tuple[int, ...]] = {}
         self._lost: dict[str, None] = {}
+        self._is_cpp = scenario.capabilities.kind == "C++"
+        self._has_other_tables = False
         kinds: list[Any] = [*self._membership.handlers, *self._copies.handlers]
         kinds += OperationStarted, OperationEnded, TickEnded
         self.handlers = dict.fromkeys(kinds, self.on_event)
@@ -80,6 +83,9 @@ class CopyWatcher:
             case OperationEnded(outcome="success") if OPERATIONS[event.kind].stores:
                 self._written.add(event.key)
                 self._used.append(event.key)
+                # A solution may keep only its primary copies in `ht`, and the others elsewhere.
+                seen = len(self._values.get(event.key, ()))
+                self._has_other_tables |= self._is_cpp and 0 < seen < event.accepted
             case TickEnded():
                 self._end_tick(event.tick)
 
@@ -103,6 +109,8 @@ class CopyWatcher:
             is_lost_in_crash=self._copies.lost() > 0,
             is_hidden=bool(self._written) and not has_keys,
         )
+        if self._has_other_tables:
+            state = CopiesState(tick, is_hidden=bool(self._written))
         if state != self.states[-1]._replace(tick=tick):
             self.states.append(state)
 

@@ -231,10 +231,10 @@ class RunRecord(Tracker):
     def repairs_before(self, tick: int) -> RepairCounter | None:
         """Return the lost and restored copies after `tick` ticks. It is valid until the next call.
 
-        It is None unless `is_complete`, and the peers are a store on the ring.
+        It is None unless `is_complete`, and a store on the ring shows its copies.
         """
         is_on_ring = self._copies is not None or self.scenario.code is None
-        if not (is_on_ring and self.is_complete(tick)):
+        if not (is_on_ring and self.is_complete(tick)) or self.copies_before(tick).is_hidden:
             return None
         count = count_before(self.events, tick)
         if count < self._next_repair_event:

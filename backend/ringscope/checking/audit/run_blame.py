@@ -123,6 +123,8 @@ class RunBlame:
         return self._first_violations[name]
 
     def _violations_of(self, summary: PropertySummary, tick: int) -> list[Violation]:
+        if summary.name == "replicas" and self._has_no_missing_copy(tick):
+            return []
         # A new fault moves the deadline, but it must not hide that the last one was missed.
         if missed := self.find_missed_deadline(summary):
             return [replace(missed, text=f"At tick {missed.tick}, {as_clause(missed.text)}")]
@@ -143,6 +145,15 @@ class RunBlame:
             latest = _Examined(inputs, list(islice(found, most)))
             self._latest[summary.name] = latest
         return latest.violations
+
+    def _has_no_missing_copy(self, tick: int) -> bool:
+        """Return whether a student's store lacks no copy, as far as its peers show their copies.
+
+        The assignment allows spare copies, and sets no deadline for a repair that is over.
+        """
+        copies = self._record.copies_before(tick)
+        is_complete = copies.has_keys and not copies.incomplete
+        return self._follows_assignment and (is_complete or copies.is_hidden)
 
     def _is_new_group_forming(self, first: Violation, tick: int) -> bool:
         """Return whether a deadline passed without a group, and a new group still has time."""

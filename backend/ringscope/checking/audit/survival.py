@@ -76,6 +76,8 @@ class Survival:
             has_all_copies = self._copies.has_keys and not self._copies.incomplete
             if has_all_copies:  # The assignment allows spare copies.
                 return holding
+            if self._copies.is_hidden and is_clean:
+                return None
         if summary.name in STATE_PROPERTIES:
             is_of_copies = summary.name in ("replicas", "convergence")
             is_replaced_by_audit = is_clean and is_of_copies and summary.is_unchecked
