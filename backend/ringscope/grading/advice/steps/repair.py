@@ -128,7 +128,7 @@ class _Repair:
         finding += f" Since the failure at tick {self.failed_at}, {seen}."
         if function.is_empty:
             finding += f" {function.name} is empty."
-            reasons = []
+            reasons: list[str] = []
         elif not (function.location or self.run.names.is_cpp):
             finding += f" Your class has no method {function.name}."
             reasons = []
