@@ -133,6 +133,7 @@ class RunEngine:
         """Add the action `line`, such as `AT 120 FAIL 3`, which must be for the next tick."""
         action = parse_line(line, self._inputs.peers, workload=self._inputs.scenario.workload)
         self._inputs = self._inputs.with_action(action)
+        self.checker.set_inputs(self._inputs)
         self.cluster.inject(action)
 
     def advance(self, until: int) -> str | None:

@@ -50,7 +50,7 @@ from ringscope.events import NodeFailed
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import EventDispatcher, EventObserver
-from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 
 if TYPE_CHECKING:
     from ringscope.checking.course.live_checks import LiveChecks
@@ -392,6 +392,10 @@ class RunChecker:
             self._checks = live_checks.LiveChecks(scenario, self.log)
             self.observers += self._checks.observers
 
+    def set_inputs(self, run: RunInputs) -> None:
+        """Replace the inputs of a live run, to which a user has added an action."""
+        self._run = run
+
     def follow(self, changes: "Sequence[PropertyChange]") -> None:
         """Use the growing list of the run's property `changes`. Without it, the run is repeated."""
         self._tolerance._run.changes = changes
@@ -475,6 +479,8 @@ def _with_built_in_store(run: RunInputs) -> RunInputs | None:
         else:
             scenario = scenario.with_(store=None)
         built_in = replace(RunInputs.of(scenario, run.seed), lines=run.lines)
+        # Injected lines are not validated, and may name a kind of message that only the node has.
+        parse_scenario(built_in.conf, run.name)
         built_in.parse_ahead()
     except ScenarioError:  # The scenario uses something that only the node has.
         return None
