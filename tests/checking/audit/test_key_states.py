@@ -46,6 +46,7 @@ def check(history, final):
         (CREATED, refused(), "lost"),
         (CREATED, timeout(80) + refused(), "lost"),
         (DELETED + operation(30, "create", "red"), refused(), "lost"),
+        (CREATED + operation(30, "delete", outcome="failure"), refused(), "lost"),
         (UPDATED, gives("green"), "wrong"),
         (CREATED, gives("green") + refused(110), "wrong"),
         (CREATED, gives("junk"), "wrong"),

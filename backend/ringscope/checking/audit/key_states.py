@@ -109,7 +109,12 @@ def _find_wrong_answers(
         else:
             calls[event.transaction] = calls[event.transaction].completed(event)
     answers = check_answers(calls.values())
-    return answers.wrong, answers.unchecked is None
+    # After a wrong answer to a write, the checker allows that the write took effect. But a delete
+    # that was refused, because its key was already lost, must not make that key intact.
+    refused = {number for number in answers.wrong if calls[number].outcome == "failure"}
+    if any(not calls[number].reads for number in refused):
+        answers = check_answers(call for number, call in calls.items() if number not in refused)
+    return {*refused, *answers.wrong}, answers.unchecked is None
 
 
 def _find_damage(
