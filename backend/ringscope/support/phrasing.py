@@ -76,7 +76,12 @@ def were_checked(n: int, noun: str) -> str:
 
 
 def capitalize(text: str) -> str:
-    """Return `text` with its first letter in upper case, and all other letters unchanged."""
+    """Return `text` with its first letter in upper case, and all other letters unchanged.
+
+    A location at its start, such as `store.py:78`, keeps the spelling of its file.
+    """
+    if re.match(r"\S+\.\w+:\d", text):
+        return text
     return text[:1].upper() + text[1:]
 
 
