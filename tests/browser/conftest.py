@@ -1,6 +1,7 @@
 """Fixtures: a server on a free port, a Chromium, and pages whose errors fail the test."""
 
 import json
+from collections import Counter
 from collections.abc import Callable, Generator, Iterator
 from contextlib import closing, suppress
 from pathlib import Path
@@ -246,3 +247,20 @@ def page(shared_tab: tuple[Tabs, Page], address: str) -> Iterator[Page]:
     page.mouse.move(0, 0)
     pause_runs(address)
     assert tabs.take_errors() == []
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """Add up the numbers of the generated test, whose stores may have run in several workers."""
+    reports = [*terminalreporter.stats.get("passed", ()), *terminalreporter.stats.get("failed", ())]
+    trials = [
+        json.loads(value) for r in reports for name, value in r.user_properties if name == "trial"
+    ]
+    if not trials:
+        return
+    counts = sum((Counter(trial["counts"]) for trial in trials), Counter())
+    met = sum((Counter(trial["met"]) for trial in trials), Counter())
+    terminalreporter.section("facts")
+    terminalreporter.line(", ".join(f"{name}: {count}" for name, count in counts.most_common()))
+    terminalreporter.line(f"Checked {met.total()} sentences and clauses of {len(met)} kinds.")
+    problems = sum(trial["problems"] for trial in trials)
+    terminalreporter.line(f"Runs with a false statement or two results: {problems}")

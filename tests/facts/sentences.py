@@ -17,6 +17,7 @@ calls.
 
 import inspect
 import re
+import traceback
 from collections import Counter
 
 #: A number, which may have commas.
@@ -31,8 +32,8 @@ KINDS = []
 _CAUSAL = re.compile(r"\b(so|because|therefore|caused?)\b(?! (far|that|many|soon))", re.IGNORECASE)
 #: Advice tells the user what to do. With another first word, it would state something.
 _ADVICE = re.compile(
-    r"(To|If|For|Or|Otherwise|Then|Add|Change|Choose|Click|Crash|End|Examine|Extend|Fix|Give|Grade"
-    r"|Move|Open|Press|Raise|Remove|Replace|Restart|Run|See|Select|Set|Try|Use|Wait|Watch)\b"
+    r"(To|If|For|Or|Otherwise|Then|Add|Change|Check|Choose|Click|Crash|End|Examine|Extend|Fix|Give"
+    r"|Grade|Move|Open|Press|Raise|Remove|Replace|Restart|Run|See|Select|Set|Try|Use|Wait|Watch)\b"
 )
 
 
@@ -87,12 +88,20 @@ class Patterns:
                     return check(run, **groups)
                 except FalseStatementError:
                     raise
-                except AssertionError as error:
-                    raise FalseStatementError(f"False ({kind}): {text!r} {error}") from error
+                except Exception as error:  # For example, the text names an unknown operation.
+                    raise FalseStatementError(
+                        f"False ({kind}): {text!r} {_locate(error)}"
+                    ) from error
         raise FalseStatementError(f"No check for this {self.name}: {text!r}")
 
 
 SENTENCES = Patterns("sentence")
+
+
+def _locate(error):
+    """Return the statement of a check that has raised `error`, and the first line of the error."""
+    message = str(error).partition("\n")[0][:200]
+    return f"[{traceback.extract_tb(error.__traceback__)[-1].line}] {message}"
 
 
 def _convert(group):

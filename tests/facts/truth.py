@@ -23,6 +23,7 @@ from ringscope.simulation.faults.network import Heal
 
 #: More than any store of these tests needs to remove a crashed peer and to repair its keys.
 RECOVERY_TICKS = 150
+ALLOWED_RECOVERY_TICKS = 50
 #: The course's own test starts this many operations in one tick.
 READS_PER_TICK = 100
 
@@ -124,7 +125,7 @@ class Truth:
             by_type[type(event)].append(event)
         return by_type
 
-    def of(self, kind, **fields):
+    def of(self, kind, /, **fields):
         """Return the events of the class `kind` that have these values in their fields."""
         return [
             event
@@ -221,6 +222,7 @@ class Truth:
     def _storage(self):
         copies = defaultdict(dict)
         lost = []
+        left = []
         for event in self.events:
             match event:
                 case e.CopyStored(value=None) | e.CopyDropped():
@@ -231,17 +233,38 @@ class Truth:
                     for key, held in copies.items():
                         if held.pop(event.peer, None) is not None:
                             lost.append((event.tick, event.peer, key))
-        return dict(copies), lost
+                            left.append(len(held))
+        return dict(copies), lost, left
 
     @property
     def copies(self):
         """For each key that was ever stored, its value on each running peer that has it."""
         return self._storage[0]
 
+    @cached_property
+    def versions(self):
+        """For each key, its version on each running peer. A deleted key has a version, too."""
+        versions = defaultdict(dict)
+        for event in self.events:
+            match event:
+                case e.CopyStored():
+                    versions[event.key][event.peer] = event.version
+                case e.CopyDropped():
+                    versions[event.key].pop(event.peer, None)
+                case e.PeerFailed() | e.PeerLeft():
+                    for held in versions.values():
+                        held.pop(event.peer, None)
+        return dict(versions)
+
     @property
     def lost_copies(self):
         """(tick, peer, key) for each copy that went down with its peer."""
         return self._storage[1]
+
+    @property
+    def copies_left(self):
+        """For each of `lost_copies`, how many copies of its key were left."""
+        return self._storage[2]
 
     # --- operations ---
 
@@ -298,7 +321,12 @@ class Truth:
     @cached_property
     def final(self):
         """What clients would read, if all faults ended now and the peers had time to recover."""
-        return FinalReads(self)
+        return FinalReads(self, RECOVERY_TICKS)
+
+    @cached_property
+    def early_final(self):
+        """The same after only the time to recover that the manual allows."""
+        return FinalReads(self, ALLOWED_RECOVERY_TICKS)
 
 
 class FinalReads:
@@ -307,9 +335,10 @@ class FinalReads:
     Attributes:
         recovered: The longer run just before the reads.
         reads: The reads of each key.
+        errors: The errors of the user's code after the end of `run`.
     """
 
-    def __init__(self, run):
+    def __init__(self, run, recovery_ticks):
         wait = run.scenario.operation_timeout + 2
         keys = sorted({op.start.key for op in run.operations.values() if op.start.writes})
         with closing(run.new_cluster(extra_ticks=5000)) as cluster:
@@ -317,7 +346,7 @@ class FinalReads:
             cluster.cancel_later_actions()
             events += advance(cluster, cluster.tick + wait)
             cluster.inject(Heal(0))
-            events += advance(cluster, cluster.tick + RECOVERY_TICKS)
+            events += advance(cluster, cluster.tick + recovery_ticks)
             self.recovered = Truth(run.scenario, run.clicks, cluster.tick, run.dropped, events)
             later = []
             reads = [Read(0, key, None, peer) for peer in cluster.live_members() for key in keys]
@@ -327,6 +356,8 @@ class FinalReads:
                 later += advance(cluster, cluster.tick + 3)
             # C++ may take this long to log a result.
             later += advance(cluster, cluster.tick + max(wait, 50))
+        errors = (event for event in [*events, *later] if isinstance(event, e.NodeFailed))
+        self.errors = [error for error in errors if error.tick >= run.tick]
         self.reads = {key: [] for key in keys}
         for operation in pair_operations(later).values():
             self.reads[operation.start.key].append(operation)
@@ -364,6 +395,32 @@ class FinalReads:
             for key, found in states.items()
             if self.is_confirmed(key) or found - {"intact", "unanswered"}
         }
+
+    @cached_property
+    def possible_states(self):
+        """For each key of `states`, the states in which a few reads through any peers find it."""
+        possible = {}
+        for key, states in self.states.items():
+            possible[key] = set(states)
+            reads = self.reads[key]
+            if len({read.found for read in reads if read.is_answered}) > 1:
+                possible[key].add("wrong")  # The peers contradict each other.
+            if any(op.start.writes and op.has_succeeded for op in self._wrong_answers(key)):
+                possible[key].add("wrong")  # It has a value that the store had to refuse.
+            if not self.recovered.scenario.code:
+                possible[key] |= self._list_states_of_first_read(key)
+            if any(read.end and read.end.logged == "unclear" for read in reads):
+                possible[key].add("unchecked")
+        return possible
+
+    def _wrong_answers(self, key):
+        return filter(self.recovered.is_wrong, self.recovered.histories[key])
+
+    def _list_states_of_first_read(self, key):
+        """In the built-in store, the first read of a key with one copy decides all later ones."""
+        values = list(self.recovered.copies.get(key, {}).values())
+        is_last_copy = len(values) == 1 and values[0] in self.recovered.allowed_values(key)
+        return {"intact", "lost"} if is_last_copy and len(self.recovered.up) > 1 else set()
 
     @property
     def damaged(self):

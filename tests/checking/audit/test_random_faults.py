@@ -1,5 +1,6 @@
-"""Click 1 to 6 random faults on correct and wrong stores, and compare with `simple_judge`.
+"""Click 1 to 6 random faults on unusual stores, and compare with `simple_checker`.
 
+`tests/facts` covers the stores on the ring with the course's settings.
 For a longer check, set `RINGSCOPE_FAULT_RUNS` to the number of runs for each store.
 """
 
@@ -9,8 +10,7 @@ from random import Random
 
 import pytest
 from tests.checking.audit.simple_checker import Clients
-from tests.checking.audit.stores import NO_REPAIR, WRONG_VALUE, Mirror, OneCopy, edited_node
-from tests.peers.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
+from tests.checking.audit.stores import Mirror, OneCopy
 
 import ringscope as rs
 from ringscope.checking.result.run_verdict import RunChecker
@@ -19,7 +19,6 @@ from ringscope.support.testcases import shipped
 from shortcuts import parse_injected
 
 pytestmark = pytest.mark.slow
-needs_cpp = pytest.mark.posix("C++ and programs with sockets")
 
 RUNS = int(os.environ.get("RINGSCOPE_FAULT_RUNS", "8"))
 TESTS = ["create", "delete", "read", "update"]
@@ -91,17 +90,8 @@ def run_and_compare(name, scenarios, **settings):
     return answers
 
 
-@pytest.mark.parametrize(
-    ("scenarios", "settings"),
-    [
-        pytest.param(TESTS, {}, id="built-in"),
-        pytest.param(TESTS, {"node": "store"}, id="on the ring"),
-        pytest.param([OFF_RING], {"node": "raft"}, id="off the ring"),
-        pytest.param(TESTS, {"node": SOLUTION, "keys": 30}, id="C++", marks=needs_cpp),
-    ],
-)
-def test_a_correct_store_is_never_broken(scenarios, settings):
-    answers = run_and_compare("correct", scenarios, **settings)
+def test_a_correct_store_off_the_ring_is_never_broken():
+    answers = run_and_compare("correct", [OFF_RING], node="raft")
     assert [story for answer, story in answers if answer.result == "broken"] == []
     assert any(fault.result == "survived" for answer, _ in answers for fault in answer.faults)
 
@@ -110,22 +100,9 @@ def assert_damage_was_found(answers):
     assert any(count_damaged(answer.keys) for answer, _ in answers)
 
 
-@pytest.mark.parametrize("edit", [WRONG_VALUE, NO_REPAIR], ids=["wrong value", "no repair"])
-def test_a_wrong_ring_store_never_survives_damage(tmp_path, edit):
-    node = edited_node(tmp_path, "store", *edit)
-    assert_damage_was_found(run_and_compare("ring", TESTS, node=node, keys=30))
-
-
 @pytest.mark.parametrize("node", [Mirror, OneCopy])
 def test_a_wrong_store_off_the_ring_never_survives_damage(node):
     assert_damage_was_found(run_and_compare("off", [OFF_RING], node=node))
-
-
-@needs_cpp
-@pytest.mark.release
-def test_wrong_cpp_never_survives_damage(tmp_path):
-    node = edited(tmp_path / "wrong", old="findNodes(pair.first)", new="vector<Node>()")
-    assert_damage_was_found(run_and_compare("C++", TESTS, node=node, keys=30))
 
 
 def test_a_built_in_store_with_one_replica_never_survives_damage():
