@@ -697,6 +697,11 @@ def write_is_gone_since(run, tick, told):
     assert all(event.tick <= tick for event in stored)
 
 
+@BANNER.fact(rf"In total, (?P<count>{N}) keys have lost a write")
+def keys_have_lost_writes(run, count):
+    assert count <= len(list_missing_writes(run))
+
+
 @BANNER.fact(
     rf"The store waits for {GROUP}(?:, which may have newer copies| to hand over keys|: too few .+)"
 )
@@ -705,12 +710,15 @@ def store_is_waiting(run, group):
 
 
 @BANNER.fact("(?P<text>.+)")
-def fault_is_active_or_test_is_named(run, text, told):
+def fault_test_or_error(run, text, told):
     """Check the sentences that have no fixed words. This pattern has to be the last one."""
     faults = (period.fault for period in run.in_force)
     clauses = [fault.format_sentence(fault.says) for fault in faults]
     titles = [test["title"] for test in told.get("tests", ())]
-    assert any(known.lower().endswith(text.lower()) for known in clauses + titles), "No check."
+    reports = (f"{error.text} {error.brief}" for error in run.of(e.NodeFailed))
+    errors = [_plain(sentence) for report in reports for sentence in split_sentences(report)]
+    is_named = any(known.lower().endswith(text.lower()) for known in clauses + titles)
+    assert is_named or _plain(text) in errors, "No check."
 
 
 # --- Events ---

@@ -126,11 +126,13 @@ function tellAnswer({ deed, answer, isAfterHarm }: NewestFault, first: Headline)
   const sentences = [...heading, ...body(answer.detail, "detail", RANKS.cause)];
   const isWorse = SEVERITIES[first.tone] > SEVERITIES[answer.tone];
   const isOtherFailure = first.tone === "bad" && !first.covers?.some((name) => answer.covers?.includes(name));
+  // An answer on damaged keys has no question until an audit has read them, but the line on these keys has one.
+  const explained = answer.key && !answer.why && first.key && first.why ? { ...answer, why: first.why } : answer;
   if (!(isWorse || isOtherFailure || first.cures))
-    return { tone: answer.tone, sentences, linked: answer, told: [answer] };
+    return { tone: answer.tone, sentences, linked: explained, told: [answer] };
   // The reason for the banner's colour must stay when space is short.
   sentences.push(...body(first.text, "detail", isWorse ? RANKS.heading : RANKS.advice));
-  const linked = isWorse ? first : answer;
+  const linked = isWorse ? first : explained;
   return { tone: linked.tone, sentences, linked, told: [answer, first] };
 }
 

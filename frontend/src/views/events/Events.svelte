@@ -163,7 +163,7 @@
     <ol aria-label="Events, the newest first" onkeydown={moveFocus} bind:this={list}>
       {#each lines as line, i (keys[i])}
         {const { tick, lastTick = tick, text, tone, why } = $derived(line)}
-        {const isQuiet = $derived(tone !== "bad" || (compact && run.status[0]?.why !== undefined))}
+        {const isQuiet = $derived(tone !== "bad" || (compact && !line.isDamage && run.status[0]?.why !== undefined))}
         {const operation = $derived(line.lastTick === undefined ? line.operation : undefined)}
         <li
           class={[
