@@ -33,8 +33,10 @@
 
   const nodeName = $derived(node?.split("@")[0]);
   const served = $derived(nodeName ? servedFiles.ofNode(nodeName) : undefined);
+  /** A name without a version stands for the newest one. */
+  const isNewest = $derived(node === nodeName || node === served?.node);
   /** Whether the node is C++ that Ringscope cannot simulate. Only the course's driver grades it. */
-  const hasNoRuns = $derived(served?.node === node && Boolean(served?.refusal));
+  const hasNoRuns = $derived(isNewest && Boolean(served?.refusal));
   /** The best name that is known for the node's file or folder. It is undefined for the built-in store. */
   const file = $derived.by(() => {
     if (!nodeName) return undefined;
@@ -127,7 +129,7 @@
     {/if}
     {#if served?.error}
       <p class="notice bad wrap" role="alert">This is the grade of an earlier version. {served.error}</p>
-    {:else if served?.node && served.node !== node}
+    {:else if served?.node && !isNewest}
       <p class="notice">
         You have saved a newer version of {file}.
         <a {...link({ name: "course", node: served.node })}>Grade the new version</a>
@@ -141,7 +143,7 @@
   {:else if !standing && !standings.failure}
     <progress aria-label="Scenarios graded" max={scenarios.length + 1} value={gradedCount}></progress>
   {/if}
-  {#if hasAllRuns && !refusal}<NextStep node={node ?? ""} isOnCoursePage />{/if}
+  {#if (hasAllRuns || grading.findings.isCpp) && !refusal}<NextStep node={node ?? ""} isOnCoursePage />{/if}
   <div class="assignments">
     {#each refusal || standings.failure ? [] : groups as { title, total, tests } (title)}
       <section class="box" aria-label={title}>
