@@ -1,4 +1,4 @@
-"""The numbers in the evidence, and the limits of the assignment, with values counted by hand."""
+"""The numbers in the evidence, and the limits of the assignment."""
 
 import pytest
 from tests.checking.audit.conftest import report_on, verdict_on
@@ -105,6 +105,13 @@ def test_a_students_store_may_crash_only_in_a_ring_of_under_three(parts, options
     [harm] = MadeUpRun(*parts, audits={0: intact()}, **options).report().ending.harms
     assert (harm.kind, harm.is_bug) == ("code", is_bug)
     assert harm.limit.startswith("fewer than three peers were running") != is_bug
+
+
+def test_a_run_that_lacks_evidence_in_a_small_ring_names_that_limit_first():
+    unanswered = timeout(100, "create", "green", via=2, replicas=(2, 3))
+    unchecked = status(1, "consistency", "open", kind="too-hard")
+    ending = MadeUpRun(*THREE_DOWN, unanswered, unchecked, **ASSIGNMENT).report().ending
+    assert "beyond the limits: fewer than three peers were running" in ending.doubts[0].text
 
 
 @pytest.mark.slow

@@ -127,7 +127,7 @@ def test_cpp_that_keeps_its_keys_elsewhere_has_not_survived_their_loss(tmp_path)
 
 @needs_cpp
 def test_a_removal_is_a_bug_unless_a_fault_has_already_divided_the_group(tmp_path):
-    hasty = "> (par->getcurrtime() == 400 ? 1 : TREMOVE)"
+    hasty = "> (par->getcurrtime() == 400 && list.size() < 10 ? 1 : TREMOVE)"
     node = edited(tmp_path / "hasty", "MP1Node.cpp", "> TREMOVE", hasty)
     assert report_on("create", "AT 200 FAIL 3", node=node, keys=5).result == "broken"
     report = report_on("create", SPLIT, node=node, keys=5)
@@ -135,15 +135,15 @@ def test_a_removal_is_a_bug_unless_a_fault_has_already_divided_the_group(tmp_pat
 
 
 @needs_cpp
-def test_the_removal_of_a_restarted_peer_belongs_to_its_restart_and_is_beyond_limits(tmp_path):
+def test_a_restart_does_not_excuse_a_removal_that_the_run_has_without_it(tmp_path):
     hasty = "> TREMOVE || (list[i].id == 3 && member->addr.id() == 2 && par->getcurrtime() == 230)"
     node = edited(tmp_path / "hasty", "MP1Node.cpp", "> TREMOVE", hasty)
-    for peer, result in (3, "beyond_limits"), (4, "broken"):
+    for peer in 3, 4:
         report = report_on(
             "create", f"AT 200 FAIL {peer}\nAT 201 RESTART {peer}", node=node, keys=1
         )
         [answer] = report.faults
-        assert (answer.result, answer.guarantee, answer.tick) == (result, "accuracy", 230)
+        assert (answer.result, answer.guarantee, answer.tick) == ("broken", "accuracy", 230)
 
 
 @needs_cpp

@@ -6,7 +6,7 @@ from ringscope.checking.audit.attribution import Harm
 from ringscope.checking.audit.finding import DAMAGED_KEYS
 from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.report import ToleranceReport
-from ringscope.checking.audit.wording import describe_damage, name_faults, name_harm
+from ringscope.checking.audit.wording import describe_damage, describe_limit, name_faults, name_harm
 from ringscope.checking.history.incidents import Incident
 
 
@@ -27,7 +27,7 @@ def report_harm(
     keys = period.audit.keys if period.audit else None
     sentences = [harm.text]
     if limit:
-        sentences.append(f"This is beyond the limits: {limit.clause}.")
+        sentences.append(describe_limit(limit))
     kinds = {finding.kind}
     if other:
         sentences.append(other.text)

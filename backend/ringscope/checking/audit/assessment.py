@@ -17,6 +17,7 @@ from contextlib import closing
 from msgspec.structs import replace
 
 from ringscope.checking.audit.answers import report_harm, report_untested
+from ringscope.checking.audit.assignment import SMALL_RING
 from ringscope.checking.audit.attribution import Harm, attribute, rank_harm
 from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.ending import Ending, FinalDoubt, FinalHarm, HarmKind
@@ -41,6 +42,7 @@ from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.unsupported import describe_unsupported
 from ringscope.checking.audit.wording import (
     describe_damage,
+    describe_limit,
     describe_missing_answer,
     name_faults,
     survival_headline,
@@ -358,7 +360,12 @@ def _list_doubts(
     given_up = {finding.guarantee for finding in period.findings if finding.guarantee}
     run = period.run
     is_overloaded = run.scenario.code and run.record.faults_before(period.tick).too_many_down()
-    for doubt in survival.list_doubts():
+    doubts = list(survival.list_doubts())
+    for finding in period.findings:
+        # In a ring that is too small for any answer, a run cannot get the evidence that it lacks.
+        if doubts and finding.timeouts and finding.limit and finding.limit.name == SMALL_RING:
+            yield FinalDoubt("too-many-down", f"{finding.text} {describe_limit(finding.limit)}")
+    for doubt in doubts:
         if doubt.kind == "too-early" and is_overloaded and doubt.guarantee in _NEED_ENOUGH_PEERS:
             doubt = doubt._replace(kind="too-many-down")
         if doubt.kind == "removal" or doubt.guarantee not in given_up:

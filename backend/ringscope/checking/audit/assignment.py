@@ -29,7 +29,7 @@ from ringscope.support.phrasing import peer_set, pluralize, verb
 _REQUEST_TICKS = 1
 #: The course's `findNodes` returns no replica if the ring has fewer peers.
 _MIN_RING_PEERS = 3
-_SMALL_RING = "small-ring"
+SMALL_RING = "small-ring"
 _NEEDS_THREE = "and the assignment needs three replicas"
 
 
@@ -78,7 +78,7 @@ def find_small_ring(
     faults = record.faults_before(tick + 1)
     first_use = record.operations[0].tick if record.operations else tick
     if _count_fewest_peers(faults, min(first_use, tick)) < _MIN_RING_PEERS:
-        return Limit(_SMALL_RING, f"fewer than three peers were running, {_NEEDS_THREE}")
+        return Limit(SMALL_RING, f"fewer than three peers were running, {_NEEDS_THREE}")
     actions = (incident.action for incident in faults.incidents.all)
     if subject is None or not any(action and not record.is_scripted(action) for action in actions):
         return None
@@ -89,7 +89,7 @@ def find_small_ring(
         peer = subject.peer
         is_small = record.is_complete(tick) and _count_listed(record, subject) < _MIN_RING_PEERS
     if is_small:
-        return Limit(_SMALL_RING, f"peer {peer} knew fewer than three peers, {_NEEDS_THREE}")
+        return Limit(SMALL_RING, f"peer {peer} knew fewer than three peers, {_NEEDS_THREE}")
     return None
 
 

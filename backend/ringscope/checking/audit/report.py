@@ -14,7 +14,7 @@ FaultTolerance = Literal["survived", "beyond_limits", "broken", "unchecked"]
 #: What has caused the harm that an answer reports:
 #: - "added": The run has less of this harm without the faults that the user added.
 #: - "other": The run has as much of it without them.
-#: - "uncertain": The difference may be chance.
+#: - "uncertain": The run has a little less of it without them, but the random draws differ, too.
 #: - "": There is no harm or no added fault, or the cause is not known.
 Blame = Literal["added", "other", "uncertain", ""]
 

@@ -188,7 +188,7 @@ class Survival:
         crashes in it.
         """
         holding = self._list_holding()
-        clauses = []
+        clauses: list[str] = []
         if "completeness" in holding:
             clauses += self._describe_lists(incidents)
         data = list(self._describe_data(period))

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from ringscope.checking.audit.finding import AUDIT_ERROR, DAMAGED_KEYS, UNHELD_KEYS, Finding
 from ringscope.checking.audit.report import KeyCounts
-from ringscope.checking.audit.unanswered import Unanswered
+from ringscope.checking.audit.unanswered import Limit, Unanswered
 from ringscope.checking.history.incidents import Incident
 from ringscope.events import OperationEnded
 from ringscope.support.phrasing import join_words, name_peers, pluralize, verb
@@ -135,6 +135,11 @@ def name_harm(finding: Finding, keys: KeyCounts | None) -> str:
         if keys and getattr(keys, state) == finding.cases:
             words = _KEY_STATES[state]
     return f"{pluralize(finding.cases, 'key')} {verb(finding.cases, *words)}"
+
+
+def describe_limit(limit: Limit) -> str:
+    """Return the sentence that follows harm for which `limit` is exceeded."""
+    return f"This is beyond the limits: {limit.clause}."
 
 
 def describe_final_read(read: OperationEnded) -> str:
