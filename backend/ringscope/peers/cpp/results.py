@@ -192,7 +192,7 @@ class LoggedClients(NodeClients):
 
         chosen = self._choose(candidates, answer, student_id)
         if not waiting:
-            possible = self._list_resembling(answer, student_id, is_known=is_known)
+            possible = list(self._list_resembling(answer, student_id, is_known=is_known))
         for number in possible:
             if number != chosen and number in self.pending:
                 self._logged[number] = "unclear", line
