@@ -6,7 +6,15 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.legible import expect_legible
 from tests.browser.main_job import READ_CONF
-from tests.browser.workbench import expect_tick, fetch_grade, part, sentences, status, visit
+from tests.browser.workbench import (
+    expect_text,
+    expect_tick,
+    fetch_grade,
+    part,
+    sentences,
+    status,
+    visit,
+)
 
 pytestmark = pytest.mark.slow
 
@@ -114,6 +122,7 @@ def test_lost_keys_have_a_why_in_the_banner_the_events_and_the_grade(page, run_a
         open_tick(page, path, 699)
         place.get_by_role("button", name="Why?").click()
         expect(page).to_have_url(re.compile("why=key%3D"))
+        expect_text(page, re.compile(r"crashed.*, so key \w+ is lost\."))
 
 
 def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):

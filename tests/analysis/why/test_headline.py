@@ -177,3 +177,25 @@ def test_why_command_prints_the_proof_and_the_messages_only_with_full():
     for rest in ("Without AT 225 FAIL REPLICAS 2 banut, the operation would", "[message"):
         assert rest in printed("--full")
         assert rest not in printed()
+
+
+@pytest.mark.parametrize(
+    ("lines", "steps"),
+    [
+        (
+            "AT 12 LEAVE 1\nAT 12 CREATE k a VIA 2\nAT 13 DELETE k VIA 2\nAT 13 JOIN 1\n"
+            "AT 16 READ k VIA 2",
+            ["Peer 2 ran delete(key='k')"],
+        ),
+        (
+            "AT 12 CREATE k a VIA 2\nAT 15 CUT FROM 3 TO 1 UNTIL 16\nAT 15 DELETE k VIA 3\n"
+            "AT 18 LEAVE 2\nAT 25 READ k VIA 3",
+            ["Peer 3 ran delete(key='k')", "was cut off (AT 15 CUT FROM 3 TO 1 UNTIL 16)"],
+        ),
+    ],
+)
+def test_short_form_shows_the_request_that_the_cause_has_disturbed(lines, steps):
+    code = edited_node("store.py", "", "")
+    explanation = checked(f"MAX_NNB: 3\nTICKS: 30\n{lines}", WhyProperty("consistency"), code)
+    assert explanation.without
+    assert [step for step in steps if step not in repr(explanation)] == []

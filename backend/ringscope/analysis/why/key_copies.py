@@ -101,11 +101,11 @@ def _explain_damage(rerun: Rerun, audits: KeyAudits, damaged: KeyDamaged) -> Exp
     roots = minimal_causes(happens_without, near, history.incidents.all)
     others = [incident for incident in history.stops_and_restarts() if incident not in roots]
     steps = in_order(
+        incident_steps(roots),
+        as_essential(incident_steps(others, "cause")),
         history.copy_steps(),
         history.write_steps(),
         list(missed.steps())[-_MISSING:],
-        incident_steps(roots),
-        as_essential(incident_steps(others, "cause")),
     )
     steps += as_essential([new_step(history.holders())])
     read = _describe_read(rerun, damaged, audits.checked_keys()[key].read)

@@ -1,5 +1,7 @@
 """Checks of the facts about client operations and the copies of their keys."""
 
+from operator import attrgetter
+
 from tests.analysis.why.fact_checks.common import has_ended, of, shows, stored_by
 
 from ringscope import events as e
@@ -104,9 +106,9 @@ def _(fact, run, refs=()):
     newest = max(stored, key=lambda event: event.version)
     copies = run.copies(fact.key, fact.tick)
     assert fact.value == newest.value
-    assert {*fact.peers} == {
-        peer for peer, copy in copies.items() if copy.version == newest.version
-    }
+    # A user's store has no versions of its own, so its copies are equal if their values are.
+    same = attrgetter("value" if run.scenario.capabilities.recovery.is_strict else "version")
+    assert {*fact.peers} == {peer for peer, copy in copies.items() if same(copy) == same(newest)}
     assert all(run.is_up(peer, fact.tick) and peer not in fact.peers for peer in fact.lacking)
 
 

@@ -258,6 +258,9 @@ class NodeOutcome(ExplainedOutcome):
             story.keep_trail(trail)
             for other, lineage in contradicted[:_MAX_CONTRADICTED]:
                 story.keep(overlooked_calls(flow, trail, other, lineage))
+                # A fault can change a peer's ring, and with it the receivers of a request.
+                if self._faults and _has_other_receivers(lineage.calls, lineage_calls):
+                    story.keep(lineage.calls[:1])
         else:
             story.keep(end)
         story.show_causes(self._faults, run.incidents, last)
@@ -427,6 +430,15 @@ def _find_last_create_or_delete(calls: Sequence[Call], until: int) -> tuple[int,
             if operation.deletes or not operation.needs_key:
                 found.append((call.ended, call.transaction, call.kind))
     return max(found, default=None)
+
+
+def _has_other_receivers(calls: Sequence[HandlerCall], others: Sequence[HandlerCall]) -> bool:
+    """Return whether the first calls of two operations both sent to several, but other, peers."""
+    if not (calls and others):
+        return False
+    targets = {message.traced.target for message in calls[0].sent}
+    other_targets = {message.traced.target for message in others[0].sent}
+    return min(len(targets), len(other_targets)) > 1 and targets != other_targets
 
 
 def _gained(call: HandlerCall) -> list[str]:
