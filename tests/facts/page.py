@@ -9,8 +9,10 @@ from typing import NamedTuple
 
 from playwright.sync_api import expect
 from tests.browser.workbench import status, visit
+from tests.facts import guarantees  # noqa: F401 (It registers its checks.)
 from tests.facts.sentences import (
     PEERS,
+    SENTENCES,
     FalseStatementError,
     N,
     Patterns,
@@ -718,7 +720,9 @@ def fault_test_or_error(run, text, told):
     reports = (f"{error.text} {error.brief}" for error in run.of(e.NodeFailed))
     errors = [_plain(sentence) for report in reports for sentence in split_sentences(report)]
     is_named = any(known.lower().endswith(text.lower()) for known in clauses + titles)
-    assert is_named or _plain(text) in errors, "No check."
+    if not is_named and _plain(text) not in errors:
+        # The banner quotes the same sentences about guarantees as the result does.
+        SENTENCES.check(text, run, told)
 
 
 # --- Events ---
