@@ -102,7 +102,7 @@ def test_each_statement_is_true_and_all_interfaces_give_one_result(
     code = store.write(tmp_path)
     with opening(browser, tmp_path, code) as (address, page):
         trial = Trial(store, code, tmp_path, lambda path, body: ask(f"{address}/api{path}", body))
-        for seed in read_seeds(3):
+        for seed in read_seeds(store, 4):
             is_on_page = Random(f"page {store.name} {seed}").random() < PAGE_SHARE
             trial.play(seed, partial(check_page, page) if is_on_page else None)
         record_property("trial", json.dumps(trial.summarize()))

@@ -58,6 +58,7 @@ _CHANGES = {
     "restart": (e.PeerStarted, "RESTART JOIN"),
     "addition": (e.PeerStarted, "JOIN"),
 }
+_HEALING = ("HEAL", "RESUME", "FORGET")
 _NOUN = "|".join([*_LASTING, *_CHANGES])
 _NUMBER_WORDS = {"six": 6, "seven": 7, "eight": 8, "nine": 9, "ten": 10}
 _GROUP = rf"((?:{_NOUN})(?:(?:, | and )(?:{_NOUN}))*)(?: of ({PEERS}|\w+ peers))?"
@@ -93,7 +94,7 @@ def check_fault_names(text, run, told, *, is_complete=False):
     if match := re.fullmatch(r"(\d+) faults", name):
         assert int(match[1]) <= len(faults)
         if is_complete and int(match[1]) < len(faults):
-            lasting = [f for f in faults if first_word(f) not in ("HEAL", "RESUME", "FORGET")]
+            lasting = [f for f in faults if first_word(f) not in _HEALING]
             assert int(match[1]) >= sum(not has_no_effect(run, fault) for fault in lasting)
         return
     assert re.fullmatch(rf"{_GROUP}(?:(?:, | and ){_GROUP})*", name), "unknown name"
@@ -415,7 +416,9 @@ def harm_is_beyond_the_limits(run, told, limit):
 @fact(r"Without your (?P<noun>faults?), (?P<clause>.+)", repeats_run=True)
 def without_your_faults(run, told, noun, clause):
     faults = list_own_faults(run, told)
-    assert (len(faults) == 1) == (noun == "fault")
+    # A line that only ends a fault need not count as one.
+    harmful = [fault for fault in faults if first_word(fault) not in _HEALING]
+    assert len(harmful) <= 1 if noun == "fault" else len(faults) > 1
     CONTROLS.check(clause, run.at(told.get("end", run.tick)).without(faults), {})
 
 
@@ -637,4 +640,6 @@ def effects_are_checked_later(run, told, tick):
 @fact(rf"(?P<name>{GUARANTEE}) was not checked")
 def guarantee_not_checked(run, told, name):
     """The next sentence gives the reason, and has its own check."""
-    assert told["grade"]["verdict"]["outcome"] != "passed" or "since" in told
+    run = in_scope(run, told)
+    assert name != "code" or not run.of(e.NodeFailed)
+    assert name != "consistency" or not run.wrong_answers

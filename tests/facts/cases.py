@@ -92,6 +92,7 @@ STORES = [
         "C++ with a slow detector", False, cpp_store("TREMOVE = 20", "TREMOVE = 120", "MP1Node.cpp")
     ),
 ]
+BY_NAME = {store.name: store for store in STORES}
 
 
 def as_parameters(stores):
@@ -136,6 +137,16 @@ def draw_case(store, code, seed):
         with suppress(rs.ScenarioError):  # For example, C++ needs three peers for its keys.
             scenario = load(text, code)
             return Case(store, code, seed, text, scenario, draw_clicks(scenario, random))
+
+
+def write_case(store, code, text, lines):
+    """Return a case with the clicks in `lines`, such as "AT 60 FAIL 2"."""
+    scenario = load(text, code)
+    clicks = []
+    for line in lines:
+        _, tick, action = line.split(" ", 2)
+        clicks.append(parse_injected(action, int(tick), scenario, clicks))
+    return Case(store, code, scenario.seed, text, scenario, tuple(clicks))
 
 
 def load(text, code):

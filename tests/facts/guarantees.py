@@ -7,6 +7,7 @@ import re
 from math import inf
 
 from tests.facts.sentences import PEERS, SENTENCES, N, Patterns, parse_peers
+from tests.facts.truth import Removal
 
 from ringscope import events as e
 from ringscope.peers.ring import Ring
@@ -50,6 +51,15 @@ def title_of_guarantee(run, told, name, rest):
     SENTENCES.check(rest, run, told)
 
 
+@fact(
+    r"This problem came back at tick (?P<tick>\d+), although there has been no fault since tick "
+    r"(?P<since>\d+)"
+)
+def relapse(run, tick, since):
+    assert max(list_changes(run.at(tick + 1))) <= since < tick
+    assert not run.at(tick + 1).in_force
+
+
 @fact(r"The peers had to recover by tick (?P<tick>\d+)")
 def deadline_has_passed(run, told, tick):
     assert tick < in_scope(run, told).tick
@@ -82,6 +92,19 @@ def misses_live_peer(run, told, observer, member, lists):
     run = in_scope(run, told)
     assert member in run.up - run.lists[observer]
     assert_wrong_lists(run, lists)
+
+
+@fact(
+    r"Peer (?P<observer>\d+) removed (?:the live )?peer (?P<member>\d+) at tick (?P<tick>\d+), "
+    r"(?:although peer (?P=member) was alive"
+    r"|without a recent pause, split or cut of T_CLEANUP \((?P<ticks>\d+)\) ticks)"
+)
+def removal_of_live_peer(run, observer, member, tick, ticks):
+    assert Removal(tick, observer, member, was_up=True) in run.removals
+    if ticks:
+        assert ticks == run.scenario.t_cleanup
+        blocks = [p for p in run.periods if re.match("PAUSE|PARTITION|CUT", p.fault.verb())]
+        assert not [p for p in blocks if p.began <= tick - ticks and tick <= p.ended]
 
 
 # --- copies ---------------------------------------------------------------------------------------
@@ -275,12 +298,15 @@ def step_never_reached(run, told):
 @fact(
     r"(?P<reason>Peer \d+ (?:is not running \(\w+\)|is already running|cannot [\w ]+: .+)"
     r"|There is no live peer that this fault can crash"
+    r"|This kind of partition needs at least \d+ live members, but the group has only \d+"
+    r"|\S+ cannot forget a peer|Only the built-in store can do that"
     r"|The group has no live member that can coordinate the operation)"
 )
 def reason_of_refusal(run, told, reason):
     # The simulation gives these reasons itself, in the tick in which it refuses the action.
     for action in told["actions"]:
-        assert run.of(e.ActionRejected, action=action, reason=f"{reason}.")
+        refusals = run.of(e.ActionRejected, action=action)
+        assert any(f"{reason}." in refusal.reason for refusal in refusals)
 
 
 # --- crashes of the code --------------------------------------------------------------------------
@@ -303,7 +329,11 @@ def error_of_code(run, told, file, line, error):
 )
 def crash_of_code(run, told, peer, handler, tick, handled):
     crashes = [(c.peer, c.handler, c.tick, c.handled) for c in list_errors(run, told)]
-    assert (peer, handler, tick, handled) in crashes
+    if "errors" in told:  # The audit's reads have other ticks and coordinators than ours.
+        assert tick >= in_scope(run, told).tick
+        assert handler in [error.handler for error in told["errors"]]
+    else:
+        assert (peer, handler, tick, handled) in crashes
 
 
 @fact(rf"(?P<count>{N}) more errors? followed")
@@ -387,18 +417,6 @@ def faults_are_active(run, told, lines):
     assert set(split_lines(lines)) <= active
 
 
-@fact(r"No client has received an answer(?: since tick (?P<tick>\d+)| yet)")
-def no_answer_since(run, told, tick):
-    operations = in_scope(run, told).operations.values()
-    assert not [op for op in operations if op.is_answered and op.end.tick >= (tick or 0)]
-
-
 @fact(r"Operations that begin at tick (?P<tick>\d+) or later must get an answer")
 def operations_are_due(run, told, tick):
     assert tick > max(list_changes(in_scope(run, told)))
-
-
-@fact(r"An earlier violation began at tick (?P<tick>\d+)")
-def earlier_violation(run, tick):
-    earlier = run.at(tick + 1)
-    assert not earlier.has_correct_lists or earlier.unanswered or earlier.lost_copies

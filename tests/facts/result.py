@@ -119,12 +119,6 @@ def crash_is_a_bug(run):
     assert run.of(e.NodeFailed)
 
 
-@fact(rf"This run cannot tell whether {CODE} has a bug")
-def blame_is_unknown(run, told, code):
-    assert_code_is_named(run, code)
-    assert told["grade"]["verdict"]["cause"] not in ("bug", "code")
-
-
 @fact(r"The (?P<subject>faults are|scenario is) beyond the limits: (?P<limit>.+)")
 def beyond_the_limits(run, told, subject, limit):
     assert run.applied or subject == "scenario is"

@@ -28,6 +28,8 @@ PEERS = r"peers? \d+(?:(?:, | and | to |[-–])\d+)*"
 MET = Counter()
 #: The name of each registered kind.
 KINDS = []
+#: For each kind that is a fact, the name of the module with its check.
+FACT_MODULES = {}
 
 _CAUSAL = re.compile(r"\b(so|because|therefore|caused?)\b(?! (far|that|many|soon))", re.IGNORECASE)
 #: Advice tells the user what to do. With another first word, it would state something.
@@ -58,6 +60,7 @@ class Patterns:
 
         def register(check):
             self._add(check.__name__, pattern, check)
+            FACT_MODULES[KINDS[-1]] = check.__module__.rpartition(".")[2]
             return check
 
         return register

@@ -7,27 +7,14 @@ from pathlib import Path
 
 import pytest
 from tests.facts import truth
-from tests.facts.cases import STORES, Case, draw_case, load, read_test
+from tests.facts.cases import BY_NAME, draw_case, read_test, write_case
 from tests.facts.interfaces import Shown, click, list_differences
 from tests.facts.sentences import Patterns, list_false_statements
 from tests.facts.trial import grade_in_process, list_problems
 from tests.facts.truth import Truth
 from tests.server.conftest import client  # noqa: F401
 
-from shortcuts import parse_injected
-
-BY_NAME = {store.name: store for store in STORES}
 THREE_KEYS = "MAX_NNB: 3\nTICKS: 200\n" + "".join(f"AT 40 CREATE {key} a\n" for key in "xyz")
-
-
-def write_case(store, code, text, lines):
-    """Return a case with the clicks in `lines`, such as "AT 60 FAIL 2"."""
-    scenario = load(text, code)
-    clicks = []
-    for line in lines:
-        _, tick, action = line.split(" ", 2)
-        clicks.append(parse_injected(action, int(tick), scenario, clicks))
-    return Case(store, code, scenario.seed, text, scenario, tuple(clicks))
 
 
 def check(case):

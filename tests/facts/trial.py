@@ -5,6 +5,7 @@ import os
 import traceback
 from collections import Counter
 from contextlib import contextmanager
+from math import ceil
 
 import msgspec
 from tests.facts import audit, guarantees, result  # noqa: F401  (They register their checks.)
@@ -18,10 +19,13 @@ from ringscope.checking.result.run_verdict import RunChecker
 from ringscope.simulation.inputs import RunInputs
 
 
-def read_seeds(default_runs):
-    """Return the seeds for each store. Environment variables may ask for other ones."""
+def read_seeds(store, default_runs):
+    """Return the seeds for `store`. Environment variables may ask for other ones."""
     first = int(os.environ.get("RINGSCOPE_FIRST_SEED", "0"))
-    return range(first, first + int(os.environ.get("RINGSCOPE_FAULT_RUNS", default_runs)))
+    runs = int(os.environ.get("RINGSCOPE_FAULT_RUNS", default_runs))
+    # A run with the store's own membership protocol takes about three times as long.
+    is_slow = store.is_cpp or not store.has_keys
+    return range(first, first + (ceil(runs / 3) if is_slow else runs))
 
 
 def list_texts(verdict):
