@@ -289,11 +289,6 @@ def key_counts(run, told, counts):
     check_key_counts(counts, in_scope(run, told), told)
 
 
-@fact(rf"At the end of the run, (?P<counts>{KEY_COUNTS})")
-def key_counts_at_the_end(run, counts):
-    check_key_counts(counts, run, {})
-
-
 def is_confirmed_to_exist(run, key):
     writes = [op for op in run.histories[key] if op.start.writes and op.has_succeeded]
     return bool(writes) and max(writes, key=lambda op: op.end.tick).written is not None

@@ -26,6 +26,9 @@ def list_wrong_outcomes(case, grade, run):
         yield f"A correct store is accused: {verdict['summary']}"
     if has_bug and outcome != "failed":
         yield f"A run with a bug has not failed: {verdict['summary']}"
+    has_survived = bool(ending["faults"]) and not (ending["harms"] or ending["doubts"])
+    if (verdict["fault_tolerance"] == "survived") != has_survived:
+        yield f"The faults are {verdict['fault_tolerance']}, but the result rests on {ending}."
     if outcome == "passed" and not is_unchanged_test(run):
         if run.final.damaged:
             yield f"A run has passed with the damaged keys {sorted(run.final.damaged)}."

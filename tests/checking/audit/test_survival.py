@@ -295,17 +295,25 @@ def test_harm_after_the_last_answer_has_no_blame_and_names_no_fault():
 
 
 @pytest.mark.parametrize(
-    ("later", "expected"),
+    ("later", "expected", "at_end"),
     [
-        ([], ("beyond_limits", "added", "lost-replicas")),
-        ([*TWO_DOWN, timeout(150)], ("beyond_limits", "added", "lost-replicas")),
-        ([status(150, "invariant")], ("broken", "", "")),
+        ([], ("beyond_limits", "added", "lost-replicas"), ("survived", "", "")),
+        (
+            [*TWO_DOWN, timeout(150)],
+            ("beyond_limits", "added", "lost-replicas"),
+            ("beyond_limits", "", "no-quorum"),
+        ),
+        ([status(150, "invariant")], ("broken", "", ""), ("broken", "", "")),
     ],
 )
-def test_the_users_harm_leads_unless_other_harm_is_worse(later, expected):
-    report = MadeUpRun(added(CRASH), *later, audits={40: lost("tea"), 100: intact()}).report()
-    assert (report.result, report.blame, report.limit) == expected
-    assert report.keys == KeyCounts(intact=1)
+def test_the_users_harm_leads_until_the_last_audit_unless_other_harm_is_worse(
+    later, expected, at_end
+):
+    run = MadeUpRun(added(CRASH), *later, audits={40: lost("tea"), 100: intact()})
+    so_far, last = run.report(199), run.report()
+    assert (so_far.result, so_far.blame, so_far.limit) == expected
+    assert (last.result, last.blame, last.limit) == at_end
+    assert last.keys == KeyCounts(intact=1)
 
 
 @pytest.mark.parametrize(
@@ -325,10 +333,10 @@ def test_a_restart_undoes_the_harm_if_it_brings_all_lost_keys_back(
     before, after, meanwhile, result, restored
 ):
     faults = added(CRASH), added("AT 100 RESTART 5 KEEP")
-    report = MadeUpRun(*faults, meanwhile, audits={41: before, 101: after}).report()
+    report = MadeUpRun(*faults, meanwhile, audits={41: before, 101: after}).report(199)
     assert (report.result, report.restored) == (result, restored)
     assert [answer.restored for answer in report.faults] == [0, restored]
-    assert ("brought" in report.text) == bool(restored)
+    assert ("brought" in report.faults[1].text) == bool(restored)
 
 
 @pytest.mark.parametrize(("between", "restored"), [([], 2), ([added("AT 103 FAIL 3")], 1)])
@@ -416,11 +424,12 @@ def test_a_restart_that_brings_back_only_some_keys_is_named_for_that_and_not_bla
     assert "brought" in answer.headline
 
 
-def test_a_loss_stays_harm_if_no_restart_follows_it():
+def test_a_loss_that_has_healed_stays_the_harm_of_its_fault():
     missing = status(40, "durability", "open", kind="missing-write", key="tea", peers=(4, 5))
     healed = status(100, "durability", "holds")
-    run = MadeUpRun(added(CRASH), missing, healed, audits={0: Audit(0)})
-    assert run.report().result == "beyond_limits"
+    report = MadeUpRun(added(CRASH), missing, healed, audits={0: Audit(0)}).report()
+    assert report.faults[0].result == "beyond_limits"
+    assert (report.result, report.ending.harms) == ("survived", ())
 
 
 @pytest.mark.parametrize(
@@ -525,9 +534,10 @@ def test_a_node_without_clients_does_not_wait_for_one():
     assert answer.closed == 40 + 50 + 2
 
 
-def test_the_headline_of_a_live_run_names_all_survived_faults():
-    report = MadeUpRun(added(CRASH), added("AT 100 FAIL 4")).report(150)
-    assert report.headline == "Survived your crash of peers 4 and 5"
+def test_the_headline_names_the_last_survived_fault_and_at_the_end_all_of_them():
+    run = MadeUpRun(added(CRASH), added("AT 100 FAIL 4"))
+    assert run.report(150).headline == "Survived your crash of peer 4"
+    assert run.report().headline == "Survived your crash of peers 4 and 5"
 
 
 def test_the_headline_names_only_the_faults_before_the_harm():
@@ -563,9 +573,9 @@ def test_harm_in_the_last_episode_is_not_summarised_as_survived():
     assert outline(run.report(160)) == RECOVERING
 
 
-def test_a_run_with_restored_keys_is_not_summarised_as_survived():
+def test_a_live_run_with_restored_keys_is_not_summarised_as_survived():
     faults = added(CRASH), added("AT 100 RESTART 5 KEEP")
-    report = MadeUpRun(*faults, audits={41: lost("tea"), 101: intact()}).report()
+    report = MadeUpRun(*faults, audits={41: lost("tea"), 101: intact()}).report(199)
     assert report.headline == report.faults[1].headline
 
 

@@ -7,18 +7,20 @@ The first of these rules that applies gives the result:
 3. Something is not explained, not checked or not recovered yet: "unchecked".
 4. Otherwise: "survived".
 
-The faults that a user adds get their own answers (`episode_answer`). The answer for the whole run
-combines them with the harm between the episodes, and with an audit at the end of the run.
+The faults that a user adds get their own answers (`episode_answer`). At the end, the answer for the
+whole run rests on the same harm and doubts as its `Ending`, from which the result is decided.
 """
 
 from collections.abc import Iterator, Sequence
 from contextlib import closing
+from functools import cached_property
+from itertools import product
 
 from msgspec.structs import replace
 
 from ringscope.checking.audit.answers import report_harm, report_untested
 from ringscope.checking.audit.assignment import SMALL_RING
-from ringscope.checking.audit.attribution import Harm, attribute, rank_harm
+from ringscope.checking.audit.attribution import Harm, attribute
 from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.ending import Ending, FinalDoubt, FinalHarm, HarmKind
 from ringscope.checking.audit.episode_answer import EpisodeAnswer
@@ -37,16 +39,10 @@ from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.key_audit import Audit, list_misread_keys
 from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
-from ringscope.checking.audit.report import ToleranceReport, rank_of
+from ringscope.checking.audit.report import Blame, ToleranceReport, rank_of
 from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.unsupported import describe_unsupported
-from ringscope.checking.audit.wording import (
-    describe_damage,
-    describe_limit,
-    describe_missing_answer,
-    name_faults,
-    survival_headline,
-)
+from ringscope.checking.audit.wording import describe_limit, describe_missing_answer, name_faults
 from ringscope.checking.properties import PropertySummary, faults, new_monitor, summarize_properties
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.fault import Fault
@@ -75,6 +71,7 @@ _HARM_KINDS: dict[str, HarmKind] = {
 }
 #: A node owes these only while no more peers are down than it tolerates.
 _NEED_ENOUGH_PEERS = ("progress", "convergence", "eventually")
+_BLAMES_OF_USER: tuple[Blame, ...] = "added", "uncertain"
 
 
 class ToleranceChecker:
@@ -107,16 +104,16 @@ class ToleranceChecker:
         audit = self._run.audit(tick) if needs_audit else None
         planned = {transaction for answer in answers for transaction in answer.planned}
         period = Period(self._run, None, tick, audit, properties, planned)
-        report = _WholeRun(period, answers).report() if answers else _report_own_faults(period)
+        whole = _WholeRun(period, answers)
         latest = _find_last_with_keys([*(answer.period.audit for answer in answers), audit])
         return replace(
-            report,
+            whole.report() if has_ended or not answers else whole.report_so_far(),
             exempt=tuple(sorted(period.exempt_names)),
             keys=latest.keys if latest else None,
             misread=tuple(list_misread_keys(latest, self._record)) if latest else (),
             restored=sum(answer.report.restored for answer in answers),
             faults=tuple(answer.publish() for answer in answers),
-            ending=conclude(period, answers) if has_ended else None,
+            ending=whole.conclude() if has_ended else None,
         )
 
     def _may_hide_damage(self, tick: int) -> bool:
@@ -166,152 +163,124 @@ def _find_last_with_keys(audits: Sequence[Audit | None]) -> Audit | None:
     return None
 
 
-def _report_own_faults(period: Period) -> ToleranceReport:
-    """Return the answer for a run that has only the faults of its scenario."""
-    incidents = list_incidents(period.run.record.faults_before(period.tick))
-    if period.findings:
-        return report_harm(period, Harm(period.findings[0]), incidents, is_added=False)
-    if not incidents:
-        return report_untested("no fault has taken effect.")
-    return Survival(period, incidents).report("the")
-
-
-def _outranks(finding: Finding, harm: Harm) -> bool:
-    """Return whether a `finding` of the whole run matters more than the `harm` in an episode."""
-    if finding.result == harm.finding.result:
-        return harm.blame not in ("added", "uncertain")
-    return rank_of(finding.result) < rank_of(harm.finding.result)
-
-
 class _WholeRun:
-    """Combines the `answers` for the user's faults with the rest of `period`, the run so far."""
+    """The harm and the doubts in `period`, the run so far. `answers` are for the user's faults."""
 
     def __init__(self, period: Period, answers: Sequence[EpisodeAnswer]) -> None:
         self._period = period
         self._answers = answers
-        self._effective = [answer for answer in answers if answer.incidents]
-        self._faults = [fault for answer in answers for fault in answer.episode.faults]
-        self._incidents = list_incidents(period.run.record.faults_before(period.tick), self._faults)
-        self._restorations = [answer.restoration for answer in answers if answer.restoration]
+        if answers:
+            self._incidents = [incident for answer in answers for incident in answer.incidents]
+        else:
+            self._incidents = list_incidents(period.run.record.faults_before(period.tick))
+        self._name = ""
+        if self._incidents:
+            self._name = f"{'your' if answers else 'the'} {name_faults(self._incidents)}"
+
+    def conclude(self) -> Ending:
+        """Return all harm and all doubts. The worst harm alone could hide what fails the run."""
+        harms = tuple(_as_final_harm(self._period, harm) for harm in self._list_harms())
+        doubts = tuple(FinalDoubt(doubt.kind, capitalize(doubt.text)) for doubt in self._doubts)
+        evidence = self._survival.describe() if self._incidents and not doubts else ""
+        return Ending(self._name, harms, doubts, evidence)
 
     def report(self) -> ToleranceReport:
-        report = self._find_harm() or self._report_without_harm()
-        if not self._restorations:
-            return report
-        restoration = self._restorations[-1].headline
-        if restoration in report.text:
-            return report
-        return report.with_sentence(f"{restoration}.")
-
-    def _find_harm(self) -> ToleranceReport | None:
+        """Return the answer for the worst harm, or else for the main doubt."""
+        bugs = [answer.report for answer in self._answers if answer.report.result == "broken"]
         findings = self._period.findings
-        worst = min(self._list_lasting_harm(), key=lambda pair: rank_harm(pair[0]), default=None)
-        if worst is None:
-            return self._report_other_harm() if findings else None
-        harm, answer = worst
-        if findings and _outranks(findings[0], harm):
-            return self._report_other_harm()
-        report = report_harm(answer.period, harm, answer.incidents, is_added=True)
-        audit = self._period.audit
-        if audit and audit.keys.total and audit.keys != answer.report.keys:
-            return report.with_sentence(f"At the end of the run, {describe_damage(audit.keys)}.")
-        return report
+        if findings and (findings[0].result == "broken" or not bugs):
+            return self._report_worst_finding()
+        if bugs:
+            return bugs[0]
+        if self._incidents:
+            return self._survival.report(self._name, next(iter(self._doubts), None))
+        if self._answers:
+            return self._answers[-1].report
+        return report_untested("no fault has taken effect.")
 
-    def _list_lasting_harm(self) -> Iterator[tuple[Harm, EpisodeAnswer]]:
-        """Yield the harm in all episodes, except for keys that a later restart has brought back."""
-        for index, answer in enumerate(self._answers):
-            audit = answer.period.audit
-            restored = {key for later in self._answers[index + 1 :] for key in later.recovered}
-            is_undone = bool(audit and restored and restored.issuperset(audit.damaged))
-            for harm in answer.harms:
-                is_loss = harm.finding.kind in (DAMAGED_KEYS, UNHELD_KEYS)
-                if not (is_undone and is_loss) or harm.finding.result == "broken":
-                    yield harm, answer
+    def report_so_far(self) -> ToleranceReport:
+        """Return the worst of the `answers`, unless there is worse harm between them.
 
-    def _report_other_harm(self) -> ToleranceReport:
-        """Report harm that no episode has caused.
+        While a run plays, only the user's faults get an audit.
+        """
+        reports = [
+            answer.report
+            for index, answer in enumerate(self._answers)
+            if answer.incidents and not answer.is_undone_by(self._answers[index + 1 :])
+        ]
+        worst = min(
+            reversed(reports),
+            key=lambda report: (rank_of(report.result), report.blame != "added"),
+            default=self._answers[-1].report,
+        )
+        findings = self._period.findings
+        if findings and rank_of(findings[0].result) < rank_of(worst.result):
+            return self._report_worst_finding()
+        return worst
+
+    @cached_property
+    def _survival(self) -> Survival:
+        return Survival(self._period, self._incidents)
+
+    @cached_property
+    def _doubts(self) -> list[Doubt]:
+        period = self._period
+        # We may have missed the result of such an operation in the log of C++.
+        unmatched = [entry for entry in period.unanswered if entry.line and not entry.limit]
+        doubts = [Doubt(describe_missing_answer(one), kind="unmatched") for one in unmatched[:1]]
+        if not self._incidents:
+            return [*doubts, *_list_doubts_without_faults(period, self._answers)]
+        doubts += _list_doubts(period, self._answers, self._survival)
+        distinct = {(doubt.kind, doubt.text): doubt for doubt in doubts}.values()
+        # A fault that is still active may be the reason for the other doubts, so it comes first.
+        return sorted(distinct, key=lambda doubt: doubt.kind != "active-fault")
+
+    @cached_property
+    def _compared(self) -> dict[Finding, Harm]:
+        """Each finding, compared with the run without all of the user's faults."""
+        if not self._answers:
+            return {finding: Harm(finding) for finding in self._period.findings}
+        faults = [fault for answer in self._answers for fault in answer.episode.faults]
+        return {harm.finding: harm for harm in attribute(self._period, faults)}
+
+    def _as_harm(self, finding: Finding) -> Harm:
+        # A timeout does not fail a run, so it is not worth a control.
+        return Harm(finding) if finding.timeouts else self._compared[finding]
+
+    def _list_harms(self) -> list[Harm]:
+        """Return the harm at the end, with the bugs that only the audit of an episode has seen."""
+        examples: dict[tuple[str, str], Harm] = {}
+        for finding in self._period.findings:
+            if finding.is_measured:
+                examples.setdefault((finding.kind, finding.result), self._as_harm(finding))
+        for finding in (harm.finding for answer in self._answers for harm in answer.harms):
+            if finding.result == "broken":
+                when = f"At tick {finding.tick}, " if finding.kind == DAMAGED_KEYS else ""
+                earlier = Harm(finding._replace(text=when + finding.text))
+                examples.setdefault((finding.kind, finding.result), earlier)
+        # The audit counts all damaged keys, but a violation names only the first one.
+        return sorted(
+            examples.values(),
+            key=lambda harm: (harm.finding.result != "broken", harm.finding.kind != DAMAGED_KEYS),
+        )
+
+    def _report_worst_finding(self) -> ToleranceReport:
+        """Among the worst findings, prefer one that the answer for a fault blames on that fault.
 
         Over a whole run, a control can clear the user's faults, but it cannot convict them: even a
         harmless fault changes which peers the scenario crashes or asks later.
         """
-        harm = attribute(self._period, self._faults)[0]
+        period = self._period
+        worst = [found for found in period.findings if found.result == period.findings[0].result]
+        for blame, finding in product(_BLAMES_OF_USER, worst):
+            blamed = [answer for answer in self._answers if answer.has_harm(finding.kind, blame)]
+            if incidents := [incident for answer in blamed for incident in answer.incidents]:
+                harm = self._as_harm(finding)._replace(blame=blame)
+                return report_harm(period, harm, incidents, is_added=True)
+        harm = self._compared[worst[0]]
         if harm.blame != "other":
             harm = harm._replace(blame="")
-        return report_harm(self._period, harm, self._incidents, is_added=True)
-
-    def _report_without_harm(self) -> ToleranceReport:
-        if not self._effective:
-            return self._answers[-1].report
-        last = self._effective[-1]
-        undecided = [
-            answer
-            for answer in self._effective
-            if answer.report.result == "unchecked" and not answer.harms
-        ]
-        if undecided:
-            return undecided[-1].report
-        if self._period.audit:
-            report = Survival(self._period, self._incidents).report("your")
-            if report.result != "survived":
-                return report
-        elif last.survival and last.report.result == "survived":
-            # The evidence has to cover all faults in the headline, and the copies as they are now.
-            headline = survival_headline(f"your {name_faults(self._incidents)}", self._incidents)
-            evidence = last.survival.describe(self._incidents, self._period)
-            report = replace(last.report, headline=headline, evidence=evidence)
-        else:
-            return last.report
-        if self._restorations:  # "Survived your crash" would hide that keys were missing.
-            return replace(report, headline=self._restorations[-1].headline)
-        return report
-
-
-# Collect the harm and the doubts of a finished run, as an `Ending`. The answer on faults names only
-# the worst harm, which may be a timeout that a correct store has, too. The result of the run needs
-# everything that such harm could hide.
-
-
-def conclude(period: Period, answers: Sequence[EpisodeAnswer]) -> Ending:
-    """Return the ending of `period`, which is a whole run. `answers` are for the user's faults."""
-    if answers:
-        incidents = [incident for answer in answers for incident in answer.incidents]
-    else:
-        incidents = list_incidents(period.run.record.faults_before(period.tick))
-    harms = tuple(_as_final_harm(period, harm) for harm in _list_harms(period, answers))
-    unmatched = _list_unmatched(period)[:1]
-    if not incidents:
-        return Ending("", harms, (*unmatched, *_list_doubts_without_faults(period, answers)))
-    name = f"{'your' if answers else 'the'} {name_faults(incidents)}"
-    survival = Survival(period, incidents)
-    found = dict.fromkeys([*unmatched, *_list_doubts(period, answers, survival)])
-    # A fault that is still active may be the reason for the other doubts, so it has to end first.
-    doubts = tuple(sorted(found, key=lambda doubt: doubt.kind != "active-fault"))
-    return Ending(name, harms, doubts, "" if doubts else survival.describe(incidents, period))
-
-
-def _list_harms(period: Period, answers: Sequence[EpisodeAnswer]) -> list[Harm]:
-    """Return the harm at the end, with the bugs that only the audit of an episode has seen."""
-    harms = [Harm(finding) for finding in period.findings]
-    # A timeout does not fail a run, so it is not worth a control.
-    if answers and not all(finding.timeouts for finding in period.findings):
-        faults = [fault for answer in answers for fault in answer.episode.faults]
-        compared = {harm.finding: harm for harm in attribute(period, faults)}
-        harms = [harm if harm.finding.timeouts else compared[harm.finding] for harm in harms]
-    examples: dict[tuple[str, str], Harm] = {}
-    for harm in harms:
-        if harm.finding.is_measured:
-            examples.setdefault((harm.finding.kind, harm.finding.result), harm)
-    for finding in (harm.finding for answer in answers for harm in answer.harms):
-        if finding.result != "broken":
-            continue
-        when = f"At tick {finding.tick}, " if finding.kind == DAMAGED_KEYS else ""
-        earlier = Harm(finding._replace(text=when + finding.text))
-        examples.setdefault((finding.kind, finding.result), earlier)
-    # The audit counts all damaged keys, but a violation names only the first one.
-    return sorted(
-        examples.values(),
-        key=lambda harm: (harm.finding.result != "broken", harm.finding.kind != DAMAGED_KEYS),
-    )
+        return report_harm(period, harm, self._incidents, is_added=bool(self._answers))
 
 
 def _as_final_harm(period: Period, harm: Harm) -> FinalHarm:
@@ -332,30 +301,24 @@ def _as_final_harm(period: Period, harm: Harm) -> FinalHarm:
     )
 
 
-def _list_unmatched(period: Period) -> list[FinalDoubt]:
-    """Return a doubt for each operation of C++ whose result we may have missed in its log."""
-    entries = (entry for entry in period.run.record.unanswered if entry.line and not entry.limit)
-    return [FinalDoubt("unmatched", describe_missing_answer(entry)) for entry in entries]
-
-
 def _list_doubts_without_faults(
     period: Period, answers: Sequence[EpisodeAnswer]
-) -> Iterator[FinalDoubt]:
+) -> Iterator[Doubt]:
     audit = period.audit
     if audit and audit.doubt and audit.doubt.kind == "values":
-        yield _as_final(audit.doubt)
+        yield audit.doubt
     for finding in period.findings:
         if finding.is_only_slow:
             yield from _list_doubts_about(period, finding)
     timeline = period.run.scenario.timeline
     if answers or any(isinstance(line, Fault) for line in timeline):
         reasons = [summary.text for summary in period.properties if summary.name == faults.NAME]
-        yield FinalDoubt("no-effect", " ".join(reasons) or "No fault has taken effect.")
+        yield Doubt(" ".join(reasons) or "No fault has taken effect.", kind="no-effect")
 
 
 def _list_doubts(
     period: Period, answers: Sequence[EpisodeAnswer], survival: Survival
-) -> Iterator[FinalDoubt]:
+) -> Iterator[Doubt]:
     # These guarantees will not hold again, so more time would not help. They count as harm.
     given_up = {finding.guarantee for finding in period.findings if finding.guarantee}
     run = period.run
@@ -364,29 +327,24 @@ def _list_doubts(
     for finding in period.findings:
         # In a ring that is too small for any answer, a run cannot get the evidence that it lacks.
         if doubts and finding.timeouts and finding.limit and finding.limit.name == SMALL_RING:
-            yield FinalDoubt("too-many-down", f"{finding.text} {describe_limit(finding.limit)}")
+            yield Doubt(f"{finding.text} {describe_limit(finding.limit)}", kind="too-many-down")
     for doubt in doubts:
         if doubt.kind == "too-early" and is_overloaded and doubt.guarantee in _NEED_ENOUGH_PEERS:
             doubt = doubt._replace(kind="too-many-down")
         if doubt.kind == "removal" or doubt.guarantee not in given_up:
-            yield _as_final(doubt)
+            yield doubt
     for finding in period.findings:
         yield from _list_doubts_about(period, finding)
-    yield from (_as_final(answer.doubt) for answer in answers if answer.doubt)
+    yield from (answer.doubt for answer in answers if answer.doubt)
 
 
-def _list_doubts_about(period: Period, finding: Finding) -> Iterator[FinalDoubt]:
+def _list_doubts_about(period: Period, finding: Finding) -> Iterator[Doubt]:
     if finding.timeouts:
         unexplained = [timeout for timeout in finding.timeouts if timeout.limit is None]
         if unexplained:
-            text = period.describe_timeouts(finding.kind, unexplained).text
-            yield FinalDoubt("timeout", text)
+            yield Doubt(period.describe_timeouts(finding.kind, unexplained).text, kind="timeout")
     elif finding.is_only_slow:
-        yield FinalDoubt("timeout", capitalize(finding.text))
+        yield Doubt(finding.text, kind="timeout")
     elif finding.result == "unchecked":
         is_examined = period.run.record.is_complete(period.tick)
-        yield FinalDoubt("suspicion" if is_examined else "too-large", capitalize(finding.text))
-
-
-def _as_final(doubt: Doubt) -> FinalDoubt:
-    return FinalDoubt(doubt.kind, capitalize(doubt.text))
+        yield Doubt(finding.text, kind="suspicion" if is_examined else "too-large")

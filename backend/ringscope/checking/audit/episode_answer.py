@@ -1,7 +1,6 @@
 """Give one episode of added faults its own answer, from the harm while it was open."""
 
-from collections.abc import Collection, Sequence
-from typing import NamedTuple
+from collections.abc import Sequence
 
 from msgspec.structs import asdict, replace
 
@@ -14,19 +13,12 @@ from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.key_audit import Audit
 from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
-from ringscope.checking.audit.report import FaultAnswer, ToleranceReport
+from ringscope.checking.audit.report import Blame, FaultAnswer, ToleranceReport
 from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.wording import name_faults
 from ringscope.checking.history.incidents import Incident
 from ringscope.events import OperationEnded, OperationStarted
 from ringscope.support.phrasing import join_words, pluralize
-
-
-class Restoration(NamedTuple):
-    """The `keys` that restarted peers have brought back, and a `headline` that says so."""
-
-    keys: Collection[str]
-    headline: str
 
 
 class EpisodeAnswer:
@@ -36,9 +28,7 @@ class EpisodeAnswer:
         harms: All harm in the episode, the worst first.
         planned: The transactions in the episode whose timeout the course's test has anyway.
         recovered: The keys that were lost or unanswered until a restart in the episode.
-        restoration: The lost keys that a restart in the episode has brought back, or None.
         doubt: Why an episode without harm has too little evidence, or None.
-        survival: The evidence of the recovery, or None if the answer is about harm or no effect.
     """
 
     def __init__(self, run: CheckedRun, episode: Episode, tick: int) -> None:
@@ -58,11 +48,9 @@ class EpisodeAnswer:
             for timeout in harm.finding.timeouts
         }
         self.doubt: Doubt | None = None
-        self.survival: Survival | None = None
         restarts = _list_last_restarts(self.incidents)
         self.recovered = _list_recovered_keys(self.period, restarts)
-        self.restoration = _find_restoration(self.period, restarts, self.recovered)
-        self.report = self._with_restoration(self._report())
+        self.report = self._with_restoration(self._report(), restarts)
         if audit and audit.keys.total:
             self.report = replace(self.report, keys=audit.keys)
 
@@ -77,6 +65,17 @@ class EpisodeAnswer:
             closed=self.episode.tick - 1 if self.episode.is_closed else None,
             name=name_faults(self.incidents) if self.incidents else "",
         )
+
+    def has_harm(self, kind: str, blame: Blame) -> bool:
+        """Return whether the episode has harm of this `kind`, with this `blame`."""
+        return any(harm.finding.kind == kind and harm.blame == blame for harm in self.harms)
+
+    def is_undone_by(self, later: "Sequence[EpisodeAnswer]") -> bool:
+        """Return whether restarts in `later` episodes have brought all damaged keys back."""
+        audit = self.period.audit
+        if audit is None or not audit.damaged or self.report.result == "broken":
+            return False
+        return {key for answer in later for key in answer.recovered}.issuperset(audit.damaged)
 
     def _find_audit(self, run: CheckedRun, tick: int) -> Audit | None:
         if not self.incidents:
@@ -108,19 +107,26 @@ class EpisodeAnswer:
         if self.episode.is_settled and not self._is_cut_short:
             settled = Period(period.run, period.since, self.episode.tick, period.audit)
         survival = Survival(period, self.incidents, settled)
-        self.survival = survival
+        doubt = next(survival.list_doubts(), None)
         if not self.harms:
-            self.doubt = next(survival.list_doubts(), None)
-        return survival.report("your")
+            self.doubt = doubt
+        return survival.report(f"your {name_faults(self.incidents)}", doubt)
 
-    def _with_restoration(self, report: ToleranceReport) -> ToleranceReport:
-        if self.restoration is None:
+    def _with_restoration(
+        self, report: ToleranceReport, restarts: Sequence[Incident]
+    ) -> ToleranceReport:
+        keys = self.recovered
+        if keys and (audit := self.period.audit):
+            # A deleted key gets the right answer again, but it has not come back.
+            keys = keys - _list_deleted_keys(self.period.run.record, audit.tick)
+        if not keys:
             return report
-        report = replace(report, restored=len(self.restoration.keys))
+        headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"
+        report = replace(report, restored=len(keys))
         is_only_fix = report.result == "beyond_limits" and report.blame == "other"
         if report.result == "survived" or is_only_fix:
-            return replace(report, headline=self.restoration.headline)
-        return report.with_sentence(f"{self.restoration.headline}.")
+            return replace(report, headline=headline)
+        return report.with_sentence(f"{headline}.")
 
 
 def _is_unrelated(harm: Harm) -> bool:
@@ -141,19 +147,6 @@ def _list_recovered_keys(period: Period, restarts: Sequence[Incident]) -> set[st
     keys -= audit.damaged.keys()
     # A key that a client has created again is intact, but the restart has not brought it back.
     return keys - _list_created_keys(period.run.record, tick, audit.tick)
-
-
-def _find_restoration(
-    period: Period, restarts: Sequence[Incident], recovered: set[str]
-) -> Restoration | None:
-    if not (recovered and period.audit):
-        return None
-    # A deleted key gets the right answer again, but it has not come back.
-    keys = recovered - _list_deleted_keys(period.run.record, period.audit.tick)
-    if not keys:
-        return None
-    headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"
-    return Restoration(keys, headline)
 
 
 def _list_last_restarts(incidents: Sequence[Incident]) -> list[Incident]:

@@ -10,7 +10,6 @@ The evidence is not enough in these cases:
 """
 
 from collections.abc import Iterator, Sequence
-from typing import Literal
 
 from msgspec.structs import replace
 
@@ -27,7 +26,7 @@ from ringscope.checking.audit.recovery import (
     list_unsettled,
 )
 from ringscope.checking.audit.report import ToleranceReport
-from ringscope.checking.audit.wording import as_clause, name_faults, survival_headline
+from ringscope.checking.audit.wording import as_clause
 from ringscope.checking.history.incidents import Incident
 from ringscope.checking.properties import PropertySummary, assumptions
 from ringscope.checking.properties.fault_free import find_fault_free_start
@@ -91,15 +90,12 @@ class Survival:
         # In an episode, the problem is either a finding or older than the episode.
         return summary if self._period.since is None else None
 
-    def report(self, whose: Literal["your", "the"]) -> ToleranceReport:
-        """Return the answer for the period. `whose` is the word before the name of the faults."""
-        faults = f"{whose} {name_faults(self._incidents)}"
-        doubt = next(self.list_doubts(), None)
+    def report(self, faults: str, doubt: Doubt | None) -> ToleranceReport:
+        """Return the answer for the period, given the name of its `faults` and its main `doubt`."""
         if doubt is None:
-            headline = survival_headline(faults, self._incidents)
-            return ToleranceReport(
-                "survived", headline, self.describe(self._incidents, self._period)
-            )
+            is_active = any(found.fault and found.ended is None for found in self._incidents)
+            headline = f"Survived {faults}{' so far' if is_active else ''}"
+            return ToleranceReport("survived", headline, self.describe())
         words = "Too little evidence about"
         evidence = doubt.text
         if doubt.is_recovering and self._period.tick < self._record.scenario.ticks:
@@ -181,25 +177,25 @@ class Survival:
         elif self._copies.lost or holding.isdisjoint({"invariant", "eventually", "consistency"}):
             yield Doubt("the keys could not be checked, because the node has no read operation.")
 
-    def describe(self, incidents: Sequence[Incident], period: Period) -> str:
-        """Return the evidence on `incidents`, as text that follows a headline, or "" for none.
+    def describe(self) -> str:
+        """Return the evidence, as text that follows a headline, or "" for none.
 
-        There must be no doubt. The clause on copies covers all of `period`, whoever has caused the
+        There must be no doubt. The clause on copies covers the whole period, whoever has caused the
         crashes in it.
         """
         holding = self._list_holding()
         clauses: list[str] = []
         if "completeness" in holding:
-            clauses += self._describe_lists(incidents)
-        data = list(self._describe_data(period))
+            clauses += self._describe_lists()
+        data = list(self._describe_data())
         if "accuracy" in holding and not data:
             clauses.append("no live peer removed")
         clauses += data
         clauses += (clause for name, clause in _HOLDING.items() if name in holding)
         return f"{', '.join(clauses)}." if clauses else ""
 
-    def _describe_lists(self, incidents: Sequence[Incident]) -> Iterator[str]:
-        ticks = self._find_removal_time(incidents)
+    def _describe_lists(self) -> Iterator[str]:
+        ticks = self._find_removal_time()
         if ticks is not None:
             yield f"removed by all in {pluralize(ticks, 'tick')}"
         if self._has_removed_live_peer():
@@ -207,14 +203,14 @@ class Survival:
         elif ticks is None:
             yield "all member lists correct"
 
-    def _find_removal_time(self, incidents: Sequence[Incident]) -> int | None:
+    def _find_removal_time(self) -> int | None:
         """Return the longest time from a crash to the last removal before its peer's restart.
 
         Returns None without a crash, and unless all peers have removed each crashed peer.
         """
         known = self._record.faults_before(self._period.tick).incidents
         times = []
-        for crash in incidents:
+        for crash in self._incidents:
             if crash.kind != "crashed" or crash.peer is None:
                 continue
             # An incident from an earlier episode does not know of a later restart.
@@ -240,7 +236,7 @@ class Survival:
         removals = (found for found in self._period.violations if found.property == "accuracy")
         return any(self._period.includes(removal.tick) for removal in removals)
 
-    def _describe_data(self, period: Period) -> Iterator[str]:
+    def _describe_data(self) -> Iterator[str]:
         audit = self._audit
         if audit is None or not audit.keys.total:
             return
@@ -250,14 +246,15 @@ class Survival:
         if audit.keys.unchecked:
             yield "data not checked (the node has no read)"
             return
-        when = f" at tick {audit.tick - 1}" if audit.tick < period.tick else ""
+        when = f" at tick {audit.tick - 1}" if audit.tick < self._period.tick else ""
         yield f"{audit.keys.intact:,} of {pluralize(audit.keys.total, 'key')} intact{when}"
         if audit.differing:
             yield f"the copies of {pluralize(audit.differing, 'key')} differ"
         else:
-            yield from self._describe_copies(period)
+            yield from self._describe_copies()
 
-    def _describe_copies(self, period: Period) -> Iterator[str]:
+    def _describe_copies(self) -> Iterator[str]:
+        period = self._period
         if incomplete := self._record.copies_before(period.tick).incomplete:
             yield f"{pluralize(incomplete, 'key')} {verb(incomplete, 'lacks', 'lack')} a copy"
             return

@@ -71,12 +71,6 @@ def describe_active_fault(incident: Incident) -> str:
     return f"the {name} lasts until tick {until}."
 
 
-def survival_headline(faults: str, incidents: Sequence[Incident]) -> str:
-    """Return a headline such as "Survived your pause of peer 3 so far", given the name `faults`."""
-    is_active = any(incident.fault and incident.ended is None for incident in incidents)
-    return f"Survived {faults}{' so far' if is_active else ''}"
-
-
 def name_faults(incidents: Sequence[Incident]) -> str:
     """Return a noun phrase for all `incidents`, such as "crash of peers 2 and 3" or "5 faults"."""
     peers_by_noun = _group_peers_by_noun(incidents)
