@@ -421,14 +421,12 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
 
 def _find_tolerance_by_run(report: Report, runs: Mapping[str, str]) -> dict[str, ToleranceReport]:
     """Return the answers on faults by the keys of `runs`. The report has only one for each name."""
-    tolerance = dict(report.tolerance)
-    for name, run in runs.items():
-        facts = next((facts for facts in report.facts if facts.run == run), None)
-        if facts is None or facts.tolerance is None:
-            tolerance.pop(name, None)
-        elif facts.scenario in report.tolerance:
-            tolerance[name] = facts.tolerance
-    return tolerance
+    answers = {
+        facts.run: facts.tolerance
+        for facts in report.facts
+        if facts.tolerance and facts.scenario in report.tolerance
+    }
+    return {name: answers[run] for name, run in runs.items() if run in answers}
 
 
 def _section_fields(section: Section) -> dict[str, object]:

@@ -36,7 +36,7 @@ from ringscope.checking.result.run_verdict import (
     list_costly_settings,
     run_report,
 )
-from ringscope.checking.result.verdict import verdict_of
+from ringscope.checking.result.verdict import verdict_of, with_properties
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import EventDispatcher, deferred_gc
@@ -209,16 +209,12 @@ def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
     properties = dict.fromkeys(check for report in reports for check in report.properties)
     subjects = dict.fromkeys(subject for report in reports for subject in report.subjects)
-    # Several solutions may run the same scenario. One's result must not hide another's failure.
-    lost = {check.id for check in properties if check.applies and not check.passed}
     facts = [found for report in reports for found in report.facts]
     if len(reports) > 1:
         facts = [replace(found, is_one_of_several=True) for found in facts]
     return replace(
-        combine(seed, _list_grades(graded)),
+        with_properties(combine(seed, _list_grades(graded)), list(properties)),
         facts=facts,
-        properties=list(properties),
-        unchecked=[name for report in reports for name in report.unchecked if name not in lost],
         unchanged=list(dict.fromkeys(name for report in reports for name in report.unchanged)),
         tolerance=_worst_tolerance_by_name(reports),
         subjects=list(subjects),

@@ -23,6 +23,7 @@ from ringscope.checking.result.verdict import (
     deciding_check,
     list_applying_checks,
     verdict_of,
+    with_properties,
     worst_of,
 )
 
@@ -96,8 +97,7 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str] = ()
             check if check.guarantee in required else _with_exemption(check, facts, harm, doubt)
             for check in report.properties
         ]
-        unchecked = [check.id for check in checks if not check.applies]
-        report = replace(report, properties=checks, unchecked=unchecked)
+        report = with_properties(report, checks)
     # Lost points do not stand for the harm, because official runs of C++ may replace them.
     has_failed = any(
         check.passed is False and check.owner == facts.run and check.applies
@@ -120,13 +120,10 @@ def _without_run_checks(report: Report) -> Report:
             for check in checks
         ]
 
-    properties = exempt(report.properties)
     return replace(
-        report,
+        with_properties(report, exempt(report.properties)),
         mp1=replace(report.mp1, checks=exempt(report.mp1.checks)),
         mp2=replace(report.mp2, checks=exempt(report.mp2.checks)),
-        properties=properties,
-        unchecked=[check.id for check in properties if not check.applies],
     )
 
 

@@ -45,7 +45,12 @@ from ringscope.checking.result.decision import (
     list_failing_harm,
 )
 from ringscope.checking.result.text import ResultLine, list_answers
-from ringscope.checking.result.verdict import GradingVerdict, deciding_check, verdict_of
+from ringscope.checking.result.verdict import (
+    GradingVerdict,
+    deciding_check,
+    verdict_of,
+    with_properties,
+)
 from ringscope.events import NodeFailed
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.inputs import RunInputs
@@ -329,9 +334,7 @@ def _with_guarantees(
         for summary in summaries
     ]
     report = replace(
-        report,
-        properties=[*report.properties, *checks],
-        unchecked=[check.id for check in checks if not check.applies],
+        with_properties(report, checks),
         unchanged=[condition for summary in properties for condition in summary.unchanged],
     )
     required = summaries if facts.requires_all else unexercised

@@ -7,6 +7,8 @@ seeds. `decision` decides which checks apply.
 from collections.abc import Iterable, Sequence
 from typing import Literal
 
+from msgspec.structs import replace
+
 from ringscope.checking.course.report import Check, Report
 
 #: `undecided`, which is shown as "Not decided", means that the evidence for a pass is missing.
@@ -19,6 +21,14 @@ _WORST_FIRST = list(_OUTCOMES.values())
 def all_checks(report: Report) -> list[Check]:
     """Return the checks of MP1, of MP2 and of the properties, in that order."""
     return [*report.mp1.checks, *report.mp2.checks, *report.properties]
+
+
+def with_properties(report: Report, checks: Sequence[Check]) -> Report:
+    """Return `report` with `checks` as its properties, and with the `unchecked` ones among them."""
+    # Several solutions may run the same scenario. One's result must not hide another's failure.
+    lost = {check.id for check in checks if check.applies and not check.passed}
+    unchecked = [check.id for check in checks if not check.applies and check.id not in lost]
+    return replace(report, properties=checks, unchecked=unchecked)
 
 
 def list_applying_checks(report: Report) -> list[Check]:

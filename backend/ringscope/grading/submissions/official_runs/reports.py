@@ -17,6 +17,7 @@ from ringscope.checking.result.campaign import (
     with_sections,
 )
 from ringscope.checking.result.decision import is_missing_run
+from ringscope.checking.result.verdict import with_properties
 from ringscope.grading.submissions.official_runs.evidence import Evidence, describe_missing_runs
 from ringscope.peers.cpp.review import Review
 from ringscope.peers.python.loading.code import NodeCode
@@ -163,8 +164,7 @@ def _exempt_missing_run(report: Report, run: str) -> Report:
     checks = [
         replace(check, applies=False) if check in missing else check for check in report.properties
     ]
-    unchecked = [*report.unchecked, *(check.id for check in missing)]
-    return replace(report, properties=checks, unchecked=unchecked)
+    return with_properties(report, checks)
 
 
 def _check_crash(
