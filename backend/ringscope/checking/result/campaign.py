@@ -36,8 +36,7 @@ from ringscope.checking.result.run_verdict import (
     list_costly_settings,
     run_report,
 )
-from ringscope.checking.result.verdict import verdict_of, with_properties
-from ringscope.simulation.faults.fault import Fault
+from ringscope.checking.result.verdict import with_properties
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import EventDispatcher, deferred_gc
 from ringscope.simulation.run_name import RunName
@@ -133,18 +132,7 @@ def _run_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], objec
             return _grade_log(run, yield_now)
         if is_plain_test and scenario.peers <= GRADED_PEERS:
             return _audit_test(run, yield_now)
-        if _has_only_properties(scenario):
-            report = _check_properties(run)
-            # Only the full check finds the cause of another result, as the dashboard gives it.
-            if verdict_of([report]) == "passed":
-                return report
         return _check_everything(run)
-
-
-def _has_only_properties(scenario: Scenario) -> bool:
-    """Return whether there are no points to give, no faults to survive and no user's code."""
-    has_faults = any(isinstance(action, Fault) for action in scenario.timeline)
-    return not (has_test(scenario) or has_faults or scenario.drop_messages or scenario.code)
 
 
 def _grade_log(run: RunInputs, yield_now: Callable[[], object]) -> Report:
@@ -177,12 +165,6 @@ def _audit_test(run: RunInputs, yield_now: Callable[[], object]) -> Report:
     except _LogEndedError:  # The test has failed, so the remaining ticks would only cost time.
         return run_report(run, checker.points(checker.results()), [], checker.errors)
     return checker.report(properties, checker.results())
-
-
-def _check_properties(run: RunInputs) -> Report:
-    from ringscope.checking.properties import judge_run
-
-    return run_report(run, (EMPTY, EMPTY), judge_run(run.scenario, run.seed), NodeErrors())
 
 
 def _check_everything(run: RunInputs) -> Report:
