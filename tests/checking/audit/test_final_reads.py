@@ -123,10 +123,10 @@ def test_a_peer_that_stays_silent_while_others_answer_is_a_doubt(answering, has_
     assert (audit.keys, bool(audit.doubt)) == (KeyCounts(intact=1), has_doubt)
 
 
-@pytest.mark.parametrize(("node", "shows_copies"), [(None, True), (Mirror, False)])
-def test_the_audit_sees_copies_only_in_the_store(node, shows_copies):
+@pytest.mark.parametrize("node", [None, Mirror])
+def test_the_copies_of_a_correct_store_do_not_differ_even_if_they_are_hidden(node):
     audit = audit_of(CREATE, node=node)
-    assert (audit.shows_copies, audit.differing, audit.damage) == (shows_copies, 0, None)
+    assert (audit.differing, audit.damage) == (0, None)
 
 
 def test_damage_in_a_run_with_too_many_events_is_unchecked(monkeypatch):

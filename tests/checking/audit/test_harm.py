@@ -349,7 +349,7 @@ def test_a_removed_peer_that_is_taken_back_leaves_no_finding():
 
 def blame_of(run):
     [harm] = attribute(run.period(since=30), [])
-    return harm.blame, harm.cases_without
+    return harm.blame
 
 
 def keys(count):
@@ -378,19 +378,19 @@ def test_more_damage_than_in_the_control_is_the_users_unless_loss_may_explain_it
     run = MadeUpRun(
         fault, audits={0: keys(damaged)}, control=[fault], control_audits={0: keys(without)}
     )
-    assert blame_of(run) == (blame, without)
+    assert blame_of(run) == blame
 
 
 @pytest.mark.parametrize(("limit", "blame"), [(None, "other"), ("lost-replicas", "added")])
 def test_a_bug_is_compared_only_with_a_bug_in_the_control(limit, blame):
     audits = {0: lost("tea", limit=None)}
     run = MadeUpRun(audits=audits, control_audits={0: lost("tea", limit=limit)})
-    assert blame_of(run)[0] == blame
+    assert blame_of(run) == blame
 
 
 def test_harm_is_compared_only_with_harm_of_the_same_kind():
     run = MadeUpRun(audits={0: lost("tea")}, control=[*TWO_DOWN, timeout(50)])
-    assert blame_of(run) == ("added", 0)
+    assert blame_of(run) == "added"
 
 
 @pytest.mark.parametrize(
@@ -402,13 +402,13 @@ def test_harm_is_compared_only_with_harm_of_the_same_kind():
     ],
 )
 def test_more_timeouts_may_be_chance_only_if_the_scenario_alone_explains_them_all(faults, blame):
-    assert blame_of(MadeUpRun(*faults, timeout(50), timeout(70)))[0] == blame
+    assert blame_of(MadeUpRun(*faults, timeout(50), timeout(70))) == blame
 
 
 @pytest.mark.parametrize(("limit", "blame"), [("time", ""), (None, "added")])
 def test_a_run_that_was_stopped_gets_no_control(limit, blame):
     stop = NodeFailed(50, 1, "node.py", 4, "tick", "", "Error", limit=limit)
-    assert blame_of(MadeUpRun([stop], status(50, "code")))[0] == blame
+    assert blame_of(MadeUpRun([stop], status(50, "code"))) == blame
 
 
 def test_an_invariant_that_holds_again_is_no_finding():
@@ -420,7 +420,7 @@ def test_an_invariant_that_holds_again_is_no_finding():
 
 def test_a_wrong_answer_in_the_audit_is_compared_with_an_audit_of_the_control():
     audits = {0: intact(wrong_answers=[Violation("consistency", 60, "", "Exempt.", "split")])}
-    assert blame_of(MadeUpRun(audits=audits, control_audits=audits)) == ("other", 1)
+    assert blame_of(MadeUpRun(audits=audits, control_audits=audits)) == "other"
 
 
 def test_a_coordinator_that_the_scenario_crashes_is_harm():
@@ -447,7 +447,7 @@ def test_a_removal_in_the_tick_of_an_exempt_removal_can_be_a_bug():
 
 def test_an_error_in_the_audit_is_compared_with_an_audit_of_the_control():
     audits = {0: intact(error=ERROR)}
-    assert blame_of(MadeUpRun(audits=audits, control_audits=audits)) == ("other", 1)
+    assert blame_of(MadeUpRun(audits=audits, control_audits=audits)) == "other"
 
 
 def test_an_error_in_the_audit_is_beyond_limits_after_a_restart_of_the_introducer():

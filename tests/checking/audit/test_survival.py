@@ -143,12 +143,10 @@ def test_a_built_in_detector_is_trusted_to_have_waited_for_t_cleanup():
     ("audit", "parts", "claim"),
     [
         (intact(), [], "copies not checked"),
-        (intact(shows_copies=True), [], "copies not checked"),
         (intact(), [status(1, "replicas", "holds")], "copies not checked"),
-        (intact(shows_copies=True), [status(1, "replicas", "holds")], "copies not checked"),
-        (intact(shows_copies=True), [written(10)], "repair not tested (no copy was lost)"),
-        (intact(shows_copies=True), [written(10, peers=[2, 3])], "lacks a copy"),
-        (intact(shows_copies=True, differing=1), [written(10)], "differ"),
+        (intact(), [written(10)], "repair not tested (no copy was lost)"),
+        (intact(), [written(10, peers=[2, 3])], "lacks a copy"),
+        (intact(differing=1), [written(10)], "differ"),
     ],
 )
 def test_the_evidence_claims_restored_copies_only_if_it_has_seen_them(audit, parts, claim):

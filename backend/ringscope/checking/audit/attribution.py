@@ -23,14 +23,12 @@ class Harm(NamedTuple):
     """A finding, with its cause.
 
     Attributes:
-        cases_without: The number of cases of the same kind in the control.
         is_planned: Whether these are timeouts that the course's test has anyway, and so no harm.
         comparison: A sentence on the same kind of harm in the control, or "".
     """
 
     finding: Finding
     blame: Blame = ""
-    cases_without: int = 0
     is_planned: bool = False
     comparison: str = ""
 
@@ -38,11 +36,6 @@ class Harm(NamedTuple):
     def text(self) -> str:
         """The harm, directly followed by its comparison with the control."""
         return f"{self.finding.text} {self.comparison}".rstrip()
-
-
-def rank_harm(harm: Harm) -> tuple[int, bool]:
-    """Return a sort key that puts the worst harm first, and prefers harm by the user's faults."""
-    return rank_of(harm.finding.result), harm.blame != "added"
 
 
 def attribute(period: Period, faults: Sequence[Fault]) -> list[Harm]:
@@ -58,7 +51,7 @@ def attribute(period: Period, faults: Sequence[Fault]) -> list[Harm]:
             comparison = f"Without your {verb(len(faults), 'fault', 'faults')}, {clause}."
             harm = harm._replace(comparison=comparison)
         harms.append(harm)
-    return sorted(harms, key=rank_harm)
+    return sorted(harms, key=lambda harm: (rank_of(harm.finding.result), harm.blame != "added"))
 
 
 def _describe_control(finding: Finding, baseline: Period) -> str:
@@ -90,11 +83,11 @@ def _compare(finding: Finding, baseline: Period) -> Harm:
         # If the user has crashed one of the test's victims first, the test alone no longer explains
         # its timeout. The control shows that it is still the planned one.
         is_planned = finding.is_planned or all(other.is_planned for other in alike)
-        return Harm(finding, "other", cases_without, is_planned)
+        return Harm(finding, "other", is_planned)
     is_small = excess <= _CHANCE_DEVIATIONS * sqrt(finding.cases + cases_without)
     if is_small and _may_be_chance(finding, baseline, cases_without):
-        return Harm(finding, "uncertain", cases_without, finding.is_planned)
-    return Harm(finding, "added", cases_without)
+        return Harm(finding, "uncertain", finding.is_planned)
+    return Harm(finding, "added")
 
 
 def _may_be_chance(finding: Finding, baseline: Period, cases_without: int) -> bool:

@@ -47,7 +47,6 @@ class Audit(NamedTuple):
         error: The first error of the user's code in the copy, if any.
         error_limit: The limit that covers this error if its peer's ring was too small, or None.
         doubt: Why the audit proves too little although it found no damage, or None.
-        shows_copies: Whether any key was seen in a peer's store.
         differing: The number of keys whose copies are not all equal.
         computes_values: Whether the node combines its writes, so that its values are not checked.
         by_key: The state of each key, with the read that shows its damage.
@@ -61,7 +60,6 @@ class Audit(NamedTuple):
     error: NodeFailed | None = None
     error_limit: Limit | None = None
     doubt: Doubt | None = None
-    shows_copies: bool = False
     differing: int = 0
     computes_values: bool = False
     by_key: Mapping[str, CheckedKey] = {}
@@ -156,7 +154,6 @@ def _evaluate(
         KeyCounts(**Counter[str](checked.state for checked in keys)),
         {checked.key: checked.state for checked in damaged},
         doubt=_suspect_computed(computed) or _suspect_silent_peer(final.ignored),
-        shows_copies=bool(final.copies),
         differing=len(differing),
         computes_values=handling == "computes",
         by_key={checked.key: checked for checked in keys},
