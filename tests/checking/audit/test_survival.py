@@ -532,10 +532,9 @@ def test_a_node_without_clients_does_not_wait_for_one():
     assert answer.closed == 40 + 50 + 2
 
 
-def test_the_headline_names_the_last_survived_fault_and_at_the_end_all_of_them():
-    run = MadeUpRun(added(CRASH), added("AT 100 FAIL 4"))
-    assert run.report(150).headline == "Survived your crash of peer 4"
-    assert run.report().headline == "Survived your crash of peers 4 and 5"
+def test_the_headline_of_a_live_run_names_all_survived_faults():
+    report = MadeUpRun(added(CRASH), added("AT 100 FAIL 4")).report(150)
+    assert report.headline == "Survived your crash of peers 4 and 5"
 
 
 def test_the_headline_names_only_the_faults_before_the_harm():

@@ -199,7 +199,7 @@ class _WholeRun:
         return report_untested("no fault has taken effect.")
 
     def report_so_far(self) -> ToleranceReport:
-        """Return the worst of the `answers`, unless there is worse harm between them.
+        """Return the worst answer for a fault, unless there is worse harm between them.
 
         While a run plays, only the user's faults get an audit.
         """
@@ -216,7 +216,12 @@ class _WholeRun:
         findings = self._period.findings
         if findings and rank_of(findings[0].result) < rank_of(worst.result):
             return self._report_worst_finding()
-        return worst
+        if worst.result != "survived" or worst.restored:
+            return worst
+        # The evidence has to cover all faults, and the copies as they are now.
+        audit = _find_last_with_keys([answer.period.audit for answer in self._answers])
+        period = Period(self._period.run, None, self._period.tick, audit)
+        return Survival(period, self._incidents).report(self._name, None)
 
     @cached_property
     def _survival(self) -> Survival:
