@@ -3,7 +3,7 @@
 `told["key"]` is the harmed key, and `told["operation"]` the operation without an answer.
 """
 
-from tests.facts.guarantees import list_changes
+from tests.facts.guarantees import in_scope, list_changes
 from tests.facts.sentences import PEERS, Patterns, parse_peers
 
 from ringscope import events as e
@@ -39,6 +39,11 @@ def coordinator_was_hindered(run, told, peer):
     operation = told["operation"]
     assert peer == operation.start.coordinator
     assert peer in [getattr(fault, "peer", None) for fault in list_faults_during(run, operation)]
+
+
+@fact(r"no member was left that a client could ask")
+def no_member_was_left(run, told):
+    assert not in_scope(run, told).up
 
 
 @fact(r"a quorum is (?P<quorum>\d) replicas, but the coordinator found only (?P<count>\d)")
