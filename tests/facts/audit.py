@@ -284,8 +284,10 @@ def damaged_keys(run, count, state):
         assert_key_counts(run, {_STATES[state]: count})
 
 
-@fact(rf"(?:After the time to recover, )?(?P<counts>{KEY_COUNTS})")
-def key_counts(run, told, counts):
+@fact(rf"(?P<later>After the time to recover, )?(?P<counts>{KEY_COUNTS})")
+def key_counts(run, told, later, counts):
+    if later:  # This is about the end of the period, not about the tick of an earlier sentence.
+        told.pop("moment", None)
     check_key_counts(counts, in_scope(run, told), told)
 
 
@@ -439,7 +441,7 @@ def guarantee_in_control(run, name, state):
         is_true = {
             "consistency": lambda: not run.wrong_answers,
             "durability": lambda: not run.final.damaged,
-            "accuracy": lambda: not any(removal.was_up for removal in run.removals),
+            "accuracy": lambda: not list_false_removals(run),
             "completeness": lambda: run.has_correct_lists,
             "agreement": lambda: len({frozenset(m | {p}) for p, m in run.lists.items()}) == 1,
             "replicas": lambda: not list_incomplete_keys(run),
@@ -505,10 +507,24 @@ def lists_are_correct(run, told, again):
         assert any(r.was_up and r.tick >= told.get("since", 0) for r in run.removals)
 
 
+def list_false_removals(run):
+    """Return the removals of running peers that are not leaving, and have not just restarted.
+
+    For T_CLEANUP ticks after a restart, a removal is the correct result of the earlier crash.
+    """
+    leaving = {event.peer for event in run.of(e.PeerLeaving)}
+    false_removals = []
+    for removal in run.removals:
+        restarts = run.of(e.PeerStarted, peer=removal.member)[1:]
+        is_of_crash = any(0 <= removal.tick - r.tick <= run.scenario.t_cleanup for r in restarts)
+        if removal.was_up and removal.member not in leaving and not is_of_crash:
+            false_removals.append(removal)
+    return false_removals
+
+
 @EVIDENCE.fact(r"no live peer removed")
 def no_live_peer_removed(run):
-    leaving = {event.peer for event in run.of(e.PeerLeaving)}
-    assert not [r for r in run.removals if r.was_up and r.member not in leaving]
+    assert not list_false_removals(run)
 
 
 @EVIDENCE.fact(rf"(?P<count>{N}) of (?P<total>{N}) keys? intact(?: at tick (?P<tick>\d+))?")

@@ -12,6 +12,7 @@ import ringscope as rs
 from ringscope.cli import main
 
 WORDS = {"passed": "Passed", "failed": "Failed", "undecided": "Not decided"}
+NOTE_ON_SINGLE_RUN = "This is one run with Ringscope's driver, and not the grade of the folder."
 
 
 class Shown(NamedTuple):
@@ -87,8 +88,9 @@ def grade_with_rest(request, case):
 def grade_in_shell(*words):
     shell = CliRunner().invoke(main, ["grade", *map(str, words)], catch_exceptions=False)
     assert shell.exit_code in (0, 1), shell.output
-    result, _, table = shell.stdout.partition("\n\n")
-    rows = re.findall(r"^\S+ +(\d+)/(\d+) ", table, re.MULTILINE)
+    # The result is above the table of the runs, or below it if they are unchanged tests.
+    result = re.search(r"^(?:Passed|Failed|Not decided).*(?:\n.+)*", shell.stdout, re.MULTILINE)[0]
+    rows = re.findall(r"^\S+ +(\d+)/(\d+) ", shell.stdout, re.MULTILINE)
     total = tuple(sum(int(row[column]) for row in rows) for column in (0, 1))
     return Shown(find_word(result), total, in_one_line(result), shell.exit_code == 0)
 
@@ -98,8 +100,10 @@ def grade_in_notebook(scenario):
     run = rs.run(scenario)
     verdict = run.verdict
     table = rs.grade(scenario)
+    # Only a single run needs this note. A grading names the runs that it has made.
+    summary = verdict.summary.removesuffix(f" {NOTE_ON_SINGLE_RUN}")
     return {
-        "rs.run": Shown(WORDS[verdict.outcome], _sum(run.grade), verdict.summary, bool(verdict)),
+        "rs.run": Shown(WORDS[verdict.outcome], _sum(run.grade), summary, bool(verdict)),
         "repr of the verdict": Shown(find_word(repr(verdict))),
         "rs.grade": Shown(find_word(repr(table)), _sum(table), is_success=table.has_passed),
         "its column passed": Shown(is_success=bool(table.passed.all())),

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from playwright.sync_api import expect
 from tests.browser.workbench import status, visit
-from tests.facts import guarantees  # noqa: F401 (It registers its checks.)
+from tests.facts.audit import has_had_misplaced_key
 from tests.facts.sentences import (
     PEERS,
     SENTENCES,
@@ -709,6 +709,12 @@ def keys_have_lost_writes(run, count):
 )
 def store_is_waiting(run, group):
     assert_is_awaited(run, group)
+
+
+@BANNER.fact(r"An earlier violation began at tick (?P<tick>\d+)")
+def earlier_violation(run, tick):
+    earlier = run.at(tick + 1)
+    assert not earlier.has_correct_lists or earlier.unanswered or has_had_misplaced_key(earlier)
 
 
 @BANNER.fact("(?P<text>.+)")

@@ -11,7 +11,7 @@ import msgspec
 from tests.facts import audit, guarantees, result  # noqa: F401  (They register their checks.)
 from tests.facts.cases import draw_case
 from tests.facts.interfaces import click, grade_file, list_differences, show_run_grade
-from tests.facts.outcome import list_wrong_outcomes
+from tests.facts.outcome import is_unchanged_test, list_wrong_outcomes
 from tests.facts.sentences import MET, list_false_statements
 from tests.facts.truth import Truth
 
@@ -116,7 +116,10 @@ class Trial:
 
             # A fault in a file is not "your" fault, so its words differ from those for a click.
             of_file = grade_file(self.request, case, self.folder)
-            found += list_differences(of_file)
+            found += list_differences(of_file, ("word", "total", "is_success"))
+            # Only a grading confirms such a test with the course's driver, and says so.
+            if not (self.store.is_cpp and is_unchanged_test(run)):
+                found += list_differences(of_file, ("text",))
             of_clicks = {"the clicked run": show_run_grade(grade), "the file": of_file["rs.run"]}
             found += list_differences(of_clicks, ("word", "total"))
             told = {"case": case, "grade": grade, "is_file": True}
