@@ -336,7 +336,7 @@ def runs_to_grade(name: RunName) -> list[RunName]:
     if graded == [scenario] or not can_be_graded(name.scenario):
         return [name]
     tests = name.course_tests()
-    return [*tests, name] if graded[-1] is scenario else tests
+    return [*tests, name] if graded[-1] is scenario and name.node is None else tests
 
 
 def list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
