@@ -114,9 +114,6 @@ def check_fault_names(text, run, told, *, is_complete=False):
 # --- headlines ------------------------------------------------------------------------------------
 
 
-_RESTORATION = rf"(?P<faults>Your .+) brought (?P<count>{N}) keys? back"
-
-
 @fact(r"Tick (?P<began>\d+): (?P<headline>[^:]+)(?:: (?P<rest>.+))?")
 def answer_for_one_episode(run, told, began, headline, rest):
     [answer] = [a for a in told["grade"]["verdict"]["tolerance"]["faults"] if a["began"] == began]
@@ -152,8 +149,12 @@ def not_tested(run, told):
     assert all(has_no_effect(in_scope(run, told), fault) for fault in faults)
 
 
-@fact(_RESTORATION, repeats_run=True)
-@HEADLINES.fact(_RESTORATION, repeats_run=True)
+@HEADLINES.fact(r"(?P<sentence>Your .+)")
+def sentence_as_headline(run, told, sentence):
+    SENTENCES.check(sentence, run, told)
+
+
+@fact(rf"(?P<faults>Your .+) brought (?P<count>{N}) keys? back", repeats_run=True)
 def keys_brought_back(run, told, faults, count):
     episodes = told["grade"]["verdict"]["tolerance"]["faults"]
     scopes = [describe_episode(answer, run) for answer in episodes if answer["restored"]]

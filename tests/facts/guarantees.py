@@ -420,3 +420,12 @@ def faults_are_active(run, told, lines):
 @fact(r"Operations that begin at tick (?P<tick>\d+) or later must get an answer")
 def operations_are_due(run, told, tick):
     assert tick > max(list_changes(in_scope(run, told)))
+
+
+@fact(r"The group has no members")
+def group_is_empty(run, told):
+    run = in_scope(run, told)
+    # A peer that is still asking to join lists only itself, and has not founded a group.
+    for peer, members in run.lists.items():
+        assert members == {peer}
+        assert not run.of(e.PeerStarted, peer=peer)[-1].starts_group

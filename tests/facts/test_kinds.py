@@ -23,6 +23,7 @@ SEEDS = {
     "Python without repair": [33, 34, 37, 47],
     "Python that repairs old values": [31, 48],
     "Python that raises": [35],
+    "Python with a slow detector": [85],
     "C++": [20],
     "C++ without repair": [41],
 }
