@@ -56,10 +56,10 @@ def test_shell_and_notebook_describe_a_run_without_rival_terms(test: Path, lines
     assert RIVAL_TERM.findall("\n".join(answer.text for answer in run.verdict.answers)) == []
 
 
-def test_search_says_that_a_guarantee_does_not_apply():
+def test_search_says_that_a_finding_is_beyond_the_limits():
     finding, *_ = rs.hunt(faults=["stranded"], promise=["durability"], schedules=20)
     text = " ".join(finding.conf.replace("\n#", " ").split())
-    assert "Durability does not apply" in text
+    assert "beyond the limits" in finding.verdict.summary
     assert RIVAL_TERM.findall(text + output_of("hunt", "--help")) == []
 
 

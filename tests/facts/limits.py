@@ -3,6 +3,8 @@
 `told["key"]` is the harmed key, and `told["operation"]` the operation without an answer.
 """
 
+from itertools import pairwise
+
 from tests.facts.guarantees import in_scope, list_changes
 from tests.facts.sentences import PEERS, Patterns, parse_peers
 
@@ -17,6 +19,19 @@ _LONGEST_DELAY = 12
 def list_faults_during(run, operation):
     first = operation.start.tick - _LONGEST_DELAY
     return [p.fault for p in run.periods if p.began <= operation.end.tick and p.ended >= first]
+
+
+@fact(
+    r"a write ran at the same time as another operation on its key"
+    r"(?:, which the assignment does not require you to handle)?"
+)
+def clients_have_raced(run, told):
+    pairs = pairwise(run.histories[told["key"]])
+    assert any(
+        (first.start.writes or second.start.writes)
+        and (first.end is None or first.end.tick >= second.start.tick)
+        for first, second in pairs
+    )
 
 
 @fact(r"(?P<limit>.+), which the assignment does not require you to handle")

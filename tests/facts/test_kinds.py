@@ -47,6 +47,9 @@ UPDATE_AND_READ = ONE_KEY + "AT 90 UPDATE tea black\nAT 110 READ tea\n"
 SHORT_TIMEOUT = ONE_KEY + "OPERATION_TIMEOUT: 3\nAT 100 UPDATE tea a\n"
 EARLY_READ = "MAX_NNB: 3\nTICKS: 250\nAT 60 CREATE tea green\nAT 82 READ tea VIA 3\n"
 OUTAGE = ["AT 80 FAIL 1", "AT 80 FAIL 2", "AT 95 RESTART 2 KEEP"]
+RACING_UPDATES = "MAX_NNB: 5\nTICKS: 220\nAT 60 CREATE k v0\n" + "".join(
+    f"AT 80 UPDATE k v{peer} VIA {peer}\n" for peer in (4, 1, 2)
+)
 CREATE_TEST = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 12\n"
 #: Runs for the kinds that are rare in generated runs: the store, the scenario, and the clicks.
 EXAMPLES = [
@@ -65,6 +68,7 @@ EXAMPLES = [
     ("Python", READ_AGAIN, ["AT 80 FAIL 2", "AT 80 FAIL 5", "AT 85 RESTART 2", "AT 85 RESTART 5"]),
     ("Python without repair", CREATE_TEST, ["AT 200 FAIL 2", "AT 205 RESTART 2"]),
     ("built-in", EARLY_READ, ["AT 20 PAUSE 1 UNTIL 22", *OUTAGE]),
+    ("C++", RACING_UPDATES, []),
     ("built-in", SHORT_TIMEOUT, ["AT 90 FAIL BYSTANDER tea"]),
     ("C++", ONE_KEY + "AT 200 READ tea VIA 2\n", ["AT 70 CUT BETWEEN 2 AND OTHERS UNTIL 110"]),
 ]

@@ -135,7 +135,7 @@ def test_an_option_that_cannot_apply_is_refused(command, option, invoke):
 def test_course_tests_inherit_settings_overridden_in_the_scenario_of_a_node():
     varied = {"membership": "all_to_all", "rules": 8, "seed": 3, "fanout": 2}
     tests = scenarios_to_grade([rs.load("store", **varied)])
-    assert [scenario.name for scenario in tests] == ["create", "delete", "read", "update"]
+    assert [scenario.name for scenario in tests] == ["create", "delete", "read", "update", "store"]
     assert rs.run(tests[0]).id == rs.run("create", node="store", **varied).id
 
 

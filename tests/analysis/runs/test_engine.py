@@ -18,9 +18,8 @@ def official_part(section):
     """A section without the fields that only a live grade fills in."""
     decided = [check for check in section.checks if check.passed is not None]
     return (
-        section.total,
-        [(c.id, c.title, c.points, c.max, c.passed, c.tick) for c in section.checks],
-        [(check.reason, check.evidence) for check in decided],
+        [(c.id, c.title, c.max, c.passed, c.tick) for c in section.checks],
+        [(check.points, check.reason, check.evidence) for check in decided],
     )
 
 

@@ -181,6 +181,7 @@ REPAIRED = (
     "AT 21 FAIL 1; AT 23 FAIL 2; AT 23 RESTART 2"
 )
 #: An excuse, a run and a violation that it covers, then a similar pair that it does not cover.
+TWO_WRITES = f"{SIX}; AT 50 CREATE tea green; AT 60 UPDATE tea a; AT 60 UPDATE tea b"
 BORDERS = [
     ("split", SPLIT, wrong("coffee", 90), SPLIT, wrong("tea", 90)),
     ("split", SPLIT, wrong("coffee", 99), SPLIT, wrong("coffee", 150)),
@@ -243,6 +244,11 @@ BORDERS = [
     ("not-promised", RETURNED, removed(2, 3, 114), RETURNED, removed(2, 3, 115)),
     ("not-promised", BACK, removed(1, 2, 70), BACK, removed(2, 1, 70)),
     ("missed-write", LOSS, about("replicas", "tea"), LOSS, about("replicas", "coffee")),
+    ("racing-clients", TWO_WRITES, wrong("tea", 90), TWO_WRITES, wrong("coffee", 90)),
+    ("racing-clients", TWO_WRITES, wrong("tea", 90),
+     TWO_WRITES.replace("60 UPDATE tea b", "70 UPDATE tea b"), wrong("tea", 90)),
+    ("racing-clients", TWO_WRITES, wrong("tea", 90),
+     f"{TWO_WRITES}; AT 80 UPDATE tea c", wrong("tea", 90)),
     ("replicas-disagree", LOSS, about("progress", "tea"), LOSS, about("progress", "coffee")),
     ("replicas-disagree", LOSS, about("progress", "tea", 55), LOSS, about("progress", "tea", 54)),
     ("missed-write", LOSS, about("replicas", "tea"),

@@ -98,6 +98,7 @@ def test_the_loss_in_a_test_does_not_hide_the_timeouts_that_a_fault_adds():
     test = "MAX_NNB: 10\nCRUD_TEST: CREATE\nDROP_MSG: 1\nMSG_DROP_PROB: 0.1\nTICKS: 400\n"
     report = report_on(test, "AT 99 PARTITION HALVES UNTIL 112")
     assert outline(report) == [(99, "beyond_limits", "added")]
+    assert report.result == "beyond_limits"
 
 
 @pytest.mark.slow

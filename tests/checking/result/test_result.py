@@ -84,6 +84,28 @@ def test_a_repair_that_overtakes_a_delete_is_no_bug_in_a_store_without_versions(
     assert verdict.tolerance.keys.returned == 1
 
 
+def test_an_update_of_a_copy_that_has_missed_its_delete_is_no_bug_without_versions():
+    text = "MAX_NNB: 4\nTICKS: 60\nAT 16 CREATE tea old VIA 4\nAT 45 UPDATE tea new VIA 4"
+    faults = "AT 20 CUT FROM 2 TO 3 UNTIL 21\nAT 20 DELETE tea VIA 2\nAT 20 FAIL 1"
+    assert result_of(text, faults, node="store") == ("failed", "data")
+
+
+@pytest.mark.slow
+@pytest.mark.posix("C++")
+def test_copies_that_differ_after_racing_updates_are_no_bug_without_versions():
+    updates = [f"AT 80 UPDATE k v{index} VIA {peer}" for index, peer in enumerate([4, 1, 2], 1)]
+    text = "MAX_NNB: 5\nTICKS: 220\nAT 60 CREATE k v0\n" + "\n".join(updates)
+    verdicts = [verdict_on(text, node=SOLUTION, seed=seed) for seed in range(8)]
+    assert "racing-clients" in {verdict.tolerance.limit for verdict in verdicts}
+    assert "bug" not in {verdict.cause for verdict in verdicts}
+
+
+@pytest.mark.slow
+def test_the_search_finds_no_bug_in_the_example_store():
+    findings = rs.hunt(rs.load("store"), schedules=400, findings=5)
+    assert {finding.verdict.cause for finding in findings} <= {"data", "wrong-answer", "guarantee"}
+
+
 def test_a_key_without_a_quorum_at_the_end_fails_the_run():
     text = "MAX_NNB: 3\nTICKS: 300\nAT 40 CREATE tea green\nAT 100 FAIL 2\nAT 100 FAIL 3"
     assert result_of(text) == ("failed", "unreadable")

@@ -233,7 +233,7 @@ IN_LOGS: dict[str, tuple[str, Edit]] = {
 LIVE = {"heartbeat", "operation"}
 #: What only the course's C++ has.
 CPP_NAMES = re.compile(
-    r"\b([a-z]+[A-Z]\w+|MP[12]Node|JOINRE[QP]|READREPLY|EmulNet|Message|logger)\b"
+    r"\b([a-z]+[A-Z]\w+|MP[12]Node|JOINRE[QP]|READREPLY|EmulNet|Message|logger|does not run)\b"
 )
 
 

@@ -232,7 +232,9 @@ class _WholeRun:
         period = self._period
         # We may have missed the result of such an operation in the log of C++.
         unmatched = [entry for entry in period.unanswered if entry.line and not entry.limit]
-        doubts = [Doubt(describe_missing_answer(one), kind="unmatched") for one in unmatched[:1]]
+        doubts = (
+            [Doubt(describe_missing_answer(unmatched[0]), kind="unmatched")] if unmatched else []
+        )
         if not self._incidents:
             return [*doubts, *_list_doubts_without_faults(period, self._answers)]
         doubts += _list_doubts(period, self._answers, self._survival)

@@ -13,7 +13,12 @@ from msgspec.structs import replace
 from ringscope.checking.audit.copies import CopiesState
 from ringscope.checking.audit.exemptions.course import CourseLimits
 from ringscope.checking.audit.exemptions.evidence import Evidence
-from ringscope.checking.audit.exemptions.table import CPP_EXEMPTIONS, exemptions_of, with_exemption
+from ringscope.checking.audit.exemptions.table import (
+    CPP_EXEMPTIONS,
+    RACE,
+    exemptions_of,
+    with_exemption,
+)
 from ringscope.checking.audit.record import RunRecord
 from ringscope.checking.audit.unanswered import Limit
 from ringscope.checking.audit.violation import Violation
@@ -150,7 +155,7 @@ def examine_missing_copies(
             "copy after the time to recover. "
             f"The newest value of {key} is missing on {peer_set(peers)}."
         )
-        yield with_exemption(replace(violation, key=key, text=text), run, CPP_EXEMPTIONS)
+        yield with_exemption(replace(violation, key=key, text=text), run, (*CPP_EXEMPTIONS, RACE))
 
 
 def exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:

@@ -48,7 +48,8 @@ _TEMPORARY = ("active-fault", "no-member")
 _DIVIDING = ("removed-for-good", "left-or-returned")
 #: The limits that are situations outside the course's assignment.
 _OUTSIDE_ASSIGNMENT = (
-    "split", "missed-write", "replicas-disagree", "removed-for-good", "left-or-returned",
+    "split", "missed-write", "racing-clients",
+    "replicas-disagree", "removed-for-good", "left-or-returned",
     "no-introducer", "lost-holders",
 )  # fmt: skip
 #: The kinds of harm that a store cannot avoid if its ring is too small.
@@ -247,7 +248,9 @@ class Period:
         timeouts = self.unanswered
         if self.since is None:
             # An episode keeps these, to see whether its faults have increased their number.
-            timeouts = [entry for entry in timeouts if not entry.is_scripted]
+            timeouts = [
+                entry for entry in timeouts if entry.is_due_to_added or not entry.is_scripted
+            ]
             timeouts = [
                 entry for entry in timeouts if entry.operation.transaction not in self._planned
             ]

@@ -21,6 +21,7 @@ from ringscope.checking.audit.exemptions.evidence import Evidence
 from ringscope.checking.audit.exemptions.table import (
     HOLDERS_OF_KEY,
     LOST_STATE,
+    RACE,
     RECOVERING_PROPERTIES,
     SPLIT_OF_KEY,
     STATE_OF_KEY,
@@ -33,6 +34,7 @@ from ringscope.checking.audit.violation import Violation
 from ringscope.checking.audit.wording import as_clause
 from ringscope.checking.properties import PropertySummary, check_events
 from ringscope.checking.properties.property import recovery_limits
+from ringscope.simulation.scenario import Scenario
 
 
 class _Examined(NamedTuple):
@@ -61,9 +63,16 @@ def list_exemptions(record: RunRecord, tick: int) -> list[str]:
     if not follows_assignment(record) or record.has_unscripted_stop(tick):
         others.append(STATE_OF_KEY)
     # A missed write is only a possibility, so the reasons that are certain come first.
-    if scenario.capabilities.uses_ring and not scenario.capabilities.listed_properties:
-        others.append(WRITE_OF_KEY)
+    if _has_design_of_assignment(scenario):
+        others += WRITE_OF_KEY, RACE
     return others
+
+
+def _has_design_of_assignment(scenario: Scenario) -> bool:
+    """Return whether the peers are a user's store on the ring that promises nothing more."""
+    capabilities = scenario.capabilities
+    is_users_store = scenario.code is not None and capabilities.uses_ring
+    return is_users_store and not capabilities.listed_properties
 
 
 class RunBlame:
@@ -93,7 +102,9 @@ class RunBlame:
             elif is_recorded:
                 yield from self._violations_of(summary, tick)
         is_final = is_recorded and tick >= self._scenario.ticks
-        if is_final and (dirty_read := find_dirty_read(self._evidence(tick))):
+        # In the assignment's design, a replica keeps a write that the others have refused.
+        forbids_dirty_reads = is_final and not _has_design_of_assignment(self._scenario)
+        if forbids_dirty_reads and (dirty_read := find_dirty_read(self._evidence(tick))):
             yield dirty_read
 
     def find_missed_deadline(self, summary: PropertySummary) -> Violation | None:

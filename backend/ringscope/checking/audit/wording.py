@@ -34,7 +34,7 @@ _KEY_STATES = {
     "unchecked": ("is not checked", "are not checked"),
     "intact": ("is intact", "are intact"),
 }
-#: What became of one operation and of several, by the field `logged` of their ends.
+#: The outcome of one operation and of several, by the field `logged` of their ends.
 _MISSING_ANSWERS = {
     "": ("got no answer in time", "got no answer in time"),
     "fail": ("was logged as failed", "were logged as failed"),
@@ -137,14 +137,14 @@ def describe_limit(limit: Limit) -> str:
 
 
 def describe_final_read(read: OperationEnded) -> str:
-    """Say what became of the audit's `read` of an unreadable key."""
+    """Describe the outcome of the audit's `read` of an unreadable key."""
     outcome, _ = _MISSING_ANSWERS[read.logged]
     subject = f"key {read.key}" if read.key else "the data"
     return f"A read of {subject} through peer {read.coordinator} {outcome}."
 
 
 def describe_missing_answer(entry: Unanswered, late_tick: int | None = None) -> str:
-    """Say what became of an operation. `late_tick` is the tick of its late answer, if any."""
+    """Describe an operation's outcome. `late_tick` is the tick of its late answer, if any."""
     operation = entry.operation
     subject = f"“{operation.asked}” through peer {operation.coordinator}"
     if entry.line:

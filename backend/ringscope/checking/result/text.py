@@ -344,7 +344,8 @@ def _advise_on_guarantee(check: Check, facts: RunFacts) -> str:
         return advice
     # Ringscope itself would not count this guarantee here.
     if facts.requires_all:
-        return f"The option --properties asks for every guarantee. {advice}"
+        request = "The option --properties asks for every guarantee, even if it does not apply."
+        return f"{request} {advice}"
     if name in facts.listed:
         return f"The node lists {name} in `properties`. {advice}"
     return advice

@@ -69,7 +69,7 @@ OTHER_GROUPS = (
     Group(
         "Your own code",
         "Check and debug the nodes that the server has loaded, and the exercises.",
-        "/api/(files|nodes|exercises|runs/<run>/(variables|review|debug|renew|determinism))",
+        "/api/(files|nodes|standing|exercises|runs/<run>/(variables|review|debug|renew|determinism))",
     ),
     Group(
         "Inside a run",

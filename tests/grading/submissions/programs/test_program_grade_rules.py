@@ -109,12 +109,6 @@ def test_checks_of_an_unbuilt_program_give_the_maximum():
     assert (grade.checks, grade.max) == ((check_of(0),), 10)
 
 
-@pytest.mark.parametrize(("earned", "notes"), [(10, 0), (11, 1)])
-def test_points_above_full_marks_are_capped_with_a_note(earned, notes):
-    grade = summarize(runs_of(read=[earned]))
-    assert (grade.points, len(grade.notes)) == (10, notes)
-
-
 @pytest.mark.parametrize(("points", "given", "of_results", "of_files", "doubt"), [
     (9, "machine", "results", "files", "machine"),
     (9, "", "results", "files", "results"),

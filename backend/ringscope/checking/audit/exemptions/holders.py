@@ -81,6 +81,33 @@ def find_split(run: Evidence, broken: Violation) -> int | None:
     return run.show(_OldCopies(run, broken.key or ""), answered).split.find_start(asked)
 
 
+def find_race(run: Evidence, broken: Violation) -> int | None:
+    """Return the tick since which operations on the key of `broken` have raced, or None.
+
+    Without versions, replicas may apply overlapping writes in different orders. They then differ
+    until the next write. A read that overlaps a write can be wrong only while it runs.
+    """
+    if not _is_on_ring(run.scenario, broken):
+        return None
+    pending: dict[int, OperationStarted] = {}
+    racing: dict[int, int] = {}  # The tick in which each transaction has met another one.
+    diverged = None
+    for event in run.events:
+        if event.tick > broken.tick:
+            break
+        if type(event) is OperationStarted and event.key == broken.key:
+            for other in pending.values():
+                if event.writes or other.writes:
+                    racing[event.transaction] = racing[other.transaction] = event.tick
+                if event.writes and other.writes:
+                    diverged = event.tick
+            pending[event.transaction] = event
+        elif type(event) is OperationEnded and (start := pending.pop(event.transaction, None)):
+            if start.writes and event.outcome == "success" and start.transaction not in racing:
+                diverged = None
+    return racing.get(broken.transaction or 0, diverged)
+
+
 def _is_on_ring(scenario: Scenario, broken: Violation) -> bool:
     return bool(broken.key) and scenario.capabilities.uses_ring and not scenario.workload
 
@@ -250,6 +277,7 @@ class _OldCopies:
         self.split = _Periods()
         self._has_split_write = False
         self._is_split = False
+        self._is_deleted = False
         self._run = run
         self._key = key
         self._group = Group(run.scenario)
@@ -318,11 +346,14 @@ class _OldCopies:
         has_wrong_ring = bool(start.replicas) and not self._replicas.issuperset(start.replicas)
         if has_spares or is_racing or has_wrong_ring or self._is_hindered(start, end.tick):
             self.missed.open(start.tick)
-        elif end.outcome == "success":
+        # An update after a delete succeeds only on old copies, which it then keeps alive.
+        elif end.outcome == "success" and not (self._is_deleted and start.kind == "update"):
             self.missed.close(end.tick)
             if not self._is_split:
                 self._has_split_write = False
                 self.split.close(end.tick)
+        if end.outcome == "success" and start.kind != "update":
+            self._is_deleted = OPERATIONS[start.kind].deletes
 
     def _is_hindered(self, write: OperationStarted, until: int) -> bool:
         peers = {write.coordinator, *write.replicas, *self._replicas}

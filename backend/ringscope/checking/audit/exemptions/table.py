@@ -33,6 +33,8 @@ RECOVERING_PROPERTIES = tuple(
 )
 #: The name of the exemption for lost state. It must stay, because it appears in `Coverage.excuses`.
 LOST_STATE = "lost-newest"
+#: Only the result of a run has this exemption. The search lists such runs as beyond the assignment.
+RACE = "racing-clients"
 
 #: Returns the tick since which an exemption has applied to a violation, or None if it does not.
 type Since = Callable[[Evidence, Violation], int | None]
@@ -242,6 +244,12 @@ EXEMPTIONS = {exemption.name: exemption for exemption in (
         "missed-write", ["replicas"], "a replica may have missed a write",
         "The assignment does not require you to repair a write that a replica has missed.",
         lambda run, broken: _limits(run, broken).missed_write(broken.key), is_of_key=True,
+    ),
+    Exemption(
+        RACE, [*STORE_PROPERTIES, "replicas", "progress"],
+        "a write ran at the same time as another operation on its key",
+        "The assignment does not require you to order operations that run at the same time.",
+        holders.find_race, is_of_key=True,
     ),
     Exemption(
         "replicas-disagree", ["progress"], "the replicas of an operation may have disagreed",
