@@ -289,6 +289,15 @@ def fault_never_struck(run, told):
     assert not [action for action in told["actions"] if run.of(e.FaultStruck, fault=action)]
 
 
+@fact(r"This line found no active fault to end")
+def nothing_to_heal(run, told):
+    for action in told["actions"]:
+        assert not [period for period in run.periods if period.ended == action.tick]
+
+
+SENTENCES.advice("To bring back a crashed peer, use RESTART.")
+
+
 @fact(r"The peer never reached the step at which it should crash")
 def step_never_reached(run, told):
     for action in told["actions"]:

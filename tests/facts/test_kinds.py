@@ -69,6 +69,8 @@ EXAMPLES = [
     ("Python without repair", CREATE_TEST, ["AT 200 FAIL 2", "AT 205 RESTART 2"]),
     ("built-in", EARLY_READ, ["AT 20 PAUSE 1 UNTIL 22", *OUTAGE]),
     ("C++", RACING_UPDATES, []),
+    ("built-in", NO_KEYS, []),
+    ("built-in", NO_KEYS + "AT 60 HEAL\n", []),
     ("built-in", SHORT_TIMEOUT, ["AT 90 FAIL BYSTANDER tea"]),
     ("C++", ONE_KEY + "AT 200 READ tea VIA 2\n", ["AT 70 CUT BETWEEN 2 AND OTHERS UNTIL 110"]),
 ]

@@ -43,6 +43,14 @@ def test_injected_action_affects_the_verdict_like_a_scenario_line():
     assert rs.run(inputs.conf).verdict.outcome != "passed"
 
 
+def test_a_click_without_effect_gives_the_same_result_as_its_line_in_a_file():
+    scenario = rs.load("create", keys=5, ticks=150)
+    inputs = RunInputs.of(scenario, actions=[rs.parse_action("HEAL", 140, 10, 150)])
+    (engine := RunEngine(inputs, "run")).finish()
+    verdicts = engine.grade(150, True).verdict, rs.run(inputs.conf).verdict
+    assert [verdict.outcome for verdict in verdicts] == ["undecided", "undecided"]
+
+
 @pytest.mark.parametrize(
     ("settings", "outcome"),
     [

@@ -236,7 +236,7 @@ class _WholeRun:
             [Doubt(describe_missing_answer(unmatched[0]), kind="unmatched")] if unmatched else []
         )
         if not self._incidents:
-            return [*doubts, *_list_doubts_without_faults(period, self._answers)]
+            return [*doubts, *_list_doubts_without_faults(period)]
         doubts += _list_doubts(period, self._answers, self._survival)
         distinct = {(doubt.kind, doubt.text): doubt for doubt in doubts}.values()
         # A fault that is still active may be the reason for the other doubts, so it comes first.
@@ -308,17 +308,15 @@ def _as_final_harm(period: Period, harm: Harm) -> FinalHarm:
     )
 
 
-def _list_doubts_without_faults(
-    period: Period, answers: Sequence[EpisodeAnswer]
-) -> Iterator[Doubt]:
+def _list_doubts_without_faults(period: Period) -> Iterator[Doubt]:
     audit = period.audit
     if audit and audit.doubt and audit.doubt.kind == "values":
         yield audit.doubt
     for finding in period.findings:
         if finding.is_only_slow:
             yield from _list_doubts_about(period, finding)
-    timeline = period.run.scenario.timeline
-    if answers or any(isinstance(line, Fault) for line in timeline):
+    actions = [*period.run.scenario.timeline, *period.run.record.injected]
+    if any(isinstance(action, Fault) for action in actions):
         reasons = [summary.text for summary in period.properties if summary.name == faults.NAME]
         yield Doubt(" ".join(reasons) or "No fault has taken effect.", kind="no-effect")
 
