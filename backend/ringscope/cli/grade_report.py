@@ -171,7 +171,8 @@ def _describe_lost_checks(
     others = []
     for check in lost:
         is_error = check.kind in ("code", "build", "hand-in")
-        identity = "" if check.kind == "code" else check.owner, check.reason
+        is_of_code = check.kind == "code" or check.guarantee == "invariant"
+        identity = "" if is_of_code else check.owner, check.reason
         is_repeated = identity in printed
         if check.max and (is_repeated or shown == _MAX_REASONS):
             others.append(check.id)
