@@ -289,6 +289,12 @@ def fault_never_struck(run, told):
     assert not [action for action in told["actions"] if run.of(e.FaultStruck, fault=action)]
 
 
+@fact(r"No running peer has a key")
+def no_running_peer_has_a_key(run, told):
+    run = in_scope(run, told)
+    assert not [copy for copy in run.of(e.CopyStored) if copy.peer in run.up]
+
+
 @fact(r"This line found no active fault to end")
 def nothing_to_heal(run, told):
     for action in told["actions"]:

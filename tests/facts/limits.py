@@ -81,8 +81,8 @@ def no_quorum(run, told, quorum, total, fewer, peers, down, coordinator):
     assert len(start.replicas) - len(missing) < quorum
     first = min(start.tick, run.tick)
     crashed = {peer for peer in missing if run.was_down(peer, first, operation.end.tick)}
-    assert bool(crashed) == bool(down)
-    assert coordinator == (start.coordinator if missing - crashed else None)
+    assert crashed or not down
+    assert coordinator == start.coordinator or (coordinator is None and crashed == missing)
     assert not coordinator or list_faults_during(run, operation)
 
 

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import takewhile
 from math import inf
+from operator import itemgetter
 
 from ringscope import events as e
 from ringscope.actions.operations import Read
@@ -293,6 +294,7 @@ class Truth:
         without an answer may take effect at any later time, or never. `but` is left out.
         """
         spans = [(-1, -1, None)]
+        last_create = -1
         for operation in self.histories.get(key, ()):
             if operation is but or not operation.start.writes or operation.start.tick > last:
                 continue
@@ -300,7 +302,13 @@ class Truth:
                 spans.append((operation.start.tick, operation.end.tick, operation.written))
             elif not operation.is_answered:
                 spans.append((operation.start.tick, inf, operation.written))
-        newest = max(start for start, end, _ in spans if end < first)
+                if operation.start.kind == "create":
+                    last_create = inf
+            if operation.start.kind == "create" and operation.has_succeeded:
+                last_create = max(last_create, operation.end.tick)
+        newest, _, value = max((span for span in spans if span[1] < first), key=itemgetter(0))
+        if value is None and last_create < newest:
+            return {None}  # No update can bring a deleted key back.
         return {value for _, end, value in spans if end >= newest}
 
     def is_wrong(self, operation):

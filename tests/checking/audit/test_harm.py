@@ -222,6 +222,11 @@ def test_a_student_may_remove_a_peer_that_has_restarted(member, options, result)
     assert outline(run.period()) == [(result, limit)]
 
 
+def test_a_students_peer_that_has_restarted_may_remove_another_peer():
+    run = MadeUpRun("AT 40 FAIL 5", "AT 50 RESTART 5", false_removal(150, 5, 2), **STUDENT)
+    assert outline(run.period()) == [("beyond_limits", "left-or-returned")]
+
+
 @pytest.mark.parametrize(
     ("exemption", "removal_at", "result"),
     [

@@ -42,7 +42,12 @@ from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import Blame, ToleranceReport, rank_of
 from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.unsupported import describe_unsupported
-from ringscope.checking.audit.wording import describe_limit, describe_missing_answer, name_faults
+from ringscope.checking.audit.wording import (
+    as_clause,
+    describe_limit,
+    describe_missing_answer,
+    name_faults,
+)
 from ringscope.checking.properties import PropertySummary, faults, new_monitor, summarize_properties
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.fault import Fault
@@ -262,8 +267,11 @@ class _WholeRun:
                 examples.setdefault((finding.kind, finding.result), self._as_harm(finding))
         for finding in (harm.finding for answer in self._answers for harm in answer.harms):
             if finding.result == "broken":
-                when = f"At tick {finding.tick}, " if finding.kind == DAMAGED_KEYS else ""
-                earlier = Harm(finding._replace(text=when + finding.text))
+                text = finding.text
+                # The keys and their copies may be in another state at the end of the run.
+                if finding.kind in (DAMAGED_KEYS, "replicas") and not text.startswith("At tick"):
+                    text = f"At tick {finding.tick}, {as_clause(text)}"
+                earlier = Harm(finding._replace(text=text))
                 examples.setdefault((finding.kind, finding.result), earlier)
         # The audit counts all damaged keys, but a violation names only the first one.
         return sorted(

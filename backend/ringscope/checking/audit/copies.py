@@ -5,6 +5,7 @@ An audit cannot replace this, because a quorum answers correctly although a copy
 
 from collections import Counter, defaultdict
 from itertools import islice
+from math import inf
 from typing import Any, NamedTuple
 
 from ringscope.actions.operations import OPERATIONS
@@ -149,6 +150,7 @@ class RepairCounter:
         self._holders: dict[str, set[int]] = defaultdict(set)
         self._losses: dict[str, list[int]] = defaultdict(list)  # The ticks of unrepaired losses.
         self._written: set[str] = set()  # The confirmed keys that nobody has tried to delete.
+        self._writing_until: dict[str, float] = {}  # The last tick of each key's latest write.
 
     @property
     def has_copies(self) -> bool:
@@ -161,6 +163,8 @@ class RepairCounter:
 
     def on_event(self, event: AnyEvent) -> None:
         """Track the holders of each key."""
+        if isinstance(event, OperationStarted | OperationEnded) and OPERATIONS[event.kind].stores:
+            self._writing_until[event.key] = event.tick if type(event) is OperationEnded else inf
         match event:
             case CopyStored() if event.value is not None:
                 self._on_copy(event)
@@ -180,7 +184,8 @@ class RepairCounter:
         losses = self._losses[event.key]
         if losses and len(holders) + len(losses) > self._replicas:
             loss = losses.pop(0)
-            if event.cause != "write":
+            # For a user's store, the event's cause is only a guess from the time since a write.
+            if event.cause != "write" or self._writing_until.get(event.key, -1) < loss:
                 self.restored[loss] += 1
 
     def _on_stop(self, tick: int, peer: int) -> None:

@@ -18,6 +18,7 @@ from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.wording import name_faults
 from ringscope.checking.history.incidents import Incident
 from ringscope.events import OperationEnded, OperationStarted
+from ringscope.simulation.faults.peers import Churn
 from ringscope.support.phrasing import join_words, pluralize
 
 
@@ -156,7 +157,7 @@ def _list_last_restarts(incidents: Sequence[Incident]) -> list[Incident]:
     for incident in incidents:
         if incident.kind == "crashed":
             has_crashed_since = True
-        elif incident.kind == "returned":
+        elif incident.kind == "returned" and not isinstance(incident.action, Churn):
             if has_crashed_since:
                 restarts.clear()
             restarts.append(incident)

@@ -9,6 +9,7 @@ from ringscope.checking.audit.assignment import (
     find_start_without_introducer,
     follows_assignment,
 )
+from ringscope.checking.audit.blame import LIST_PROPERTIES
 from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.computed_values import may_compute_values
 from ringscope.checking.audit.episodes import STATE_PROPERTIES
@@ -424,16 +425,20 @@ class Period:
         return None
 
     def _find_restarted_member(self, finding: Finding) -> Limit | None:
-        # A restarted peer counts its heartbeats from zero, so the others may ignore them.
+        # The assignment has no restart. A restarted peer counts its heartbeats from zero, so the
+        # others may ignore it, and it may then remove them.
         record = self.run.record
-        if finding.kind != "accuracy" or not follows_assignment(record):
+        if finding.kind not in ("accuracy", *LIST_PROPERTIES) or not follows_assignment(record):
             return None
         incidents = record.faults_before(self.tick).incidents
-        for removal in self.violations:
-            if Finding.of(removal) == finding:
-                _, member = removal.peers
-                if incidents.last(member, removal.tick, "returned"):
-                    return Limit("left-or-returned", f"peer {member} had restarted")
+        for violation in self.violations:
+            if violation.excuse or violation.property != finding.kind:
+                continue
+            # If two lists differ, the peer in question is a third one.
+            peers = range(1, record.scenario.peers + 1) if finding.kind == "agreement" else None
+            for peer in peers or violation.peers:
+                if incidents.last(peer, violation.tick, "returned"):
+                    return Limit("left-or-returned", f"peer {peer} had restarted")
         return None
 
 
