@@ -315,6 +315,19 @@ def test_grading_a_node_also_runs_its_own_scenario(tmp_path, lines, exit_code, h
 
 @pytest.mark.slow
 @pytest.mark.posix("C++")
+@pytest.mark.parametrize(("first_tick", "is_bug"), [(100, False), (0, True)])
+def test_a_crash_that_needs_a_restart_is_beyond_the_assignment(tmp_path, first_tick, is_bug):
+    crash = f"if (ring.empty() && par->getcurrtime() >= {first_tick}) abort();"
+    header = "void MP2Node::updateRing() {"
+    folder = edited(tmp_path / "mine", old=header, new=f"{header} {crash}")
+    verdict = verdict_on("MAX_NNB: 6\nTICKS: 300\nAT 100 FAIL 4\nAT 150 RESTART 4", node=folder)
+    assert (verdict.outcome, verdict.cause) == ("failed", "code")
+    assert ("This is a bug" in verdict.summary) == is_bug
+    assert ("peer 4 had restarted" in verdict.summary) != is_bug
+
+
+@pytest.mark.slow
+@pytest.mark.posix("C++")
 def test_member_lists_that_stay_divided_fail_the_run_but_are_no_bug():
     verdict = verdict_on("create", "AT 200 PARTITION HALVES UNTIL 260", node=SOLUTION, keys=10)
     assert verdict.outcome == "failed"

@@ -26,7 +26,8 @@ def report_harm(
     limit = period.find_exact_limit(finding)
     keys = period.audit.keys if period.audit else None
     sentences = [harm.text]
-    if limit:
+    # The limit that this fault exceeds says nothing about harm that was there anyway.
+    if limit and harm.blame != "other":
         sentences.append(describe_limit(limit))
     kinds = {finding.kind}
     if other:

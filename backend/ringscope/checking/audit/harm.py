@@ -9,7 +9,6 @@ from ringscope.checking.audit.assignment import (
     find_start_without_introducer,
     follows_assignment,
 )
-from ringscope.checking.audit.blame import LIST_PROPERTIES
 from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.computed_values import may_compute_values
 from ringscope.checking.audit.episodes import STATE_PROPERTIES
@@ -389,7 +388,7 @@ class Period:
             return None
         record = self.run.record
         if finding.kind == "code":
-            error = next((event for event in record.outline if type(event) is NodeFailed), None)
+            error = self._first_error
             # The membership protocol has to work in a group of any size.
             if error is None or error.limit or error.file.startswith("MP1Node"):
                 return None
@@ -426,20 +425,31 @@ class Period:
 
     def _find_restarted_member(self, finding: Finding) -> Limit | None:
         # The assignment has no restart. A restarted peer counts its heartbeats from zero, so the
-        # others may ignore it, and it may then remove them.
+        # others may ignore it, and it may then remove them. Its store starts without any ring.
         record = self.run.record
-        if finding.kind not in ("accuracy", *LIST_PROPERTIES) or not follows_assignment(record):
+        if not follows_assignment(record):
             return None
         incidents = record.faults_before(self.tick).incidents
-        for violation in self.violations:
-            if violation.excuse or violation.property != finding.kind:
-                continue
-            # If two lists differ, the peer in question is a third one.
-            peers = range(1, record.scenario.peers + 1) if finding.kind == "agreement" else None
-            for peer in peers or violation.peers:
-                if incidents.last(peer, violation.tick, "returned"):
-                    return Limit("left-or-returned", f"peer {peer} had restarted")
+        for peer in self._list_peers_of(finding):
+            if incidents.last(peer, finding.tick or 0, "returned"):
+                return Limit("left-or-returned", f"peer {peer} had restarted")
         return None
+
+    def _list_peers_of(self, finding: Finding) -> Iterator[int]:
+        """Yield the peers that a crash of the code, or a wrong member list, is about."""
+        record = self.run.record
+        if finding.kind == "code" and (error := self._first_error):
+            yield error.peer
+        elif finding.kind == "agreement":  # The lists may differ about any peer.
+            yield from range(1, record.scenario.peers + 1)
+        elif finding.kind in ("accuracy", "completeness"):
+            for violation in self.violations:
+                if violation.property == finding.kind and not violation.excuse:
+                    yield from violation.peers
+
+    @property
+    def _first_error(self) -> NodeFailed | None:
+        return next((event for event in self.run.record.outline if type(event) is NodeFailed), None)
 
 
 def _is_lost_in_test_crash(timeout: Unanswered) -> bool:

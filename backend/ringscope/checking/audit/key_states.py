@@ -141,7 +141,9 @@ def _name_damage(
     if not any(map(_has_value, reads)):
         return "lost"
     writes = _list_confirmed_writes(history)
-    if writes and OPERATIONS[writes[-1].kind].deletes and _has_value(wrong_read):
+    is_deleted = bool(writes) and OPERATIONS[writes[-1].kind].deletes
+    # Some stores report success with an empty value for a key that none of their peers has.
+    if is_deleted and _has_value(wrong_read) and wrong_read.value:
         return "returned"
     return "wrong"
 

@@ -109,8 +109,9 @@ def describe_result(reports: Sequence[Report]) -> ResultLine:
     parts = list(_list_details(result))
     graded = [*report.mp1.checks, *report.mp2.checks]
     has_full_points = bool(graded) and all(check.passed for check in graded)
-    # The course gives nothing for code that does not build, whatever its runs have earned here.
-    has_void_points = result.cause == "build" and any(check.points for check in graded)
+    # The course gives nothing if `make` fails, whatever the live runs have earned.
+    has_failed_make = result.check is not None and result.check.kind == "build"
+    has_void_points = has_failed_make and any(check.points for check in graded)
     is_course_grade = report.is_course_grade and not has_void_points
     is_failed_grade = is_course_grade and result.outcome == "failed"
     brief = ""
