@@ -269,9 +269,13 @@ def template(studio: Studio) -> None:
 
 def own_mp2(studio: Studio) -> None:
     """A student's C++ serves a read although a replica has crashed."""
-    studio.serve(shutil.copytree(ROOT / "tests/peers/cpp/solution", studio.folder / "my-mp2"))
+    folder = studio.folder / "my-mp2"
+    for part in "solution", "own":
+        shutil.copytree(ROOT / "tests/peers/cpp" / part, folder, dirs_exist_ok=True)
+    studio.serve(folder)
     studio.open_run(scenario="read", node="my-mp2", tick=178)
-    expect(studio.page.get_by_role("region", name="Your progress")).to_be_visible()
+    progress = studio.page.get_by_role("region", name="Your progress")
+    expect(progress).to_contain_text("Passed", timeout=PATIENCE_MS)
     studio.save("own-mp2")
 
 
