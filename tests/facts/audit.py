@@ -287,7 +287,8 @@ def damaged_keys(run, count, state):
 
 @fact(rf"(?P<later>After the time to recover, )?(?P<counts>{KEY_COUNTS})")
 def key_counts(run, told, later, counts):
-    if later:  # This is about the end of the period, not about the tick of an earlier sentence.
+    # This is about the end of the period, not about the tick of an earlier sentence.
+    if later or counts not in told.get("dated", ""):
         told.pop("moment", None)
     check_key_counts(counts, in_scope(run, told), told)
 
@@ -627,6 +628,13 @@ def clicks_without_effect(run, told, lines):
     for line in split_lines(lines):
         [click] = [click for click in list_own_faults(run, told) if click.text == line][:1]
         assert has_no_effect(in_scope(run, told), find_action(run, str(click)))
+
+
+@fact(rf"The value of (?P<count>{N}) keys? could not be checked")
+def value_not_checked(run, told, count):
+    final = in_scope(run, told).final
+    is_open = {key: len(final.recovered.allowed_values(key)) > 1 for key in final.reads}
+    assert count <= sum(is_open[key] or "unanswered" in final.states_of(key) for key in is_open)
 
 
 @fact(r"No peer is running")

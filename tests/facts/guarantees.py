@@ -43,6 +43,7 @@ def in_scope(run, told):
 @fact(r"At tick (?P<tick>\d+), (?P<rest>.+)")
 def at_tick(run, told, tick, rest):
     told["moment"] = tick
+    told["dated"] = rest
     SENTENCES.check(rest, run, told)
 
 
@@ -58,6 +59,35 @@ def title_of_guarantee(run, told, name, rest):
 def relapse(run, tick, since):
     assert max(list_changes(run.at(tick + 1))) <= since < tick
     assert not run.at(tick + 1).in_force
+
+
+@fact(r"An earlier violation began at tick (?P<tick>\d+)")
+def earlier_violation(run, told, tick):
+    assert tick < in_scope(run, told).tick
+    assert not run.at(tick + 1).has_correct_lists or run.of(e.CopyStored)
+
+
+@fact(r"Peer (?P<peer>\d+) is running, but has not joined the group")
+def peer_has_not_joined(run, told, peer):
+    run = in_scope(run, told)
+    assert peer in run.up
+    assert run.lists[peer] <= {peer}
+
+
+@fact(r"There are (?P<count>\d+) different lists among (?P<members>\d+) live members")
+def different_lists(run, told, count, members):
+    run = in_scope(run, told)
+    assert members == len(run.up)
+    assert count == len({frozenset(listed | {peer}) for peer, listed in run.lists.items()})
+
+
+@fact(
+    r"Peer (?P<first>\d+)'s list has (?P<size>\d+) members?, and peer (?P<second>\d+)'s list has "
+    r"(?P<other>\d+)"
+)
+def sizes_of_lists(run, told, first, size, second, other):
+    lists = in_scope(run, told).lists
+    assert (len(lists[first] | {first}), len(lists[second] | {second})) == (size, other)
 
 
 @fact(r"The peers had to recover by tick (?P<tick>\d+)")
@@ -252,7 +282,7 @@ def faults_during_operations(run, told, lines):
 
 
 def split_lines(text):
-    return re.split(r"(?:, | and )(?=[A-Z]{2})", text)
+    return re.split(r"(?:, | and )(?=[A-Z]{2})", re.sub(r" and \d+ more$", "", text))
 
 
 def has_no_effect(run, action):
@@ -289,7 +319,7 @@ def fault_never_struck(run, told):
     assert not [action for action in told["actions"] if run.of(e.FaultStruck, fault=action)]
 
 
-@fact(r"No running peer has a key")
+@fact(r"No running peer has a key(?: in `(?:ht|self\.store)`)?")
 def no_running_peer_has_a_key(run, told):
     run = in_scope(run, told)
     assert not [copy for copy in run.of(e.CopyStored) if copy.peer in run.up]

@@ -26,6 +26,7 @@ SENTENCES.advice(
     "End the fault earlier, with UNTIL or HEAL, and leave time to recover.",
     "Extend the scenario to test this, and run again.",
     "Fix the code, and run again.",
+    "Keep more peers running until the run ends.",
     "Raise TICKS, or extend the scenario.",
     "Raise TICKS, or move the fault to an earlier tick.",
     "To look for faults that make a client see this, run `ringscope hunt`.",

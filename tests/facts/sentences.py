@@ -35,7 +35,7 @@ _CAUSAL = re.compile(r"\b(so|because|therefore|caused?)\b(?! (far|that|many|soon
 #: Advice tells the user what to do. With another first word, it would state something.
 _ADVICE = re.compile(
     r"(To|If|For|Or|Otherwise|Then|Add|Change|Check|Choose|Click|Crash|End|Examine|Extend|Fix|Give"
-    r"|Grade|Move|Open|Press|Raise|Remove|Replace|Restart|Run|See|Select|Set|Try|Use|Wait|Watch)\b"
+    r"|Grade|Keep|Move|Open|Press|Raise|Remove|Replace|Restart|Run|See|Select|Set|Try|Use|Wait|Watch)\b"
 )
 
 

@@ -23,9 +23,10 @@ SEEDS = {
     "Python without repair": [100023, 100050, 33, 34, 37, 47],
     "Python that repairs old values": [31, 48],
     "Python that raises": [35],
-    "Python with a slow detector": [85],
+    "Python with a slow detector": [85, 100011, 100029],
     "C++": [20],
-    "C++ without repair": [41],
+    "C++ without repair": [41, 100006, 100013, 100021],
+    "C++ that repairs some keys": [100019],
 }
 _ASK = "        self.answers[client] = {}\n"
 _IGNORE = "        if len(key) > 3:\n            return\n"
@@ -70,6 +71,7 @@ EXAMPLES = [
     ("built-in", EARLY_READ, ["AT 20 PAUSE 1 UNTIL 22", *OUTAGE]),
     ("C++", RACING_UPDATES, []),
     ("built-in", NO_KEYS, []),
+    ("built-in", SHORT_TIMEOUT + "AT 90 FAIL BYSTANDER tea\n", []),
     ("built-in", "MAX_NNB: 2\nTICKS: 200\n", ["AT 61 FAIL 1", "AT 158 LEAVE 2"]),
     ("built-in", NO_KEYS + "AT 60 HEAL\n", []),
     ("built-in", SHORT_TIMEOUT, ["AT 90 FAIL BYSTANDER tea"]),

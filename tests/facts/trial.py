@@ -62,6 +62,21 @@ def list_problems(case, grade, run):
         yield from min(attempts, key=len)
 
 
+def list_differences_without_driver(shown):
+    """Compare the interfaces for a test of the course, and C++ that lacks the course's driver.
+
+    A single run is judged by itself. A grading needs official runs for a pass.
+    """
+    single = {name: shown[name] for name in ("rs.run", "repr of the verdict")}
+    gradings = {name: entry for name, entry in shown.items() if name not in single}
+    yield from list_differences(shown, ("total",))
+    for group in single, gradings:
+        yield from list_differences(group, ("word", "is_success"))
+    expected = "Failed" if shown["rs.run"].word == "Failed" else "Not decided"
+    if shown["the shell"].word != expected:
+        yield f"The grading is {shown['the shell'].word}, and not {expected}."
+
+
 class Trial:
     """The runs of one store on one server.
 
@@ -116,10 +131,10 @@ class Trial:
 
             # A fault in a file is not "your" fault, so its words differ from those for a click.
             of_file = grade_file(self.request, case, self.folder)
-            found += list_differences(of_file, ("word", "total", "is_success"))
-            # Only a grading confirms such a test with the course's driver, and says so.
-            if not (self.store.is_cpp and is_unchanged_test(run)):
-                found += list_differences(of_file, ("text",))
+            if self.store.is_cpp and is_unchanged_test(run):
+                found += list_differences_without_driver(of_file)
+            else:
+                found += list_differences(of_file)
             of_clicks = {"the clicked run": show_run_grade(grade), "the file": of_file["rs.run"]}
             found += list_differences(of_clicks, ("word", "total"))
             told = {"case": case, "grade": grade, "is_file": True}

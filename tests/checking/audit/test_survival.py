@@ -331,7 +331,8 @@ def test_a_restart_undoes_the_harm_if_it_brings_all_lost_keys_back(
     before, after, meanwhile, result, restored
 ):
     faults = added(CRASH), added("AT 100 RESTART 5 KEEP")
-    report = MadeUpRun(*faults, meanwhile, audits={41: before, 101: after}).report(199)
+    audits = {41: before, 101: after}
+    report = MadeUpRun(*faults, meanwhile, audits=audits, control_audits={101: before}).report(199)
     assert (report.result, report.restored) == (result, restored)
     assert [answer.restored for answer in report.faults] == [0, restored]
     assert ("brought" in report.faults[1].text) == bool(restored)
@@ -341,7 +342,7 @@ def test_a_restart_undoes_the_harm_if_it_brings_all_lost_keys_back(
 def test_restarts_count_together_unless_a_crash_comes_between_them(between, restored):
     restarts = added("AT 100 RESTART 5 KEEP"), *between, added("AT 105 RESTART 4 KEEP")
     audits = {41: lost("jam", "tea"), 101: lost("tea"), 106: intact(2)}
-    run = MadeUpRun(CRASH, "AT 40 FAIL 4", *restarts, audits=audits)
+    run = MadeUpRun(CRASH, "AT 40 FAIL 4", *restarts, audits=audits, control_audits={0: audits[41]})
     assert run.report().restored == restored
 
 
@@ -406,10 +407,19 @@ def test_the_evidence_lists_only_what_was_checked(parts, holding, evidence):
     assert run.report().evidence == evidence
 
 
+#: The key is lost from tick 41 on. It is back at tick 101, but not in the run without the restart.
+BROUGHT_BACK = {"audits": {41: lost("tea"), 101: intact()}, "control_audits": {101: lost("tea")}}
+
+
 def test_a_restart_that_brings_keys_back_says_so_instead_of_survived():
     faults = added("AT 100 RESTART 5 KEEP"), added("AT 101 PAUSE 4 UNTIL 105")
-    run = MadeUpRun(CRASH, *faults, audits={41: lost("tea"), 101: intact()})
+    run = MadeUpRun(CRASH, *faults, **BROUGHT_BACK)
     assert run.report().faults[0].headline == "Your restart of peer 5 brought 1 key back"
+
+
+def test_a_restart_has_not_brought_a_key_back_that_returns_without_it_too():
+    run = MadeUpRun(CRASH, added("AT 100 RESTART 5 KEEP"), audits=BROUGHT_BACK["audits"])
+    assert run.report().restored == 0
 
 
 def test_a_restart_that_brings_back_only_some_keys_is_named_for_that_and_not_blamed():
@@ -566,13 +576,13 @@ def test_an_added_fault_that_changes_nothing_in_the_planned_timeout_is_survived(
 
 def test_harm_in_the_last_episode_is_not_summarised_as_survived():
     faults = added(CRASH), added("AT 100 RESTART 5 KEEP"), added("AT 150 PAUSE 4")
-    run = MadeUpRun(*faults, audits={41: lost("tea"), 101: intact()})
+    run = MadeUpRun(*faults, **BROUGHT_BACK)
     assert outline(run.report(160)) == RECOVERING
 
 
 def test_a_live_run_with_restored_keys_is_not_summarised_as_survived():
     faults = added(CRASH), added("AT 100 RESTART 5 KEEP")
-    report = MadeUpRun(*faults, audits={41: lost("tea"), 101: intact()}).report(199)
+    report = MadeUpRun(*faults, **BROUGHT_BACK).report(199)
     assert report.headline == report.faults[1].headline
 
 

@@ -2,6 +2,7 @@
 
 from unittest.mock import Mock
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 from tests.peers.cpp.conftest import SOLUTION
@@ -12,7 +13,9 @@ from ringscope.checking.course.report import Check, Report
 from ringscope.checking.course.stopped_run import POINTS_SO_FAR
 from ringscope.checking.history.node_errors import NodeErrors
 from ringscope.checking.result.campaign import (
+    GradedScenario,
     grade_seed,
+    merge_reports,
     needs_confirmation,
     runs_to_grade,
     scenarios_to_grade,
@@ -208,3 +211,10 @@ def test_lacking_evidence_counts_against_a_run_unless_it_is_a_course_test(
 def test_a_large_group_in_a_store_test_is_graded_by_the_rules_of_the_store():
     checker = RunChecker(RunInputs("test", CREATE.replace("NNB: 3", "NNB: 65"), 1))
     assert [result.check.id for result in checker.results()] == ["create.1"]
+
+
+def test_reports_that_have_come_from_a_worker_process_can_be_merged():
+    scenario = rs.load("MAX_NNB: 4\nTICKS: 90\nAT 30 FAIL 2")
+    report = msgspec.json.decode(msgspec.json.encode(grade_seed([scenario], 1)), type=Report)
+    merged = merge_reports([GradedScenario(scenario, report)] * 2, 1)
+    assert merged.properties == report.properties != []

@@ -138,7 +138,7 @@ def _is_unrelated(harm: Harm) -> bool:
 
 
 def _list_recovered_keys(period: Period, restarts: Sequence[Incident]) -> set[str]:
-    """Compare the audit of `period` with one just before the series of `restarts`."""
+    """Compare the audit of `period` with one before the `restarts`, and with one without them."""
     audit = period.audit
     if not restarts or audit is None or audit.keys.unchecked:
         return set()
@@ -146,6 +146,9 @@ def _list_recovered_keys(period: Period, restarts: Sequence[Incident]) -> set[st
     before = period.run.audit(tick).damaged
     keys = {key for key, state in before.items() if state in ("lost", "unanswered")}
     keys -= audit.damaged.keys()
+    if keys:
+        actions = [restart.action for restart in restarts if restart.action]
+        keys &= period.run.control(actions, audit.tick).audit(audit.tick).damaged.keys()
     # A key that a client has created again is intact, but the restart has not brought it back.
     return keys - _list_created_keys(period.run.record, tick, audit.tick)
 

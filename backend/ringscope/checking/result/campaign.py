@@ -188,8 +188,9 @@ def _check_everything(run: RunInputs) -> Report:
 def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
     """Return one report with everything in the reports on single scenarios."""
     reports = [_with_evidence_of_other_runs(run, graded) for run in graded]
-    # If `make` cannot build a solution, every run has the same failed check. We keep only one.
-    properties = dict.fromkeys(check for report in reports for check in report.properties)
+    # Every run has the checks of its code as a whole, such as its build. We keep only one of each.
+    checks = (check for report in reports for check in report.properties)
+    properties = {_identify(check): check for check in checks}.values()
     subjects = dict.fromkeys(subject for report in reports for subject in report.subjects)
     facts = [found for report in reports for found in report.facts]
     if len(reports) > 1:
@@ -203,6 +204,11 @@ def merge_reports(graded: Sequence[GradedScenario], seed: int) -> Report:
         official_runs=dict(pair for report in reports for pair in report.official_runs.items()),
         changed_scenarios=[name for report in reports for name in report.changed_scenarios],
     )
+
+
+def _identify(check: Check) -> tuple[object, ...]:
+    """Return a key for `check`, which is not hashable if it has been decoded from JSON."""
+    return check.id, check.owner, check.passed, check.applies, check.reason
 
 
 def _with_evidence_of_other_runs(run: GradedScenario, graded: Sequence[GradedScenario]) -> Report:

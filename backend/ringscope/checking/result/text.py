@@ -40,7 +40,7 @@ _ADVICE_ON_DOUBTS: dict[DoubtKind, str] = {
     "no-effect": "Change the tick or the target of the fault, and run again.",
     "active-fault": "End the fault earlier, with UNTIL or HEAL, and leave time to recover.",
     "too-early": "Raise TICKS, or move the fault to an earlier tick.",
-    "too-many-down": "Crash fewer peers, or restart them before the run ends.",
+    "too-many-down": "Keep more peers running until the run ends.",
     "timeout": _ASK_WHY,
     "removal": "To test the detector, replace the fault with a pause of a few ticks.",
     "suspicion": "To look for faults that make a client see this, run `ringscope hunt`.",
