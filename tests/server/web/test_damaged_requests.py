@@ -262,7 +262,7 @@ def test_empty_field_that_cannot_pass_the_wrong_work_gets_a_note(
 def test_grading_that_names_its_node_accepts_empty_values(made: Any, query: str, body: Any) -> None:
     answer = made.client.post(f"/api/grade?wait=0&{query}", **body)
     made.client.delete(answer.headers["Location"])
-    assert len(answer.json["scenarios"]) == 3  # These are the tests of MP1.
+    assert len(answer.json["scenarios"]) == 4  # The tests of MP1, and its own scenario.
 
 
 @pytest.mark.parametrize("event", EVENTS)

@@ -122,6 +122,9 @@ def _with_runs(
             report = _as_stopped(report, run)
         if test in official:
             owner = scenario.code.reference
+            has_lost_only_live = sections[index].total < official[test].total
+            if has_lost_only_live and test in evidence.unlike_live:
+                report = _without_harm(report, run)
             sections[index] = _choose_section(sections[index], official[test], owner)
             report = _exempt_missing_run(report, run)
         # The limit that has stopped the official runs may also have cost the live points.
@@ -155,6 +158,13 @@ def _as_stopped(report: Report, run: str) -> Report:
     facts = [
         replace(facts, tolerance=None) if facts.run == run else facts for facts in report.facts
     ]
+    return replace(report, properties=checks, facts=facts)
+
+
+def _without_harm(report: Report, run: str) -> Report:
+    """Drop the harm of the live `run`, because the code behaves differently with our driver."""
+    checks = [c for c in report.properties if not (c.kind == "survival" and c.owner == run)]
+    facts = [facts for facts in report.facts if facts.run != run]
     return replace(report, properties=checks, facts=facts)
 
 
