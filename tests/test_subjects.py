@@ -15,7 +15,8 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 from click.testing import CliRunner
-from tests.peers.cpp.conftest import READ, SOLUTION, edited
+from tests.grading.submissions.official_runs.test_confirmation import store_with_framework
+from tests.peers.cpp.conftest import READ, edited
 from tests.server.conftest import application
 
 import ringscope as rs
@@ -189,7 +190,7 @@ def test_a_file_is_graded_as_it_is_now_or_not_at_all(grade):
 @pytest.mark.posix("C++")
 @pytest.mark.skipif(not shutil.which("g++"), reason="needs a C++ compiler")
 def test_a_cpp_folder_is_graded_as_it_is_now_or_not_at_all():
-    folder = Path(shutil.copytree(SOLUTION, "solution"))
+    folder = store_with_framework(Path("solution"))
     with serving(folder) as client:
         results = [grade(client, "solution", "solution") for grade in INTERFACES]
         [served] = client.get("/api/files").get_json()["files"]
@@ -356,7 +357,7 @@ def test_a_scenario_beside_a_users_node_runs_that_node_in_every_interface():
     save("store.py", OWN)
     text = "MAX_NNB: 5\nTICKS: 60\nAT 10 CREATE tea green\nAT 30 READ tea\n"
     save("tea.conf", text)
-    names = ["create", "delete", "read", "update", "tea"]
+    names = ["create", "delete", "read", "update", "store", "tea"]
     printed = json.loads(shell("grade", "store.py", "tea.conf", "create", "--json").stdout)
     assert list(printed["runs"]) == names
     table = rs.grade("store.py", "tea.conf", "create")

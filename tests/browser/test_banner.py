@@ -132,7 +132,7 @@ def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):
     expect(sentences(page, "advice").last).to_be_hidden()
     status(page).get_by_role("button", name="Details").click()
     advice = fetch_grade(page)["verdict"]["answers"][0]["advice"]
-    expect(status(page).locator("[data-full-text]")).to_contain_text(advice)
+    expect(status(page).locator("[data-full-text]")).to_contain_text(advice.replace("`", ""))
 
 
 def test_both_sides_of_a_split_are_in_sight_on_a_phone(page, run_at):

@@ -218,7 +218,7 @@ def test_events_link_to_their_tick_and_cause_and_panels_can_be_enlarged(open_pag
 @pytest.mark.slow
 def test_rewound_run_accepts_a_crash_an_undo_and_an_operation(open_page, run_at):
     page = open_page(run_at(200, "MAX_NNB: 3\nTICKS: 400\n", "three") + "?tick=50", **STILL)
-    expect(page.locator("[data-property=consistency]")).to_be_in_viewport(ratio=0.99)
+    expect(page.locator("[data-property=accuracy]")).to_be_in_viewport(ratio=0.99)
     page.get_by_role("button", name="Crash a peer").click()
     expect(status(page)).to_contain_text("Survived your crash of peer 3. Removed by all")
     status(page).get_by_role("button", name="Undo").click()
@@ -260,7 +260,7 @@ def test_one_click_grades_all_course_scenarios_and_a_row_opens_its_run(open_page
     expect(page.locator("[data-check]")).to_have_count(23)
     assert findings(page) == []
     page.locator('[data-check="update.3.1"]').click()
-    expect(status(page)).to_contain_text("timed out at tick 235. The test requires that.")
+    expect(status(page)).to_contain_text("timed out at tick 235, as the test requires.")
     page.go_back()
     expect(page.get_by_role("heading", level=1)).to_have_text(COURSE_PASSED)
 

@@ -21,6 +21,14 @@ from tests.upgrade.results import list_differences
 
 RELEASE = RELEASES[-1]
 RECORDED = json.loads(RECORD.read_text("utf-8"))
+#: The results that the changelog lists as corrected. A release records them, and empties this table.
+CORRECTED = {
+    # This folder lacks the course's driver, so official runs cannot confirm its points.
+    "docs/reference/cpp.md": [
+        "ringscope grade my-mp2/ -> exit code: was 0, is 1",
+        "ringscope grade read --node my-mp2/ -> exit code: was 0, is 1",
+    ],
+}
 NEEDS_BASH = pytest.mark.posix("bash")
 
 pytestmark = pytest.mark.slow
@@ -45,8 +53,7 @@ def test_an_example_gives_the_results_of_its_release(example, source, tmp_path):
     today = run_example(RELEASE, source, example, tmp_path)
     for output in sorted(tmp_path.glob("*.output")):
         print(output.read_text("utf-8", "replace")[-2000:])
-    if differences := list_differences(RECORDED[example], today):
-        pytest.fail("\n".join(differences), pytrace=False)
+    assert list_differences(RECORDED[example], today) == CORRECTED.get(example, [])
 
 
 def test_every_example_of_the_release_is_recorded(source):

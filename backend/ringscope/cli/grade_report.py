@@ -149,14 +149,8 @@ def _describe_seeds(reports: Sequence[Report], worst: Report) -> str:
     return text
 
 
-def _describe_lost_checks(
-    report: Report, has_advice: bool, printed: set[tuple[str, str]]
-) -> Iterator[str]:
-    """Yield the reasons for the checks that have not passed.
-
-    `printed` has the (owner, reason) of the checks that were shown before. Their reasons are
-    not repeated.
-    """
+def _list_lost_checks(report: Report) -> list[Check]:
+    """Return the checks that have not passed, without those that follow from another one."""
     lost = [check for check in list_applying_checks(report) if not check.passed]
     # The result says why the official runs have not confirmed the points.
     lost = [check for check in lost if not check.id.endswith(".official")]
@@ -167,9 +161,20 @@ def _describe_lost_checks(
     if any(check.kind in ("code", "build") for check in lost):
         lost = [check for check in lost if not check.max]  # The others follow from the error.
     lost += (check for check in _graded_section(report).checks if check.changed_premise)
+    return lost
+
+
+def _describe_lost_checks(
+    report: Report, has_advice: bool, printed: set[tuple[str, str]]
+) -> Iterator[str]:
+    """Yield the reasons for the checks that have not passed.
+
+    `printed` has the (owner, reason) of the checks that were shown before. Their reasons are
+    not repeated.
+    """
     shown = 0
     others = []
-    for check in lost:
+    for check in _list_lost_checks(report):
         is_error = check.kind in ("code", "build", "hand-in")
         is_of_code = check.kind == "code" or check.guarantee == "invariant"
         identity = "" if is_of_code else check.owner, check.reason

@@ -64,13 +64,13 @@ def test_explanation_shows_that_a_buggy_store_decided_without_replies() -> None:
 ALONE_WITH_A_NEWCOMER = {
     "behind a partition": (
         "AT 50 PARTITION 2-4\nAT 100 UPDATE tea cold VIA 2\n",
-        "Only peers 2, 3 and 4 had 'cold'. But peer 1 had continued without peers 2, 3 and 4, "
+        "Only peers 2, 3 and 4 had 'cold'. But peer 1 had continued without peers 2, 3 and 4. "
         "The store does not",
     ),
     "while all holders are down": (
         "AT 60 FAIL 2\nAT 60 FAIL 3\nAT 60 FAIL 4\n",
         "Only peers 2, 3 and 4 had 'hot' on their disks. But peer 1 had continued without peers "
-        "2, 3 and 4,",
+        "2, 3 and 4.",
     ),
 }
 

@@ -46,7 +46,7 @@ def test_advice_names_the_line_of_an_exception(tmp_path):
 
 def test_advice_for_a_store_without_stabilisation_names_members_changed(tmp_path):
     store = (NODES_DIR / "store.py").read_text("utf-8").partition("    # --- stabilisation")[0]
-    assert "members_changed" in advice(tmp_path, store)[0].reasons[0]
+    assert "has no method members_changed" in advice(tmp_path, store)[0].finding
 
 
 def test_advice_for_a_store_without_delete_names_the_missing_method(tmp_path):

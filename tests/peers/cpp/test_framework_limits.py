@@ -85,7 +85,7 @@ def test_create_after_a_delete_that_did_not_succeed_names_the_limit() -> None:
 @pytest.mark.slow
 def test_operations_just_within_the_limits_pass() -> None:
     timeline = f"""AT 53 CREATE a {"x" * 3899}
-        AT 60 READ a 12:30
+        AT 60 READ a
         AT 70 DELETE a
         AT 80 CREATE a "één, twee"
         AT 90 READ a"""

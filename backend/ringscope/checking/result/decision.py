@@ -244,7 +244,9 @@ def _explain_failure(report: Report) -> Result:
 
 def _find_excused_harm(facts: RunFacts | None, guarantee: str) -> FinalHarm | None:
     """Return the violation of `guarantee` if it has happened beyond the limits."""
-    for harm in facts.ending.harms if facts and guarantee else ():
+    if facts is None or not guarantee:
+        return None
+    for harm in facts.ending.harms:
         if harm.guarantee == guarantee and harm.limit:
             return harm
     return None

@@ -94,7 +94,8 @@ def trace_crash(
     Returns None if no run has crashed, or if the memory checker finds no such line.
     """
     failure = _choose_failure(live, official)
-    for name, seed, run in [failure, *official] if failure else official:
+    runs = [failure, *official] if failure else list(official)
+    for name, seed, run in runs:
         if run.crashed:
             return program.find_crash(name, seed, run.last_tick)
     return None
