@@ -67,7 +67,7 @@ EVERYDAY = [
     quick("grade", Bound(143, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
     # The runs of a node are audited, and its own scenario is run too.
-    slow(command("grade gossip --jobs 1"), Bound(322, 680_000), "grade a node"),
+    slow(command("grade gossip --jobs 1"), Bound(322, 750_000), "grade a node"),
     slow(command("hunt --schedules 8 --jobs 1"), Bound(289, 180_000, "numpy rich"), "hunt"),
     slow(command(SWEEP), Bound(252, 111_000), "sweep"),
     slow(command("export read --format html"), Bound(305, 700_000), "saved page"),

@@ -47,7 +47,7 @@ def test_a_good_program_passes(invoke: Invoke) -> None:
     result = invoke("class/ann", "--runs", "1")
     assert result.exit_code == 0, result.output
     assert result.output.startswith("ann (MP2): pass, 90 of 90 points in 1 run\n")
-    assert (" 1/1 " in result.output, "% to " in result.output) == (True, False)
+    assert ("median" in result.output, "% to " in result.output) == (False, False)
     assert "How the programs were isolated: network: " in result.output
 
 

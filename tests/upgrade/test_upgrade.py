@@ -21,7 +21,7 @@ from tests.upgrade.results import list_differences
 
 RELEASE = RELEASES[-1]
 RECORDED = json.loads(RECORD.read_text("utf-8"))
-#: The results that the changelog lists as corrected. A release records them, and empties this table.
+#: The results that the changelog lists as corrected. The next release records them instead.
 CORRECTED = {
     # This folder lacks the course's driver, so official runs cannot confirm its points.
     "docs/reference/cpp.md": [

@@ -1,5 +1,7 @@
 """Why an answer was wrong."""
 
+import re
+
 import pytest
 from tests.analysis.why.answer_checker import root_lines
 from tests.checking.history.runs import STALE_READ, run_of
@@ -84,8 +86,8 @@ def test_wrong_answer_is_explained_by_a_lone_peer_that_continued_with_a_new_peer
     for question in WhyOperation(2 + lines.count("UPDATE")), WhyProperty("consistency"):
         explanation = question.answer(rerun)
         assert explanation.notes[0].startswith(note)
-        missed = [step.text for step in explanation.steps if "missed" in step.text]
-        assert [text.split(" missed")[0] for text in missed] == ["Peer 1"]
+        steps = " ".join(step.text for step in explanation.steps)
+        assert re.findall(r"did not send '\w+' to (peers? [^.]+)", steps) == ["peer 1"]
 
 
 def test_explanation_does_not_report_a_listed_copy_holder_as_abandoned() -> None:

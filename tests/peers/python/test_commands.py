@@ -40,7 +40,7 @@ def test_a_skeleton_runs_and_replaces_no_file(name):
 def test_a_store_node_is_graded_on_the_store_scenarios():
     ringscope("new store mine.py --example")
     checks = rs.grade("mine.py")
-    assert {*checks["scenario"]} == {"create", "delete", "read", "update"}
+    assert {*checks["scenario"]} == {"create", "delete", "read", "update", "mine"}
     assert sum(checks["points"]) == 90
 
 

@@ -284,7 +284,8 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
     of_built_in = [NodeReport.of(scenario, seed) for seed in _SEEDS]
     ticks = _find_required_ticks(test, scenario, kind, of_built_in)
     _check_is_testable(test, properties, of_built_in, "the built-in store")
-    if "consistency" in properties and scenario.code is None:
+    fits_example = scenario.code is None and scenario.peers >= scenario.replicas
+    if "consistency" in properties and fits_example:
         # The built-in store repeats its requests, so it answers more often than a student's must.
         example = scenario.with_(node="store")
         of_example = [NodeReport.of(example, seed) for seed in _SEEDS]
