@@ -159,7 +159,7 @@ def test_a_node_in_place_of_another_node_gets_the_courses_tests(tmp_path):
     with application(Config(tmp_path / "instance", files=files)) as client:
         body = {"scenario": "correct", "node": "no-repair", "wait": PATIENCE}
         grading = client.post("/api/grade", json=body).json
-    assert grading["scenarios"] == ["create", "delete", "read", "update"]
+    assert grading["scenarios"] == ["create", "delete", "read", "update", "no-repair"]
     assert grading["verdict"] == "failed"
 
 
