@@ -80,7 +80,7 @@ describe("an untouched course test", () => {
     const [passed] = linesOf(gradeOf([check({ provisional: true, points: 9, result_at: 47 })]), [], { operations });
     expect(new Set(waiting.map(({ tone }) => tone))).toEqual(new Set(["plain"]));
     expect(passed).toMatchObject({ text: waiting[0]!.text, isOver: true, why: "operation=1" });
-    expect(passed!.detail).toMatch(/^Ended at tick 47, with 9 of 9 points. The read of a succeeded at tick 47./);
+    expect(passed!.detail).toMatch(/^Ended at tick 47: 9 of 9 points. The read of a succeeded at tick 47./);
   });
 
   it("gives way to the total some ticks after the last test", () => {

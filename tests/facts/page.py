@@ -566,7 +566,7 @@ def current_test_is_running(run, told):
     assert any(test["result_at"] is None for test in told["tests"])
 
 
-@BANNER.fact(r"Ended at tick (?P<tick>\d+), with (?P<points>.+) points")
+@BANNER.fact(r"Ended at tick (?P<tick>\d+): (?P<points>.+) points")
 def current_test_has_ended(run, tick, points, told):
     assert told["tests"][0]["starts_at"] <= tick < run.tick
     assert points == " and ".join(f"{test['points']} of {test['max']}" for test in told["tests"])

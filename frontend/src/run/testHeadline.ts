@@ -63,7 +63,7 @@ function describePoints(tests: readonly Check[]): string {
   const points = joinWords(tests.map(({ points, max }) => `${points} of ${max}`));
   const changed = tests.filter((test) => stateOf(test) === "inapplicable");
   const asides = changed.map((test) => `“${shortTitleOf(test)}” does not apply (${test.changed_premise}).`);
-  return joinSentences(`Ended at tick ${tick}, with ${points} points.`, ...asides);
+  return joinSentences(`Ended at tick ${tick}: ${points} points.`, ...asides);
 }
 
 function describeEnding(operation: OperationView, tests: readonly Check[]): string {
