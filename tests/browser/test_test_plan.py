@@ -136,7 +136,7 @@ def test_unmodified_course_scenario_never_shows_a_failure(page, run_at, name):
 def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
     path = run_at(140, conf("singlefailure"))
     visit(page, f"{path}?tick=106")
-    expect(status(page)).to_contain_text("Peer 10 is down, as part of the test.")
+    expect(status(page)).to_contain_text("Peer 10 is down for the test.")
     expect(page.locator("[data-followed]")).to_have_count(0)
     caption = page.locator("[data-caption]")
     expect(caption).to_contain_text(re.compile(r"9 of 9\s*still list it"))

@@ -367,7 +367,7 @@ def crashed_peers_are_unlisted(run, group):
     assert_names(group, {peer for peer in peers_in(run, "crashed") if not listers_of(run, peer)})
 
 
-@BANNER.fact(rf"{GROUP} (?:is|are) down, as part of the test")
+@BANNER.fact(rf"{GROUP} (?:is|are) down for the test")
 def peers_are_down_in_the_test(run, group, told):
     start = told["tests"][0]["starts_at"]
     assert_among(group, {event.peer for event in run.of(e.PeerFailed, tick=start)} & run.down)

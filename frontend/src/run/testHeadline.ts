@@ -36,7 +36,7 @@ export function describeCurrentTest(
   const titles = current.map((test) => `${shortTitleOf(test)}.`).join(" ");
   const text = `${current.length > 1 ? "Tests" : "Test"} ${numbers} of ${tests.length}: ${titles}`;
   const crashed = listCrashedByTest(start, shown.peers, grade!);
-  const crash = crashed.length ? `${peersAre(crashed)} down, as part of the test.` : "";
+  const crash = crashed.length ? `${peersAre(crashed)} down for the test.` : "";
   const headline = { text, tone: "plain", isTest: true } as const;
   if (current.some((test) => stateOf(test) === "pending"))
     return { ...headline, detail: joinSentences(crash, "Waiting for the result.") };

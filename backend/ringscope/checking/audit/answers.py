@@ -26,8 +26,8 @@ def report_harm(
     limit = period.find_exact_limit(finding)
     keys = period.audit.keys if period.audit else None
     sentences = [harm.text]
-    # The limit that this fault exceeds says nothing about harm that was there anyway.
-    if limit and harm.blame != "other":
+    # The limit that this fault exceeds says nothing about damage that was there anyway.
+    if limit and (finding.timeouts or harm.blame != "other"):
         sentences.append(describe_limit(limit))
     kinds = {finding.kind}
     if other:
