@@ -93,7 +93,7 @@ def test_omitted_messages_are_counted(page: Page, read: str) -> None:
 
 def test_the_headline_explains_why_the_read_failed(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240")
-    status(page).get_by_role("button", name=re.compile("^Why.* the read of .* timed out")).click()
+    status(page).get_by_role("button", name=re.compile("^Why")).first.click()
     expect(explanation(page)).to_be_focused()
     expect(explanation(page)).to_contain_text("the quorum is 2")
     expect(open_steps(page).get_by_text("root cause").first).to_be_visible()

@@ -22,7 +22,7 @@ def test_advice_updates_on_each_save_and_opens_the_run_at_the_relevant_tick(
         body = {"scenario": "mine", "paused": True, "tick": 20}
         page.goto(f"{address}/runs/{json.loads(ask(f'{address}/api/runs', body))['id']}")
         advice = page.get_by_role("region", name="Your progress")
-        expect(advice).to_contain_text(re.compile(r"0 of 90 points\s+First step"))
+        expect(advice).to_contain_text(re.compile(r"0 of 90 points\)\s+First step"))
         assert serious(page) == []
 
         file.write_text(SENDS, encoding="utf-8")
