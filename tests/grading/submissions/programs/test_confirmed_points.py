@@ -158,20 +158,22 @@ def test_live_run_is_shown_if_the_official_run_has_the_same_results():
     assert report.mp2.checks[0].reason == "live"
 
 
-@pytest.mark.parametrize(("kind", "unlike_live", "outcome"), [
-    ("code", [], "failed"),
-    ("code", ["update"], "failed"),
-    ("code", ["read"], "passed"),
-    ("survival", [], "failed"),
-    ("survival", ["read"], "failed"),
+@pytest.mark.parametrize(("kind", "live_points", "unlike_live", "outcome"), [
+    ("code", 7, [], "failed"),
+    ("code", 7, ["update"], "failed"),
+    ("code", 7, ["read"], "passed"),
+    ("survival", 7, [], "failed"),
+    ("survival", 10, ["read"], "failed"),
+    ("survival", 7, ["read"], "passed"),
 ])  # fmt: skip
-def test_live_failure_survives_perfect_official_runs_unless_our_driver_may_have_caused_a_crash(
-    kind, unlike_live, outcome
+def test_live_failure_survives_perfect_official_runs_unless_our_driver_may_have_caused_it(
+    kind, live_points, unlike_live, outcome
 ):
     failed = replace(check_of(0, name=f"read.{kind}"), max=0, kind=kind, owner=run_id(READ, 1))
     official = OfficialRuns()
     official.runs["read"][1] = run_of(10)._replace(ended_well=True)
-    decided = with_evidence([report_of(1, 7, [failed])], official=official, unlike_live=unlike_live)
+    live = [report_of(1, live_points, [failed])]
+    decided = with_evidence(live, official=official, unlike_live=unlike_live)
     assert (Result.of(decided).outcome, decided[0].mp2.total) == (outcome, 10)
 
 
