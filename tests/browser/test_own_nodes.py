@@ -197,7 +197,7 @@ def test_failure_detector_shows_no_keys_and_dropping_a_py_file_gives_advice(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(40, "NODE: gossip\nMAX_NNB: 4\nTICKS: 50\n", "detector"))
-    expect(status(page)).to_contain_text("4 members.")
+    expect(status(page)).to_contain_text("4 members are running.")
     expect(page.locator(".page")).not_to_contain_text(re.compile("key|Operations|History"))
     page.evaluate("""() => {
         const dataTransfer = new DataTransfer();

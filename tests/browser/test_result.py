@@ -57,7 +57,7 @@ def test_page_and_rest_give_the_same_result(page, run_at, lines, outcome, word, 
     # After a pass, a button is the next step.
     next_step = "Now make it fail" if outcome == "passed" else result["advice"]
     expect(bar).to_contain_text(f"{word}. {result['detail']}")
-    expect(bar).to_contain_text(next_step)
+    expect(bar).to_contain_text(next_step.replace("`", ""))
     expect(bar).to_contain_text(verdict["subject"]["text"], ignore_case=True)
     expect(bar.locator("[data-sentence]").filter(visible=False)).to_have_count(0)
     expect(page.locator("[data-narrator]")).to_contain_text(f"{word}. {result['detail']}")
