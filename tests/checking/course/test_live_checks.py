@@ -118,6 +118,13 @@ def test_one_added_fault_makes_no_check_of_the_built_in_store_red(name):
             assert {*map(colour, checks)} <= {"green", "grey"}, (tick, fault)
 
 
+@pytest.mark.slow
+def test_a_jump_of_a_clock_does_not_count_against_a_correct_detector():
+    checks = checks_at(finished("singlefailure", "AT 150 SKEW 9 BY -20 UNTIL 210", node="gossip"))
+    accuracy = checks["single.accuracy"]
+    assert (accuracy.points, accuracy.changed_premise) == (0, "expects correct clocks")
+
+
 @pytest.mark.parametrize("is_injected", [True, False])
 def test_a_second_crash_changes_the_premise_that_the_warning_named(is_injected):
     line = "AT 130 FAIL RANDOM"

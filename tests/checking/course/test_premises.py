@@ -80,7 +80,7 @@ def test_the_tests_of_a_large_group_start_later(name, start):
         ("single.join", "join", "expects exactly 10 peers"),
         ("single.accuracy", "crash", "expects exactly one crash"),
         ("single.accuracy", "join", None),
-        ("single.accuracy", "clock", None),
+        ("single.accuracy", "clock", "expects correct clocks"),
         ("single.accuracy", "network", "expects a reliable network"),
         ("drop.completeness", "network", "expects no extra network fault"),
         ("multi.accuracy", "crash", "expects exactly 5 crashes"),

@@ -11,7 +11,13 @@ from itertools import chain
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
-from ringscope.checking.course.premises import ActionKind, find_kind, is_certain, premises_of
+from ringscope.checking.course.premises import (
+    SILENCING_KINDS,
+    ActionKind,
+    find_kind,
+    is_certain,
+    premises_of,
+)
 from ringscope.checking.course.tested_operations import OperationBatches
 from ringscope.checking.course.timetable import CheckPlan
 from ringscope.checking.properties import PropertyChange
@@ -127,7 +133,7 @@ def membership_premise(
             return False  # The check was lost before, although the grader had not yet decided it.
         if is_certain(plan, added.kind):
             return True
-        if added.kind not in ("pause", "network"):
+        if added.kind not in SILENCING_KINDS:
             return wrong_list is None
         mistake = wrong_list
         if false_removal and plan.subject != "join":

@@ -29,6 +29,8 @@ _KINDS: dict[type[Fault], ActionKind] = {
     Restart: "restart",
     Skew: "clock",
 }
+#: These faults can make a live peer look crashed.
+SILENCING_KINDS: tuple[ActionKind, ...] = "pause", "network", "clock"
 #: The keys of a larger test are not sent to the page, which then warns about any key.
 _MAX_LISTED_KEYS = 1_000
 
@@ -73,6 +75,7 @@ def premises_of(plan: CheckPlan, scenario: Scenario) -> dict[ActionKind, str]:
         "restart": "that no peer restarts",
         "pause": "no paused or slow peer",
         "network": network,
+        "clock": "correct clocks",
     }
     if plan.subject == "join":
         expected["crash"] = "no crash while peers join"
@@ -84,7 +87,6 @@ def premises_of(plan: CheckPlan, scenario: Scenario) -> dict[ActionKind, str]:
     else:
         expected["crash"] = "no extra crash" if plan.subject in ("read", "update") else "no crash"
         expected["operation"] = "no extra operation"
-        expected["clock"] = "correct clocks"
     return {kind: f"expects {text}" for kind, text in expected.items()}
 
 
@@ -102,7 +104,7 @@ def list_premises(scenario: Scenario) -> list[Premise]:
     checks: dict[tuple[ActionKind, str, bool, bool], list[str]] = {}
     for plan in plan_checks(scenario):
         for kind, text in premises_of(plan, scenario).items():
-            can_silence = plan.subject == "accuracy" and kind in ("pause", "network")
+            can_silence = plan.subject == "accuracy" and kind in SILENCING_KINDS
             certain = is_certain(plan, kind)
             checks.setdefault((kind, text, certain, certain or can_silence), []).append(plan.id)
     return [
