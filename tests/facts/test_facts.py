@@ -39,6 +39,17 @@ def test_a_click_in_a_live_test_of_the_course_counts_for_the_result(client):  # 
     assert verdict["summary"] == grade_in_process(case)["verdict"]["summary"]
 
 
+def test_evidence_that_an_earlier_fault_lacked_does_not_keep_a_run_undecided():
+    # Peer 2 waits for peer 1 until the churn restarts it.
+    text = "MAX_NNB: 2\nTICKS: 300\nSEED: 300002\nAT 60 CREATE tea first\n"
+    lines = ["AT 69 CHURN EVERY 25 UNTIL 77", "AT 110 PARTITION HALVES UNTIL 118", "AT 130 LEAVE 2"]
+    clicked = write_case(BY_NAME["built-in"], None, text, lines)
+    written = write_case(BY_NAME["built-in"], None, clicked.conf, [])
+    outcomes = [grade_in_process(case)["verdict"]["outcome"] for case in (clicked, written)]
+    assert outcomes == ["passed", "passed"]
+    assert check(clicked) == []
+
+
 def test_truth_shares_no_code_with_the_checks_of_the_product():
     nodes = ast.walk(ast.parse(Path(truth.__file__).read_bytes()))
     modules = [node.module for node in nodes if isinstance(node, ast.ImportFrom)]

@@ -245,7 +245,7 @@ def test_a_fault_without_effect_does_not_take_back_an_earlier_survival():
 
 
 def test_a_later_survival_does_not_decide_an_earlier_fault():
-    audits = {0: intact(doubt=Doubt("a copy is corrupt.")), 100: intact()}
+    audits = {0: intact(doubt=Doubt("a copy is corrupt.", kind="suspicion")), 100: intact()}
     report = MadeUpRun(added(CRASH), added("AT 100 FAIL 4"), audits=audits).report()
     assert [answer.result for answer in report.faults] == ["unchecked", "survived"]
     assert report.result == "unchecked"

@@ -242,7 +242,8 @@ class _WholeRun:
         )
         if not self._incidents:
             return [*doubts, *_list_doubts_without_faults(period)]
-        doubts += _list_doubts(period, self._answers, self._survival)
+        doubts += _list_doubts(period, self._survival)
+        doubts += _list_earlier_suspicions(self._answers)
         distinct = {(doubt.kind, doubt.text): doubt for doubt in doubts}.values()
         # A fault that is still active may be the reason for the other doubts, so it comes first.
         return sorted(distinct, key=lambda doubt: doubt.kind != "active-fault")
@@ -329,9 +330,7 @@ def _list_doubts_without_faults(period: Period) -> Iterator[Doubt]:
         yield Doubt(" ".join(reasons) or "No fault has taken effect.", kind="no-effect")
 
 
-def _list_doubts(
-    period: Period, answers: Sequence[EpisodeAnswer], survival: Survival
-) -> Iterator[Doubt]:
+def _list_doubts(period: Period, survival: Survival) -> Iterator[Doubt]:
     # These guarantees will not hold again, so more time would not help. They count as harm.
     given_up = {finding.guarantee for finding in period.findings if finding.guarantee}
     run = period.run
@@ -348,7 +347,13 @@ def _list_doubts(
             yield doubt
     for finding in period.findings:
         yield from _list_doubts_about(period, finding)
-    yield from (answer.doubt for answer in answers if answer.doubt)
+
+
+def _list_earlier_suspicions(answers: Sequence[EpisodeAnswer]) -> Iterator[Doubt]:
+    # The end of a run makes up for evidence that an episode lacked, but not for a corrupt copy.
+    for audit in (answer.period.audit for answer in answers):
+        if audit and audit.doubt and audit.doubt.kind == "suspicion":
+            yield audit.doubt._replace(text=f"at tick {audit.tick - 1}, {audit.doubt.text}")
 
 
 def _list_doubts_about(period: Period, finding: Finding) -> Iterator[Doubt]:

@@ -12,7 +12,6 @@ from ringscope.checking.audit.episodes import Episode, list_incidents
 from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.key_audit import Audit
 from ringscope.checking.audit.record import RunRecord, count_before
-from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import Blame, FaultAnswer, ToleranceReport
 from ringscope.checking.audit.survival import Survival
 from ringscope.checking.audit.wording import name_faults
@@ -29,7 +28,6 @@ class EpisodeAnswer:
         harms: All harm in the episode, the worst first.
         planned: The transactions in the episode whose timeout the course's test has anyway.
         recovered: The keys that were lost or unanswered until a restart in the episode.
-        doubt: Why an episode without harm has too little evidence, or None.
     """
 
     def __init__(self, run: CheckedRun, episode: Episode, tick: int) -> None:
@@ -48,7 +46,6 @@ class EpisodeAnswer:
             if harm.is_planned
             for timeout in harm.finding.timeouts
         }
-        self.doubt: Doubt | None = None
         restarts = _list_last_restarts(self.incidents)
         self.recovered = _list_recovered_keys(self.period, restarts)
         self.report = self._with_restoration(self._report(), restarts)
@@ -109,8 +106,6 @@ class EpisodeAnswer:
             settled = Period(period.run, period.since, self.episode.tick, period.audit)
         survival = Survival(period, self.incidents, settled)
         doubt = next(survival.list_doubts(), None)
-        if not self.harms:
-            self.doubt = doubt
         return survival.report(f"your {name_faults(self.incidents)}", doubt)
 
     def _with_restoration(
