@@ -33,7 +33,7 @@ def report_harm(
     if other:
         sentences.append(other.text)
         kinds.add(other.finding.kind)
-    if keys and keys.total and DAMAGED_KEYS not in kinds:
+    if keys and keys.total > keys.unchecked and DAMAGED_KEYS not in kinds:
         sentences.append(f"After the time to recover, {describe_damage(keys)}.")
     return ToleranceReport(
         finding.result,

@@ -20,7 +20,7 @@ from ringscope.checking.audit.unanswered import Limit
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.audit.wording import describe_final_read
 from ringscope.checking.properties import new_monitor, properties_of
-from ringscope.events import AnyEvent, CopyStored, OperationEnded, TickEnded
+from ringscope.events import AnyEvent, CopyStored, OperationEnded, OperationStarted, TickEnded
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.scenario import Scenario
 
@@ -96,6 +96,11 @@ class DamageBlame:
             guarantee = "durability"
         if checked.is_invented:
             note = f"A read returns '{read.value}', which no client wrote to this key."
+            if other := self._find_confused_key(read):
+                note += (
+                    f" A client wrote it to key {other}, which peer {read.coordinator} was reading "
+                    "at the same time."
+                )
             return Finding(DAMAGED_KEYS, "broken", note, guarantee=guarantee, is_invented=True)
         if exemption := self._examine_answer(read).excuse_name:
             return _exempt(limit_of(exemption, read.key))._replace(guarantee=guarantee)
@@ -103,6 +108,20 @@ class DamageBlame:
             note = "Consistency is not a property of the node."
             return Finding(DAMAGED_KEYS, "unchecked", note)
         return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
+
+    def _find_confused_key(self, read: OperationEnded) -> str | None:
+        """Return a key with the value of `read`, which its coordinator was reading, too.
+
+        A store that confuses simultaneous reads has correct copies, and answers a single read
+        correctly. Without this key, a user could not reproduce the wrong answer.
+        """
+        starts = [op for op in self._record.operations if type(op) is OperationStarted]
+        began = next(op.tick for op in starts if op.transaction == read.transaction)
+        with_value = {op.key for op in starts if op.writes and op.value == read.value}
+        for op in starts:
+            if (op.tick, op.coordinator) == (began, read.coordinator) and op.key in with_value:
+                return op.key
+        return None
 
     def _examine_answer(self, answer: OperationEnded) -> Violation:
         run = self._evidence(answer.key)
