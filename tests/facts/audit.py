@@ -334,6 +334,57 @@ def final_read_without_answer(run, told, key, peer, how):
     told["operation"] = read
 
 
+@fact(r"A read returns '(?P<value>\w+)', which no client wrote to this key")
+def final_read_of_invented_value(run, told, value):
+    run = in_scope(run, told)
+    told["value"] = value
+    written = run.written_values(told["key"])
+    found = {read.found for read in run.early_final.reads[told["key"]] if read.has_succeeded}
+    assert value not in written
+    # Which other value a store confuses with the right one depends on the order of the reads.
+    is_of_other_key = any(value in run.written_values(key) for key in run.histories)
+    assert value in found or (found - written and is_of_other_key)
+
+
+@fact(
+    r"A client wrote it to key (?P<other>\w+), which peer (?P<peer>\d+) was reading at the same "
+    r"time"
+)
+def value_of_other_key(run, told, other, peer):
+    run = in_scope(run, told)
+    assert told["value"] in run.written_values(other)
+    assert peer in run.up
+
+
+@fact(r"Peer (?P<peer>\d+) does not find this key, although other peers do")
+def one_peer_misses_key(run, told, peer):
+    reads = in_scope(run, told).early_final.reads[told["key"]]
+    [read] = [read for read in reads if read.start.coordinator == peer]
+    assert read.end.outcome == "failure"
+    assert any(other.has_succeeded for other in reads)
+
+
+@fact(
+    r"After the time to recover, peer (?P<peer>\d+) does not answer a read of key (?P<key>\w+), "
+    r"although other peers do"
+)
+def one_peer_is_silent(run, told, peer, key):
+    final = in_scope(run, told).early_final
+    [read] = [read for read in final.reads[key] if read.start.coordinator == peer]
+    assert not read.is_answered
+    assert final.states_of(key) != {"unanswered"}
+
+
+@fact(
+    r"Peer (?P<peer>\d+) stores '(?P<value>\w+)' for key (?P<key>\w+), although no client wrote "
+    r"this value to the key"
+)
+def corrupt_copy(run, told, peer, value, key):
+    run = in_scope(run, told)
+    assert run.early_final.recovered.copies[key][peer] == value
+    assert value not in run.written_values(key)
+
+
 @fact(rf"(?P<count>{N}) keys? lacks? a copy after the time to recover")
 def keys_lack_a_copy(run, told, count):
     assert count == len(list_incomplete_keys(in_scope(run, told)))
@@ -385,6 +436,15 @@ def missing_answer(run, told, asked, peer, how, tick):
             told["key"] = end.key
             return
     raise AssertionError("no such operation")
+
+
+@fact(
+    r"“(?P<asked>[^”]+)” through peer (?P<peer>\d+) timed out at tick (?P<tick>\d+), and was "
+    r"answered at tick (?P<late>\d+)"
+)
+def late_answer(run, told, asked, peer, tick, late):
+    missing_answer(run, told, asked, peer, "got no answer by", tick)
+    assert run.of(e.OperationAnsweredLate, transaction=told["operation"].end.transaction, tick=late)
 
 
 _MISSING = {

@@ -129,12 +129,18 @@ def misses_live_peer(run, told, observer, member, lists):
     r"(?:although peer (?P=member) was alive"
     r"|without a recent pause, split or cut of T_CLEANUP \((?P<ticks>\d+)\) ticks)"
 )
-def removal_of_live_peer(run, observer, member, tick, ticks):
-    assert Removal(tick, observer, member, was_up=True) in run.removals
+def removal_of_live_peer(run, told, observer, member, tick, ticks):
+    told["removal"] = Removal(tick, observer, member, was_up=True)
+    assert told["removal"] in run.removals
     if ticks:
         assert ticks == run.scenario.t_cleanup
         blocks = [p for p in run.periods if re.match("PAUSE|PARTITION|CUT", p.fault.verb())]
         assert not [p for p in blocks if p.began <= tick - ticks and tick <= p.ended]
+
+
+@fact(rf"There were (?P<count>{N}) such removals in that tick")
+def removals_in_one_tick(run, told, count):
+    assert count == sum(r.was_up and r.tick == told["removal"].tick for r in run.removals)
 
 
 # --- copies ---------------------------------------------------------------------------------------
@@ -255,6 +261,21 @@ def write_confirmed(run, told, kind, value, tick):
 
 
 @fact(
+    r"Key (?P<key>\S+): (?P<answer>.+), (?:although|but) no client had "
+    r"(?:(?P<created>created the key)|written this value(?: to the key)?)"
+)
+def answer_without_write(run, told, key, answer, created):
+    told["key"] = key
+    operation = ANSWERS.check(answer, run, told)[0]
+    told["period"] = operation.start.tick, operation.end.tick
+    earlier = run.at(operation.end.tick + 1)
+    if created:
+        assert not earlier.of(e.OperationStarted, key=key, kind="create")
+    else:
+        assert operation.found not in earlier.written_values(key)
+
+
+@fact(
     r"Key (?P<key>\S+): (?P<later>.+), although (?P<earlier>.+?)"
     r"(?: and no client (?:(?P<verb>created|deleted) the key|wrote '(?P<value>\w*)') after that)?"
 )
@@ -362,15 +383,15 @@ def list_errors(run, told):
     return [*run.of(e.NodeFailed), *told.get("errors", ())]
 
 
-@fact(r"(?P<file>[\w-]+\.py):(?P<line>\d+): (?P<error>.+)")
+@fact(r"(?P<file>[\w-]+\.(?:py|cpp|h)):(?P<line>\d+): (?P<error>.+)")
 def error_of_code(run, told, file, line, error):
-    errors = [(found.file, found.line, found.error) for found in list_errors(run, told)]
-    assert (file, line, error) in errors
+    errors = list_errors(run, told)
+    assert (file, line, error) in [(f.file, f.line, f.error.removesuffix(".")) for f in errors]
 
 
 @fact(
-    r"Peer (?P<peer>\d+) crashed in (?P<handler>\w+) at tick (?P<tick>\d+), "
-    r"while it handled (?P<handled>.+)"
+    r"Peer (?P<peer>\d+) crashed in (?P<handler>\w+) at tick (?P<tick>\d+)"
+    r"(?:, while it handled (?P<handled>.+))?"
 )
 def crash_of_code(run, told, peer, handler, tick, handled):
     crashes = [(c.peer, c.handler, c.tick, c.handled) for c in list_errors(run, told)]
@@ -378,7 +399,16 @@ def crash_of_code(run, told, peer, handler, tick, handled):
         assert tick >= in_scope(run, told).tick
         assert handler in [error.handler for error in told["errors"]]
     else:
-        assert (peer, handler, tick, handled) in crashes
+        assert (peer, handler, tick, handled or "") in crashes
+
+
+@fact(r"(?P<handler>\w+) was called from (?P<callers>.+)")
+def callers_of_crash(run, told, handler, callers):
+    named = re.findall(r"(\w+) \((\S+):(\d+)\)", callers)
+    crashes = (crash for crash in list_errors(run, told) if crash.handler == handler)
+    assert named in [
+        [(c.function, c.file, str(c.line)) for c in crash.callers] for crash in crashes
+    ]
 
 
 @fact(rf"(?P<count>{N}) more errors? followed")

@@ -103,8 +103,12 @@ def group_is_too_small(run):
 @fact(r"peer (?P<peer>\d+) knew fewer than three peers, and the assignment needs three replicas")
 def ring_is_too_small(run, peer):
     assert run.scenario.code
-    ticks = {removal.tick + 1 for removal in run.removals if removal.observer == peer}
-    lists = (run.at(tick).lists.get(peer) for tick in [*ticks, run.tick])
+    removals = [removal for removal in run.removals if removal.observer == peer]
+    lists = [run.lists.get(peer)]
+    for tick in {removal.tick for removal in removals}:
+        # The peer may have crashed in this tick, and then has no list at its end.
+        removed = {removal.member for removal in removals if removal.tick == tick}
+        lists.append(run.at(tick).lists.get(peer, set()) - removed)
     assert any(members and len(members) < 3 for members in lists)
 
 

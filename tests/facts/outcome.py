@@ -20,6 +20,10 @@ def list_wrong_outcomes(case, grade, run):
     """Yield a message for each rule that the outcome or the points in `grade` break."""
     verdict = grade["verdict"]
     outcome = verdict["outcome"]
+    if verdict["cause"] == "unconfirmed":  # A limit has stopped C++, so nothing was audited.
+        if outcome != "undecided":
+            yield f"A stopped run is {outcome}."
+        return
     ending = verdict["tolerance"]["ending"]
     has_bug = verdict["cause"] in ACCUSATIONS or any(harm["is_bug"] for harm in ending["harms"])
     if has_bug and case.store.is_correct:
@@ -37,6 +41,8 @@ def list_wrong_outcomes(case, grade, run):
     earns_points = case.store.is_correct and not case.store.hides_copies
     if outcome != "passed" and is_unchanged_test(run) and earns_points:
         yield f"A correct store has not passed a test of the course: {verdict['summary']}"
+    if verdict["cause"] == "points" and earns_points:
+        yield f"A correct store has failed a check that applies: {verdict['summary']}"
     yield from _list_wrong_points(grade, run)
 
 

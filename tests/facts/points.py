@@ -41,7 +41,8 @@ def count_points(run):
     keys = [key for key in keys if key != "invalidKey"]
     successes = grep(lines, f"{test} success")
     has_all = len(successes) == 4 * len(keys) and all(len(grep(successes, k)) == 4 for k in keys)
-    points = {f"{test}.1": _award(3, has_all)}
+    # If all peers have crashed at once, no operation is logged.
+    points = {f"{test}.1": _award(3, bool(keys) and has_all)}
     if test == "delete":
         points["delete.2"] = _award(4, len(grep(lines, "delete fail", "invalidKey")) == 4)
     return points

@@ -259,3 +259,29 @@ def lines_of_all_keys(run, total, kind, operations, seen, earliest, latest, key,
 @REASONS.fact(rf"at least 9 lines that remove the failed peer (?P<address>[\d.:]+), {_SEEN}")
 def lines_of_removals(run, address, seen, earliest, latest):
     assert_lines_are_seen(grep(write_log(run), "removed", address), seen, earliest, latest)
+
+
+@REASONS.fact(
+    r"only (?P<address>[\d.:]+) to be removed, saw (?P<seen>\d+) other removals?"
+    r"(?: at ticks? (?P<earliest>\d+)(?: to (?P<latest>\d+))?)?; the first is '(?P<first>.+)'"
+)
+def lines_of_other_removals(run, address, seen, earliest, latest, first):
+    lines = [line for line in grep(write_log(run), "removed") if address not in line]
+    assert_lines_are_seen(lines, seen, earliest, latest)
+    assert first in [line.strip() for line in lines if tick_of(line) == earliest]
+
+
+@REASONS.fact(
+    r"exactly 20 removals of other peers for each failed peer, saw the expected number for "
+    r"(?P<right>\d+) of (?P<failed>\d+) failed peers(?P<counts>(?:; \d+ removals? of [^;]+)*)"
+    r"(?:; false removal '(?P<example>.+)')?"
+)
+def lines_of_removals_by_peer(run, right, failed, counts, example):
+    log = write_log(run)
+    removals = set(grep(log, "removed"))
+    addresses = [line.split()[0] for line in grep(log, "Node failed at time")]
+    others = {address: len(removals) - len(grep(removals, address)) for address in addresses}
+    assert (right, failed) == (list(others.values()).count(20), len(others))
+    for count, address in re.findall(r"(\d+) removals? of peers other than ([\d.:]+)", counts):
+        assert int(count) == others[address]
+    assert not example or example in [line.strip() for line in removals]

@@ -4,7 +4,16 @@ If a change of the product removes a kind, remove its check. If it only changes 
 """
 
 import pytest
-from tests.facts.cases import BY_NAME, Store, draw_case, edited_example, python_store, write_case
+from tests.facts.cases import (
+    BY_NAME,
+    Store,
+    cpp_store,
+    draw_case,
+    edited_example,
+    python_store,
+    read_test,
+    write_case,
+)
 from tests.facts.sentences import FACT_MODULES, MET
 from tests.facts.trial import grade_in_process, list_problems
 from tests.facts.truth import Truth
@@ -30,10 +39,20 @@ SEEDS = {
 }
 _ASK = "        self.answers[client] = {}\n"
 _IGNORE = "        if len(key) > 3:\n            return\n"
+_DEAF = '        if self.id == 2 and kind == "read":\n            return\n'
+_ASK_TO_READ = 'self.ask(client, "read", key)'
+_READ_LOCALLY = "self.reply(client, self.store[key]) if key in self.store else self.refuse(client)"
 STORES = BY_NAME | {
     store.name: store
     for store in (
+        Store("C++ that crashes", False, cpp_store("table[key] = value", "table.at(key) = value")),
+        Store("confirms early", False, python_store("confirms-early")),
+        Store("confuses reads", False, python_store("confuses-reads")),
+        Store("corrupts copies", False, python_store("repairs-in-capitals")),
+        Store("has a deaf peer", False, edited_example("store", _ASK, _DEAF + _ASK)),
+        Store("reads locally", False, edited_example("store", _ASK_TO_READ, _READ_LOCALLY)),
         Store("hasty", False, edited_example("gossip", "T_CLEANUP = 20", "T_CLEANUP = 1")),
+        Store("a little hasty", False, edited_example("gossip", "CLEANUP = 20", "CLEANUP = 3")),
         Store("ignores large keys", False, edited_example("store", _ASK, _IGNORE + _ASK)),
         Store("ignores updates", False, python_store("ignores-updates")),
         Store("never answers", False, edited_example("store", "QUORUM = 2", "QUORUM = 4")),
@@ -42,6 +61,7 @@ STORES = BY_NAME | {
 }
 NO_KEYS = "MAX_NNB: 4\nTICKS: 150\n"
 SINGLE_FAILURE = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nTICKS: 200\n"
+LOSS_TEST = read_test("msgdropsinglefailure") + "SEED: 300017\n"
 ONE_KEY = "MAX_NNB: 5\nTICKS: 250\nAT 60 CREATE tea green\n"
 READ_AGAIN = ONE_KEY + "AT 190 READ tea\n"
 UPDATE_AND_READ = ONE_KEY + "AT 90 UPDATE tea black\nAT 110 READ tea\n"
@@ -54,6 +74,18 @@ RACING_UPDATES = "MAX_NNB: 5\nTICKS: 220\nAT 60 CREATE k v0\n" + "".join(
 CREATE_TEST = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 12\n"
 #: Runs for the kinds that are rare in generated runs: the store, the scenario, and the clicks.
 EXAMPLES = [
+    ("confirms early", ONE_KEY + "AT 90 UPDATE jam red\n", []),
+    ("confuses reads", CREATE_TEST, []),
+    ("corrupts copies", ONE_KEY, ["AT 80 FAIL REPLICAS 1 tea"]),
+    ("corrupts copies", READ_AGAIN, ["AT 80 FAIL REPLICAS 2 tea"]),
+    ("has a deaf peer", ONE_KEY, ["AT 80 FAIL 3"]),
+    ("has a deaf peer", CREATE_TEST, ["AT 150 FAIL 3", "AT 400 LEAVE 2"]),
+    ("reads locally", ONE_KEY, []),
+    ("C++ that crashes", ONE_KEY, []),
+    ("C++", SHORT_TIMEOUT, ["AT 95 DELAY 2 UNTIL 110"]),
+    ("hasty", SINGLE_FAILURE, []),
+    ("a little hasty", LOSS_TEST, ["AT 247 FAIL 10"]),
+    ("hasty", "MAX_NNB: 10\nSINGLE_FAILURE: 0\nTICKS: 200\n", []),
     ("hasty", SINGLE_FAILURE, ["AT 60 DROP 0.3 UNTIL 70"]),
     ("Python with a slow detector", SINGLE_FAILURE, []),
     ("Python with a slow detector", NO_KEYS, ["AT 30 FAIL 2"]),

@@ -311,6 +311,10 @@ class Truth:
             return {None}  # No update can bring a deleted key back.
         return {value for _, end, value in spans if end >= newest}
 
+    def written_values(self, key):
+        """Return each value that a client has tried to write to `key`."""
+        return {op.written for op in self.histories.get(key, ()) if op.start.writes}
+
     def is_wrong(self, operation):
         """Return whether no order of the writes explains the answer to `operation`."""
         if not operation.is_answered:
@@ -343,6 +347,7 @@ class FinalReads:
     Attributes:
         recovered: The longer run just before the reads.
         reads: The reads of each key.
+        lone_reads: By key, one more read for a key whose `reads` got no answer.
         errors: The errors of the user's code after the end of `run`.
     """
 
@@ -356,19 +361,22 @@ class FinalReads:
             cluster.inject(Heal(0))
             events += advance(cluster, cluster.tick + recovery_ticks)
             self.recovered = Truth(run.scenario, run.clicks, cluster.tick, run.dropped, events)
+            cluster.hosting.await_slow_answers()
             later = []
             reads = [Read(0, key, None, peer) for peer in cluster.live_members() for key in keys]
             for first in range(0, len(reads), READS_PER_TICK):
                 for read in reads[first : first + READS_PER_TICK]:
                     cluster.inject(read)
                 later += advance(cluster, cluster.tick + 3)
-            # C++ may take this long to log a result.
-            later += advance(cluster, cluster.tick + max(wait, 50))
+            wait = max(wait, 52)  # C++ may take 50 ticks to log a result.
+            later += advance(cluster, cluster.tick + wait)
+            alone = _read_alone(cluster, pair_operations(later).values(), wait)
         errors = (event for event in [*events, *later] if isinstance(event, e.NodeFailed))
         self.errors = [error for error in errors if error.tick >= run.tick]
         self.reads = {key: [] for key in keys}
         for operation in pair_operations(later).values():
             self.reads[operation.start.key].append(operation)
+        self.lone_reads = {operation.start.key: [operation] for operation in alone}
 
     def is_confirmed(self, key):
         """Return whether a write of `key` has succeeded."""
@@ -381,8 +389,10 @@ class FinalReads:
         The states are "intact", "lost", "wrong", "returned" and "unanswered".
         """
         allowed = self.recovered.allowed_values(key)
+        if any(op.start.writes and op.has_succeeded for op in self._wrong_answers(key)):
+            allowed.add(None)  # The store has confirmed a write to a key that did not exist.
         states = set()
-        for read in self.reads[key]:
+        for read in (*self.reads[key], *self.lone_reads.get(key, ())):
             if not read.is_answered:
                 # C++ logs "fail" both for a missing key and for a missing quorum.
                 states.add("unanswered")
@@ -391,7 +401,8 @@ class FinalReads:
             elif read.found is None:
                 states.add("lost")
             else:
-                states.add("returned" if allowed == {None} else "wrong")
+                # An empty value is no sign that a deleted key is stored again.
+                states.add("returned" if allowed == {None} and read.found else "wrong")
         return states or {"unanswered"}
 
     @cached_property
@@ -415,11 +426,24 @@ class FinalReads:
                 possible[key].add("wrong")  # The peers contradict each other.
             if any(op.start.writes and op.has_succeeded for op in self._wrong_answers(key)):
                 possible[key].add("wrong")  # It has a value that the store had to refuse.
+            if self._confuses_reads:
+                possible[key] |= {"intact", "wrong"}  # That depends on the order of the reads.
             if not self.recovered.scenario.code:
                 possible[key] |= self._list_states_of_first_read(key)
             if any(read.end and read.end.logged == "unclear" for read in reads):
                 possible[key].add("unchecked")
         return possible
+
+    @cached_property
+    def _confuses_reads(self):
+        """Whether a read has returned the value of another key, which no copy of its key has."""
+        run = self.recovered
+        values = {value for key in self.reads for value in run.written_values(key)} - {None}
+        for key, reads in self.reads.items():
+            foreign = values - run.written_values(key) - set(run.copies.get(key, {}).values())
+            if any(read.found in foreign for read in reads):
+                return True
+        return False
 
     def _wrong_answers(self, key):
         return filter(self.recovered.is_wrong, self.recovered.histories[key])
@@ -434,6 +458,18 @@ class FinalReads:
     def damaged(self):
         """The keys for which no peer gives the right answer."""
         return {key for key, states in self.states.items() if "intact" not in states}
+
+
+def _read_alone(cluster, earlier, wait):
+    """Read the keys without an answer one by one, since many reads may overload a store."""
+    answered = {read.start.key for read in earlier if read.is_answered}
+    reads = []
+    for key in sorted({read.start.key for read in earlier} - answered):
+        cluster.inject(Read(0, key, None, None))
+        reads += pair_operations(advance(cluster, cluster.tick + wait)).values()
+        if len(reads) >= 3 and not any(read.is_answered for read in reads):
+            break
+    return reads
 
 
 def advance(cluster, until):

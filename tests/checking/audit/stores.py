@@ -32,6 +32,15 @@ STORE_VARIANTS = {
         (_ASK, f"        if len(self.members) < len(self.peers):\n            return\n{_ASK}")
     ],
     "ignores-updates": [("        elif ok:\n", '        elif ok and kind != "update":\n')],
+    "confuses-reads": [
+        (_START, f"{_START}        self.values = []\n"),
+        (
+            "        self.answers[client][sender] = ok, value\n",
+            "        self.answers[client][sender] = ok, value\n        self.values.append(value)\n",
+        ),
+        ("self.reply(client, value)", "self.reply(client, self.values[0])"),
+        (_ASK, f"        self.values = []\n{_ASK}"),
+    ],
     "confirms-early": [
         (
             '        self.ask(client, "update", key, value)\n',
