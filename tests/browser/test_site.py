@@ -15,6 +15,7 @@ from ringscope.benchmarks.site import READY, ask_engine, differences, static_hos
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.server.static_site.prepared import empty_server
 from ringscope.simulation.scenario import load_scenario, shipped
+from ringscope.support.testcases import NODES_DIR
 from shortcuts import run
 
 from . import main_job
@@ -94,6 +95,18 @@ def test_static_site_works_without_a_server(
         finds_everything_again_offline(page, branch)
     assert errors == []
     assert [url for url in requests if not url.startswith((address, "blob:", "data:"))] == []
+
+
+@pytest.mark.release
+def test_course_page_of_the_static_site_grades_a_node(browser: Browser, static_site: Path) -> None:
+    gossip = (NODES_DIR / "gossip.py").read_text("utf-8")
+    with static_host(static_site) as (address, _), browser.new_context() as context:
+        page = context.new_page()
+        page.goto(address)
+        expect(page.locator(READY)).to_be_attached()
+        drop(page, {"mine.py": f"{gossip}# This is my own version.\n"})
+        press(page, "Grade my node")
+        expect(page.locator("h1[data-outcome]")).to_contain_text("Passed (90 of 90 points)")
 
 
 def is_told_why_nothing_starts(browser: Browser, site: Path) -> None:
