@@ -5,7 +5,7 @@
 
 from itertools import pairwise
 
-from tests.facts.guarantees import in_scope, list_changes
+from tests.facts.guarantees import group_is_empty, list_changes
 from tests.facts.sentences import PEERS, Patterns, parse_peers
 
 from ringscope import events as e
@@ -58,7 +58,7 @@ def coordinator_was_hindered(run, told, peer):
 
 @fact(r"no member was left that a client could ask")
 def no_member_was_left(run, told):
-    assert not in_scope(run, told).up
+    group_is_empty(run, told)
 
 
 @fact(r"a quorum is (?P<quorum>\d) replicas, but the coordinator found only (?P<count>\d)")
@@ -140,10 +140,10 @@ def live_peer_was_removed(run):
     assert any(removal.was_up and removal.tick > first_fault for removal in run.removals)
 
 
-@fact(r"a peer had left or come back")
+@fact(r"a peer had left, come back or been added")
 def peer_has_left_or_returned(run):
     starts = [start.peer for start in run.of(e.PeerStarted)]
-    assert run.of(e.PeerLeaving) or len(starts) > len(set(starts))
+    assert run.of(e.PeerLeaving) or len(starts) > run.scenario.peers
 
 
 @fact(r"(?:the introducer|peer (?P<peer>\d+)) had restarted")
@@ -161,6 +161,24 @@ def introducer_was_down(run, peer):
 def coincidence(run):
     # A repair follows each change of a member list, so any change of the ring coincides with one.
     assert run.periods or run.removals or run.of(e.PeerStarted)[-1].tick > run.scenario.peers
+
+
+@fact(
+    r"peer (?P<peer>\d+) (?:did not count itself as a replica of the key|waited for "
+    rf"(?:contact with the group|a hand-over from {PEERS}|{PEERS}, which may have data))"
+)
+def replica_has_waited(run, told, peer):
+    operation = told["operation"]
+    assert not run.scenario.code
+    assert peer in operation.start.replicas
+    assert not run.of(
+        e.ReplicaAnswered,
+        peer=peer,
+        tick=operation.start.tick + 1,
+        ok=True,
+        key=operation.start.key,
+    )
+    assert [fault for fault in run.applied if fault.tick <= operation.end.tick]
 
 
 @fact(r"the store was still in its time to recover from a fault")

@@ -263,8 +263,9 @@ EXEMPTIONS = {exemption.name: exemption for exemption in (
         _removed_for_good,
     ),
     Exemption(
-        "left-or-returned", [*RECOVERING_PROPERTIES, "progress"], "a peer had left or come back",
-        "The assignment does not require you to handle a peer that leaves or comes back.",
+        "left-or-returned", [*RECOVERING_PROPERTIES, "progress"],
+        "a peer had left, come back or been added",
+        "The assignment does not require you to handle a peer that leaves, comes back or is added.",
         _left_or_returned, is_of_key=True,
     ),
 )}  # fmt: skip
