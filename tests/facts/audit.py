@@ -419,6 +419,7 @@ def operation_on_key_did_not_succeed(run, told, key):
 
 @fact(r"The member lists stay wrong")
 def lists_stay_wrong(run, told):
+    told.pop("moment", None)  # This is about the end of the period.
     assert not in_scope(run, told).has_correct_lists
 
 
@@ -536,7 +537,8 @@ def evidence(run, told, clauses):
 
 def list_crashes(run, told):
     """Return the crashes that the text is about: the user's, if the user has added a fault."""
-    faults = [fault for fault in list_own_faults(run, told) if fault in run.applied]
+    applied = [fault for fault in list_own_faults(run, told) if fault in run.applied]
+    faults = [fault for fault in applied if first_word(fault) not in _HEALING]
     if not faults or told.get("is_about_all_faults"):
         return run.of(e.PeerFailed)
     churns = [p for p in run.periods if p.fault in faults and first_word(p.fault) == "CHURN"]

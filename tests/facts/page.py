@@ -285,7 +285,9 @@ def list_damaged_keys(run, words, *, is_certain):
         elif "wrong value" in words:
             is_damaged = values and last is not None and not values & allowed
         else:
-            is_damaged = values and last is None and not values & allowed
+            pending = {op.written for op in run.histories[key] if op.start.writes and not op.end}
+            is_rewritten = is_certain and values & pending
+            is_damaged = values and last is None and not (values & allowed or is_rewritten)
         if is_damaged:
             damaged.add(key)
     return damaged
@@ -461,7 +463,7 @@ def keys_are_damaged(run, clauses, told):
             assert words != "lost"
             assert_damage(run, int(count), int(total), words)
             continue
-        states = run.at(misread[0]["tick"] + 1).final.states
+        states = run.at(misread[0]["tick"] + 1).final.possible_states
         found = {key for key in states if states[key] & {kind, "unanswered"}}
         if words != "lost":
             found |= list_damaged_keys(run, words, is_certain=False)

@@ -285,3 +285,12 @@ def lines_of_removals_by_peer(run, right, failed, counts, example):
     for count, address in re.findall(r"(\d+) removals? of peers other than ([\d.:]+)", counts):
         assert int(count) == others[address]
     assert not example or example in [line.strip() for line in removals]
+
+
+@REASONS.fact(
+    rf"exactly 4 delete fail lines about invalidKey \(three replicas and the coordinator\), {_SEEN}"
+)
+def lines_of_missing_key(run, seen, earliest, latest):
+    lines = grep(write_log(run), "delete fail", "invalidKey")
+    assert_lines_are_seen(lines, seen, earliest, latest)
+    assert seen != 4

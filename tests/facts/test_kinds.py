@@ -25,17 +25,17 @@ pytestmark = pytest.mark.slow
 MODULES = {"audit", "guarantees", "limits", "result"}
 #: Generated runs that together have most kinds.
 SEEDS = {
-    "built-in": [36, 50, 53, 58],
+    "built-in": [36, 50, 53, 58, 400095],
     "built-in with a bug": [33, 37, 42, 55],
     "Python": [100017, 100073, 32, 38, 39, 49, 54, 58],
-    "Python with its own table": [60, 65],
+    "Python with its own table": [60, 65, 400042],
     "Python without repair": [100023, 100050, 33, 34, 37, 47],
     "Python that repairs old values": [31, 48],
     "Python that raises": [35],
     "Python with a slow detector": [85, 100011, 100029],
     "C++": [20],
     "C++ without repair": [41, 100006, 100013, 100021],
-    "C++ that repairs some keys": [100019],
+    "C++ that repairs some keys": [100019, 400003],
 }
 _ASK = "        self.answers[client] = {}\n"
 _IGNORE = "        if len(key) > 3:\n            return\n"

@@ -62,6 +62,13 @@ def list_problems(case, grade, run):
         yield from min(attempts, key=len)
 
 
+def is_graded_by_course(run):
+    """Return whether the course would grade a store with this run."""
+    scenario = run.scenario
+    is_store_test = scenario.crud_test is not None and scenario.single_failure is None
+    return is_store_test and scenario.keys == 100 and is_unchanged_test(run)
+
+
 def list_differences_without_driver(shown):
     """Compare the interfaces for a test of the course, and C++ that lacks the course's driver.
 
@@ -131,7 +138,7 @@ class Trial:
 
             # A fault in a file is not "your" fault, so its words differ from those for a click.
             of_file = grade_file(self.request, case, self.folder)
-            if self.store.is_cpp and is_unchanged_test(run):
+            if self.store.is_cpp and is_graded_by_course(run):
                 found += list_differences_without_driver(of_file)
             else:
                 found += list_differences(of_file)

@@ -307,7 +307,10 @@ class Truth:
             if operation.start.kind == "create" and operation.has_succeeded:
                 last_create = max(last_create, operation.end.tick)
         newest, _, value = max((span for span in spans if span[1] < first), key=itemgetter(0))
-        if value is None and last_create < newest:
+        # A delete can only have succeeded after the key's only create, even if that got no answer.
+        creates = [op for op in self.histories.get(key, ()) if op.start.kind == "create"]
+        is_deleted = newest >= 0 and len(creates) == 1 and creates[0].start.tick < newest
+        if value is None and (last_create < newest or is_deleted):
             return {None}  # No update can bring a deleted key back.
         return {value for _, end, value in spans if end >= newest}
 
@@ -426,6 +429,9 @@ class FinalReads:
                 possible[key].add("wrong")  # The peers contradict each other.
             if any(op.start.writes and op.has_succeeded for op in self._wrong_answers(key)):
                 possible[key].add("wrong")  # It has a value that the store had to refuse.
+            held = set(self.recovered.copies.get(key, {}).values())
+            if self.recovered.scenario.code and len(held) > 1:
+                possible[key].add("wrong")  # The answer may depend on the order of the replies.
             if self._confuses_reads:
                 possible[key] |= {"intact", "wrong"}  # That depends on the order of the reads.
             if not self.recovered.scenario.code:
