@@ -113,20 +113,27 @@ def ring_is_too_small(run, peer):
 
 
 @fact(
-    r"all (?:replicas|peers) that had key (?P<key>\w+) had crashed"
+    r"all (?:replicas that had|peers that had (?P<last>the last write to)) key (?P<key>\w+) had "
+    r"crashed"
     rf"(?: \((?P<peers>{PEERS}) (?:is|are) down\))?"
 )
-def holders_have_crashed(run, key, peers):
+def holders_have_crashed(run, last, key, peers):
     if peers:
         losses = [(tick, peer) for tick, peer, lost in run.lost_copies if lost == key]
-        last = {peer for tick, peer in losses if tick == losses[-1][0]}
-        assert last & run.down <= parse_peers(peers) <= {peer for _, peer in losses} & run.down
+        latest = {peer for tick, peer in losses if tick == losses[-1][0]}
+        assert latest & run.down <= parse_peers(peers) <= {peer for _, peer in losses} & run.down
     if not run.of(e.CopyStored):  # The store hides its copies.
         replicas = {peer for op in run.histories[key] for peer in op.start.replicas}
         assert len([crash for crash in run.of(e.PeerFailed) if crash.peer in replicas]) >= 2
         return
-    pairs = zip(run.lost_copies, run.copies_left, strict=True)
-    assert any(lost == key and not left for (_, _, lost), left in pairs)
+    after_losses = [run.at(tick + 1) for tick, _, lost in run.lost_copies if lost == key]
+    if last:  # A peer that is no replica any more may have an older value.
+        assert any(
+            then.allowed_values(key).isdisjoint(then.copies[key].values()) for then in after_losses
+        )
+    else:
+        pairs = zip(run.lost_copies, run.copies_left, strict=True)
+        assert any(lost == key and not left for (_, _, lost), left in pairs)
 
 
 @fact(r"more peers had lost their state than the node has to tolerate")

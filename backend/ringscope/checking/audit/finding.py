@@ -27,7 +27,7 @@ HARM = {
 #: The limits whose reason in a search is a guess, or names no key, as facts about a single run.
 _LIMITS = {
     "lost-replicas": "all replicas that had {key} had crashed",
-    "lost-holders": "all peers that had {key} had crashed",
+    "lost-holders": "all peers that had the last write to {key} had crashed",
     LOST_STATE: "more peers had lost their state than the node has to tolerate",
     "missed-write": "a write or a repair coincided with a fault or a change of the ring",
     "replicas-disagree": "an operation or a repair coincided with a fault or a change of the ring",
