@@ -191,6 +191,12 @@ def write_was_lost(run):
     assert list_unheld_keys(run) or run.final.damaged
 
 
+@HARMS.fact(r"A key was damaged for a while")
+def key_was_damaged(run, told):
+    tolerance = told["grade"]["verdict"]["tolerance"]
+    assert tolerance["key"] in run.at(tolerance["tick"] + 1).final.damaged
+
+
 @HARMS.fact(r"A client got a wrong answer")
 def client_got_wrong_answer(run):
     assert run.wrong_answers
@@ -401,6 +407,7 @@ def error_in_final_reads(run, told):
 
 @fact(r"A client got a wrong answer about key (?P<key>\w+)")
 def wrong_answer_about_key(run, told, key):
+    told.pop("moment", None)
     told["key"] = key
     assert key in [operation.start.key for operation in in_scope(run, told).wrong_answers]
 
@@ -421,6 +428,18 @@ def operation_on_key_did_not_succeed(run, told, key):
 def lists_stay_wrong(run, told):
     told.pop("moment", None)  # This is about the end of the period.
     assert not in_scope(run, told).has_correct_lists
+
+
+@fact(r"The member lists stay different")
+def lists_stay_different(run, told):
+    told.pop("moment", None)
+    # A list may have been different until its peer crashed.
+    earlier = (run.at(tick) for tick in {*list_changes(run), in_scope(run, told).tick})
+    assert any(
+        len({frozenset(listed) for listed in then.lists.values()}) > 1
+        for then in earlier
+        if then.tick > 30
+    )
 
 
 @fact(

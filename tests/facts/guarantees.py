@@ -213,6 +213,12 @@ def time_without_change(run, told, ticks, timeout):
     assert timeout in (None, run.scenario.operation_timeout)
 
 
+@fact(rf"The log does not show whether the {OPERATION} got the right result")
+def result_is_unclear(run, kind, key, number):
+    end = run.operations[number].end
+    assert (end.kind, end.key, end.logged) == (kind, key, "unclear")
+
+
 def list_answered(run, told):
     """Return the operations that were answered before the named operation ended."""
     end = told["operation"].end.tick

@@ -50,6 +50,25 @@ def test_evidence_that_an_earlier_fault_lacked_does_not_keep_a_run_undecided():
     assert check(clicked) == []
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("is_clicked", [True, False])
+def test_a_later_write_does_not_hide_the_damage_after_a_fault(tmp_path, is_clicked):
+    # The repair brings "green" back, until the client writes "white".
+    store = BY_NAME["Python that repairs old values"]
+    text = "MAX_NNB: 6\nTICKS: 350\nAT 60 CREATE tea green\nAT 80 UPDATE tea black\n"
+    text += "AT 250 UPDATE tea white\n"
+    crash = "AT 120 FAIL REPLICAS 1 tea"
+    if is_clicked:
+        case = write_case(store, store.write(tmp_path), text, [crash])
+    else:
+        case = write_case(store, store.write(tmp_path), f"{text}{crash}\n", [])
+    verdict = grade_in_process(case)["verdict"]
+    assert (verdict["cause"], verdict["fault_tolerance"]) == ("bug", "broken")
+    assert verdict["harm"]["key"] == "tea"
+    assert 120 < verdict["harm"]["tick"] < 250
+    assert check(case) == []
+
+
 def test_truth_shares_no_code_with_the_checks_of_the_product():
     nodes = ast.walk(ast.parse(Path(truth.__file__).read_bytes()))
     modules = [node.module for node in nodes if isinstance(node, ast.ImportFrom)]

@@ -33,8 +33,8 @@ SEEDS = {
     "Python that repairs old values": [31, 48],
     "Python that raises": [35],
     "Python with a slow detector": [85, 100011, 100029],
-    "C++": [20],
-    "C++ without repair": [41, 100006, 100013, 100021],
+    "C++": [20, 500005],
+    "C++ without repair": [41, 100006, 100013, 100021, 500006],
     "C++ that repairs some keys": [100019, 400003],
 }
 _ASK = "        self.answers[client] = {}\n"
@@ -65,6 +65,7 @@ LOSS_TEST = read_test("msgdropsinglefailure") + "SEED: 300017\n"
 ONE_KEY = "MAX_NNB: 5\nTICKS: 250\nAT 60 CREATE tea green\n"
 READ_AGAIN = ONE_KEY + "AT 190 READ tea\n"
 UPDATE_AND_READ = ONE_KEY + "AT 90 UPDATE tea black\nAT 110 READ tea\n"
+OVERWRITTEN = UPDATE_AND_READ + "AT 120 FAIL REPLICAS 1 tea\nAT 230 UPDATE tea white\n"
 SHORT_TIMEOUT = ONE_KEY + "OPERATION_TIMEOUT: 3\nAT 100 UPDATE tea a\n"
 EARLY_READ = "MAX_NNB: 3\nTICKS: 250\nAT 60 CREATE tea green\nAT 82 READ tea VIA 3\n"
 OUTAGE = ["AT 80 FAIL 1", "AT 80 FAIL 2", "AT 95 RESTART 2 KEEP"]
@@ -80,6 +81,7 @@ EXAMPLES = [
     ("corrupts copies", READ_AGAIN, ["AT 80 FAIL REPLICAS 2 tea"]),
     ("has a deaf peer", ONE_KEY, ["AT 80 FAIL 3"]),
     ("has a deaf peer", CREATE_TEST, ["AT 150 FAIL 3", "AT 400 LEAVE 2"]),
+    ("Python that repairs old values", OVERWRITTEN, []),
     ("reads locally", ONE_KEY, []),
     ("C++ that crashes", ONE_KEY, []),
     ("C++", SHORT_TIMEOUT, ["AT 95 DELAY 2 UNTIL 110"]),

@@ -37,6 +37,7 @@ from ringscope.checking.audit.finding import (
 )
 from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.key_audit import Audit, list_misread_keys
+from ringscope.checking.audit.overwritten import find_overwritten_damage
 from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import Blame, ToleranceReport, rank_of
@@ -87,7 +88,7 @@ class ToleranceChecker:
         self.observers = self._record.observers
         self._experiments = Experiments(scenario)
         self._run = CheckedRun(self._record, self._experiments)
-        self._episodes = EpisodeTracker(self._run)
+        self._episodes = EpisodeTracker(self._run, self._record.added)
         self._closed: dict[int, EpisodeAnswer] = {}  # by the first tick of the episode
 
     def has_added_fault(self, tick: int) -> bool:
@@ -109,7 +110,8 @@ class ToleranceChecker:
         audit = self._run.audit(tick) if needs_audit else None
         planned = {transaction for answer in answers for transaction in answer.planned}
         period = Period(self._run, None, tick, audit, properties, planned)
-        whole = _WholeRun(period, answers)
+        overwritten = find_overwritten_damage(self._run) if has_ended else None
+        whole = _WholeRun(period, answers, overwritten)
         latest = _find_last_with_keys([*(answer.period.audit for answer in answers), audit])
         return replace(
             whole.report() if has_ended or not answers else whole.report_so_far(),
@@ -169,11 +171,19 @@ def _find_last_with_keys(audits: Sequence[Audit | None]) -> Audit | None:
 
 
 class _WholeRun:
-    """The harm and the doubts in `period`, the run so far. `answers` are for the user's faults."""
+    """The harm and the doubts in `period`, the run so far.
 
-    def __init__(self, period: Period, answers: Sequence[EpisodeAnswer]) -> None:
+    Args:
+        answers: The answers for the user's faults.
+        overwritten: The damage after the scenario's own faults that a client has overwritten.
+    """
+
+    def __init__(
+        self, period: Period, answers: Sequence[EpisodeAnswer], overwritten: Finding | None
+    ) -> None:
         self._period = period
         self._answers = answers
+        self._overwritten = overwritten
         if answers:
             self._incidents = [incident for answer in answers for incident in answer.incidents]
         else:
@@ -192,6 +202,8 @@ class _WholeRun:
     def report(self) -> ToleranceReport:
         """Return the answer for the worst harm, or else for the main doubt."""
         bugs = [answer.report for answer in self._answers if answer.report.result == "broken"]
+        if self._overwritten:
+            bugs.append(_report_overwritten(self._overwritten))
         findings = self._period.findings
         if findings and (findings[0].result == "broken" or not bugs):
             return self._report_worst_finding()
@@ -266,14 +278,12 @@ class _WholeRun:
         for finding in self._period.findings:
             if finding.is_measured:
                 examples.setdefault((finding.kind, finding.result), self._as_harm(finding))
-        for finding in (harm.finding for answer in self._answers for harm in answer.harms):
+        earlier = [harm.finding for answer in self._answers for harm in answer.harms]
+        if self._overwritten:
+            earlier.append(self._overwritten)
+        for finding in earlier:
             if finding.result == "broken":
-                text = finding.text
-                # The keys and their copies may be in another state at the end of the run.
-                if finding.kind in (DAMAGED_KEYS, "replicas") and not text.startswith("At tick"):
-                    text = f"At tick {finding.tick}, {as_clause(text)}"
-                earlier = Harm(finding._replace(text=text))
-                examples.setdefault((finding.kind, finding.result), earlier)
+                examples.setdefault((finding.kind, finding.result), Harm(_with_tick(finding)))
         # The audit counts all damaged keys, but a violation names only the first one.
         return sorted(
             examples.values(),
@@ -297,6 +307,24 @@ class _WholeRun:
         if harm.blame != "other":
             harm = harm._replace(blame="")
         return report_harm(period, harm, self._incidents, is_added=bool(self._answers))
+
+
+def _with_tick(finding: Finding) -> Finding:
+    """Date an earlier `finding` on keys or copies, which may be in another state by now."""
+    if finding.kind not in (DAMAGED_KEYS, "replicas") or finding.text.startswith("At tick"):
+        return finding
+    return finding._replace(text=f"At tick {finding.tick}, {as_clause(finding.text)}")
+
+
+def _report_overwritten(damage: Finding) -> ToleranceReport:
+    return ToleranceReport(
+        "broken",
+        "A key was damaged for a while",
+        _with_tick(damage).text,
+        guarantee=damage.guarantee,
+        tick=damage.tick,
+        key=damage.key,
+    )
 
 
 def _as_final_harm(period: Period, harm: Harm) -> FinalHarm:

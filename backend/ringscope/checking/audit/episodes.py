@@ -78,10 +78,14 @@ def _in_tick[T](records: Sequence[T], tick: int) -> Sequence[T]:
 
 
 class EpisodeTracker:
-    """Follows the episodes of a run. It looks at each tick once, when it is first needed."""
+    """Follows the episodes of `faults`. It looks at each tick once, when it is first needed.
 
-    def __init__(self, run: CheckedRun) -> None:
+    `faults` are in order of time. The list may grow while the run goes on.
+    """
+
+    def __init__(self, run: CheckedRun, faults: Sequence[Fault]) -> None:
         self._run = run
+        self._followed = faults
         self._record = run.record
         self._versions: list[list[Episode]] = []  # For each episode, its states in order of time.
         self._tick = 0
@@ -107,7 +111,7 @@ class EpisodeTracker:
         events = _in_tick(self._record.outline, tick - 1)
         for event in events:
             track_fault(self._faults, event)
-        new = tuple(_in_tick(self._record.added, tick - 1))
+        new = tuple(_in_tick(self._followed, tick - 1))
         if not self._versions or self._versions[-1][-1].is_closed:
             if not new:
                 return

@@ -148,7 +148,7 @@ class RunRecord(Tracker):
         self.handlers = self._make_handlers()
         self.observers: list[EventObserver] = [self]
         self._copies: CopyWatcher | None = None
-        if _is_users_ring_store(scenario):
+        if is_users_ring_store(scenario):
             self._copies = CopyWatcher(scenario)
             self.observers.append(self._copies)
 
@@ -365,7 +365,8 @@ class RunRecord(Tracker):
         return awaited
 
 
-def _is_users_ring_store(scenario: Scenario) -> bool:
+def is_users_ring_store(scenario: Scenario) -> bool:
+    """Return whether the peers run a user's store of keys on the ring."""
     capabilities = scenario.capabilities
     return bool(scenario.code) and capabilities.uses_ring and not capabilities.workload
 
