@@ -37,8 +37,7 @@ from ringscope.checking.audit.finding import (
 )
 from ringscope.checking.audit.harm import Period
 from ringscope.checking.audit.key_audit import Audit, list_misread_keys
-from ringscope.checking.audit.overwritten import find_overwritten_damage
-from ringscope.checking.audit.record import RunRecord, count_before
+from ringscope.checking.audit.record import RunRecord, count_before, is_users_ring_store
 from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import Blame, ToleranceReport, rank_of
 from ringscope.checking.audit.survival import Survival
@@ -110,7 +109,11 @@ class ToleranceChecker:
         audit = self._run.audit(tick) if needs_audit else None
         planned = {transaction for answer in answers for transaction in answer.planned}
         period = Period(self._run, None, tick, audit, properties, planned)
-        overwritten = find_overwritten_damage(self._run) if has_ended else None
+        overwritten = None
+        if has_ended and is_users_ring_store(self._run.scenario):
+            from ringscope.checking.audit.overwritten import find_overwritten_damage
+
+            overwritten = find_overwritten_damage(self._run)
         whole = _WholeRun(period, answers, overwritten)
         latest = _find_last_with_keys([*(answer.period.audit for answer in answers), audit])
         return replace(

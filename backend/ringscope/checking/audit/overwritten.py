@@ -8,20 +8,14 @@ from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.episodes import EpisodeTracker
 from ringscope.checking.audit.finding import DAMAGED_KEYS, Finding
 from ringscope.checking.audit.harm import Period
-from ringscope.checking.audit.record import is_users_ring_store
 from ringscope.events import OperationStarted
 from ringscope.simulation.faults.fault import Fault
 
 
 def find_overwritten_damage(run: CheckedRun) -> Finding | None:
-    """Return the first bug that has damaged keys before a later write, or None.
-
-    The run must have ended. Only a user's store on the ring is examined.
-    """
+    """Return the first bug of a finished `run` that has damaged keys before a write, or None."""
     scenario = run.scenario
     record = run.record
-    if not is_users_ring_store(scenario):
-        return None
     faults = [
         action
         for action in scenario.timeline
