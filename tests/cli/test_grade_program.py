@@ -266,7 +266,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
     hand_in("=Bob_12_assignsubmission_file_", makefile=BROKEN)
     Path("class/Cid_13_assignsubmission_file_essay.txt").write_text("sorry")
     shutil.make_archive("class", "zip", "class")
-    assert "The grade is based on the median of 1 run." in invoke("class.zip", "--runs", "1").output
+    assert "The grade is based on 1 run." in invoke("class.zip", "--runs", "1").output
     assert rows("student", "id", "mp1", "mp2", "total") == [
         ("'=Bob", "12", "", "0", "0"),
         ("Ann Lee", "11", "90", "90", "180"),

@@ -340,7 +340,7 @@ def test_rules_name_the_counted_run_the_edition_and_any_compiler():
     assert "median of up to 5 runs" in book.rules
     assert book.rules.endswith("edition 2015; C++ was built with g++ 12.")
     single = replace(book_of(program_of(ANN, 60)), runs=1)
-    assert single.rules.endswith("of 1 run. The grading scripts are from edition 2015.")
+    assert single.rules.endswith("on 1 run. The grading scripts are from edition 2015.")
 
 
 def test_autograder_gets_one_assignment_unless_staff_have_chosen_several():

@@ -236,11 +236,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
         It names the run that counts, the edition of the course's grading scripts, and any compiler.
         """
-        runs = f"up to {self.runs} runs" if self.runs > 1 else "1 run"
-        rule = (
-            f"The grade is based on the {self.counted} of {runs}. The grading scripts are from "
-            f"edition {self.edition}"
-        )
+        runs = f"the {self.counted} of up to {self.runs} runs" if self.runs > 1 else "1 run"
+        rule = f"The grade is based on {runs}. The grading scripts are from edition {self.edition}"
         compiler = next((grade.built_with for grade in self.grades if grade.built_with), "")
         return f"{rule}; C++ was built with {compiler}." if compiler else f"{rule}."
 

@@ -61,7 +61,7 @@ maximum = {{ {maxima} }}
 """
 _Count = Annotated[int, msgspec.Meta(ge=1)]
 _RULES = re.compile(
-    r'<p class="faint">The grade is based on the (\w+) of .*? are from edition ([\w-]+)'
+    r'<p class="faint">The grade is based on (?:the (\w+) of )?.*? are from edition ([\w-]+)'
 )
 _REPLACED_LINE = re.compile(r">This replaces \d+ grades? in \w+: (.*)")
 _REPLACED_GRADE = re.compile(r"\((\d+)\)(?: in [^;]*?)? from ([^;]+?) to ")
@@ -361,9 +361,11 @@ def _count_absent(lines: Sequence[_Line]) -> int:
 def recover_options(folder: Path) -> dict[str, str]:
     """Return the edition and the counted run that the book in `folder` was graded with."""
     rules = _RULES.search(_read(folder / "index.html"))
-    if rules and rules[1] in get_args(CountedRun) and rules[2] in EDITIONS:
+    if rules is None or rules[2] not in EDITIONS:
+        return {}
+    if rules[1] in get_args(CountedRun):  # A book with a single run names none.
         return {"count": rules[1], "edition": rules[2]}
-    return {}
+    return {"edition": rules[2]}
 
 
 def recover_memory(folder: Path, grading: EarlierGrading) -> GradingMemory:

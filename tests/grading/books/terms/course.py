@@ -153,6 +153,11 @@ def make_book_old(release, book=Path("submissions-grades")):
     (state / "roster").unlink()
     index = (book / "index.html").read_text("utf-8")
     index = re.sub(r"Warning: this (replaces .*? Canvas) that .*?:", r"This \1:", index)
+    # These releases named the counted run even if there was only one.
+    count = re.search(r'(?m)^count = "(\w+)"', (book / "assignment.toml").read_text("utf-8"))
+    index = index.replace(
+        "based on 1 run", f"based on the {count[1] if count else 'median'} of 1 run"
+    )
     (book / "index.html").write_bytes(index.encode())
     with open(state / "written", "a", encoding="utf-8") as journal:
         journal.write(f"{hashlib.sha256(index.encode()).hexdigest()} index.html\n")

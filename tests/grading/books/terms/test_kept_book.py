@@ -173,6 +173,14 @@ def test_older_book_keeps_its_edition_and_its_counted_run(release):
     assert {'edition = "2014"', 'count = "worst"'} <= {*options}
 
 
+def test_book_keeps_its_edition_after_its_options_are_deleted():
+    name = download(ann=PERFECT)
+    grade(name, "--skeleton=mp2", "--edition=2014")
+    (BOOK / "assignment.toml").unlink()
+    grade(name, "--skeleton=mp2")
+    assert 'edition = "2014"' in (BOOK / "assignment.toml").read_text("utf-8").splitlines()
+
+
 def test_new_book_takes_the_edition_from_the_script_and_an_existing_book_keeps_its_own():
     name = download(ann=PERFECT, bob=WEAK)
     written(Path("mp2"), {"driver.sh": DRIVER + "kill -SEGV $$\n"})
