@@ -69,6 +69,18 @@ def test_a_later_write_does_not_hide_the_damage_after_a_fault(tmp_path, is_click
     assert check(case) == []
 
 
+@pytest.mark.slow
+def test_a_later_fault_does_not_hide_a_missed_repair():
+    # The store does not repair the crash, but the leave makes it copy all keys.
+    clicked = draw_case(BY_NAME["built-in with a bug"], None, 600032)
+    assert list(map(str, clicked.clicks)) == ["AT 47 FAIL 7", "AT 227 LEAVE 8"]
+    for case in clicked, write_case(clicked.store, None, clicked.conf, []):
+        verdict = grade_in_process(case)["verdict"]
+        assert (verdict["cause"], verdict["harm"]["guarantee"]) == ("bug", "replicas")
+        assert verdict["fault_tolerance"] == "broken"
+        assert check(case) == []
+
+
 def test_truth_shares_no_code_with_the_checks_of_the_product():
     nodes = ast.walk(ast.parse(Path(truth.__file__).read_bytes()))
     modules = [node.module for node in nodes if isinstance(node, ast.ImportFrom)]

@@ -295,11 +295,20 @@ class Truth:
         """
         spans = [(-1, -1, None)]
         last_create = -1
-        for operation in self.histories.get(key, ()):
+        history = self.histories.get(key, ())
+        creates = [op for op in history if op.start.kind == "create"]
+        has_write = any(
+            op.start.writes and op.has_succeeded and op.end.tick < first for op in history
+        )
+        for operation in history:
             if operation is but or not operation.start.writes or operation.start.tick > last:
                 continue
             if operation.has_succeeded:
                 spans.append((operation.start.tick, operation.end.tick, operation.written))
+            elif not operation.is_answered and creates == [operation] and has_write:
+                # Another write can only have succeeded after the key's only create.
+                spans.append((operation.start.tick, operation.start.tick, operation.written))
+                last_create = operation.start.tick
             elif not operation.is_answered:
                 spans.append((operation.start.tick, inf, operation.written))
                 if operation.start.kind == "create":
@@ -307,10 +316,7 @@ class Truth:
             if operation.start.kind == "create" and operation.has_succeeded:
                 last_create = max(last_create, operation.end.tick)
         newest, _, value = max((span for span in spans if span[1] < first), key=itemgetter(0))
-        # A delete can only have succeeded after the key's only create, even if that got no answer.
-        creates = [op for op in self.histories.get(key, ()) if op.start.kind == "create"]
-        is_deleted = newest >= 0 and len(creates) == 1 and creates[0].start.tick < newest
-        if value is None and (last_create < newest or is_deleted):
+        if value is None and last_create < newest:
             return {None}  # No update can bring a deleted key back.
         return {value for _, end, value in spans if end >= newest}
 

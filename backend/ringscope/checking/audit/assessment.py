@@ -25,6 +25,7 @@ from ringscope.checking.audit.checked_run import CheckedRun
 from ringscope.checking.audit.ending import Ending, FinalDoubt, FinalHarm, HarmKind
 from ringscope.checking.audit.episode_answer import EpisodeAnswer
 from ringscope.checking.audit.episodes import EpisodeTracker, list_incidents
+from ringscope.checking.audit.exemptions.table import RECOVERING_PROPERTIES
 from ringscope.checking.audit.experiments import Experiments
 from ringscope.checking.audit.final_reads import lengthen
 from ringscope.checking.audit.finding import (
@@ -47,6 +48,7 @@ from ringscope.checking.audit.wording import (
     describe_limit,
     describe_missing_answer,
     name_faults,
+    name_harm,
 )
 from ringscope.checking.properties import PropertySummary, faults, new_monitor, summarize_properties
 from ringscope.simulation.cluster import Cluster
@@ -109,12 +111,8 @@ class ToleranceChecker:
         audit = self._run.audit(tick) if needs_audit else None
         planned = {transaction for answer in answers for transaction in answer.planned}
         period = Period(self._run, None, tick, audit, properties, planned)
-        overwritten = None
-        if has_ended and is_users_ring_store(self._run.scenario):
-            from ringscope.checking.audit.overwritten import find_overwritten_damage
-
-            overwritten = find_overwritten_damage(self._run)
-        whole = _WholeRun(period, answers, overwritten)
+        earlier_bug = self._find_earlier_bug(properties) if has_ended else None
+        whole = _WholeRun(period, answers, earlier_bug)
         latest = _find_last_with_keys([*(answer.period.audit for answer in answers), audit])
         return replace(
             whole.report() if has_ended or not answers else whole.report_so_far(),
@@ -125,6 +123,20 @@ class ToleranceChecker:
             faults=tuple(answer.publish() for answer in answers),
             ending=whole.conclude() if has_ended else None,
         )
+
+    def _find_earlier_bug(self, properties: Sequence[PropertySummary]) -> Finding | None:
+        # A node's own liveness may come late, unless the node declares `recovers_within`.
+        watched = (summary for summary in properties if summary.name in RECOVERING_PROPERTIES)
+        recovered = [
+            summary.name
+            for summary in watched
+            if summary.violated_at is not None and summary.standing == "holds"
+        ]
+        if not (recovered or is_users_ring_store(self._run.scenario)):
+            return None
+        from ringscope.checking.audit.earlier_bugs import find_earlier_bug
+
+        return find_earlier_bug(self._run, recovered)
 
     def _may_hide_damage(self, tick: int) -> bool:
         """Return whether only an audit can show that all keys are intact after `tick` ticks.
@@ -178,15 +190,15 @@ class _WholeRun:
 
     Args:
         answers: The answers for the user's faults.
-        overwritten: The damage after the scenario's own faults that a client has overwritten.
+        earlier_bug: A bug after the scenario's own faults that no longer shows, if any.
     """
 
     def __init__(
-        self, period: Period, answers: Sequence[EpisodeAnswer], overwritten: Finding | None
+        self, period: Period, answers: Sequence[EpisodeAnswer], earlier_bug: Finding | None
     ) -> None:
         self._period = period
         self._answers = answers
-        self._overwritten = overwritten
+        self._earlier_bug = earlier_bug
         if answers:
             self._incidents = [incident for answer in answers for incident in answer.incidents]
         else:
@@ -205,8 +217,8 @@ class _WholeRun:
     def report(self) -> ToleranceReport:
         """Return the answer for the worst harm, or else for the main doubt."""
         bugs = [answer.report for answer in self._answers if answer.report.result == "broken"]
-        if self._overwritten:
-            bugs.append(_report_overwritten(self._overwritten))
+        if self._earlier_bug:
+            bugs.append(_report_earlier_bug(self._earlier_bug))
         findings = self._period.findings
         if findings and (findings[0].result == "broken" or not bugs):
             return self._report_worst_finding()
@@ -282,8 +294,8 @@ class _WholeRun:
             if finding.is_measured:
                 examples.setdefault((finding.kind, finding.result), self._as_harm(finding))
         earlier = [harm.finding for answer in self._answers for harm in answer.harms]
-        if self._overwritten:
-            earlier.append(self._overwritten)
+        if self._earlier_bug:
+            earlier.append(self._earlier_bug)
         for finding in earlier:
             if finding.result == "broken":
                 examples.setdefault((finding.kind, finding.result), Harm(_with_tick(finding)))
@@ -319,14 +331,11 @@ def _with_tick(finding: Finding) -> Finding:
     return finding._replace(text=f"At tick {finding.tick}, {as_clause(finding.text)}")
 
 
-def _report_overwritten(damage: Finding) -> ToleranceReport:
+def _report_earlier_bug(bug: Finding) -> ToleranceReport:
+    headline = "A key was damaged for a while" if bug.kind == DAMAGED_KEYS else name_harm(bug, None)
+    text = _with_tick(bug).text
     return ToleranceReport(
-        "broken",
-        "A key was damaged for a while",
-        _with_tick(damage).text,
-        guarantee=damage.guarantee,
-        tick=damage.tick,
-        key=damage.key,
+        "broken", headline, text, guarantee=bug.guarantee, tick=bug.tick, key=bug.key
     )
 
 
