@@ -67,6 +67,7 @@ def test_a_stale_output_is_renewed_and_a_failing_example_is_noticed() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_dask_examples_of_the_manual_run() -> None:
     """With fewer seeds, and a small cluster."""
     from distributed import LocalCluster

@@ -77,16 +77,19 @@ def test_swagger_uploads_lists_and_grades_a_scenario(swagger, variant):
 
 
 @each_variant
+@pytest.mark.release
 def test_swagger_grades_without_an_upload(swagger, variant):
     assert try_out(swagger, "POST /api/grade", **variant).json()["verdict"] == "passed"
     report = try_out(swagger, "POST /api/grade/junit.xml", **variant)
     assert ElementTree.fromstring(report.text()).get("verdict") == "passed"
 
 
+@pytest.mark.release
 def test_swagger_grades_nothing_if_no_file_is_chosen(swagger):
     assert try_out(swagger, "POST /api/grade").status == 400
 
 
+@pytest.mark.release
 def test_swagger_grades_a_log(swagger):
     [graded] = try_out(swagger, "POST /api/grade-log", file=LOG).json()["sets"]
     assert graded["official"]["total"] == 3

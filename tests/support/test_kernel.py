@@ -211,6 +211,7 @@ def test_without_pycc_the_jit_compiles_the_kernels_and_later_processes_reuse_the
 @pytest.mark.slow
 @pytest.mark.skipif(extension.installed() is None, reason="no extension can be built here")
 @pytest.mark.posix("replacing a library that is in use")
+@pytest.mark.release
 def test_a_process_with_an_outdated_extension_switches_to_the_new_one(result, copy) -> None:
     build = CALLS + "build_extension(calls)"
     result(build + "; raise SystemExit", step=1, times=2)

@@ -121,6 +121,7 @@ def test_without_a_private_name_numba_still_compiles_and_caches(name, without, e
 @needs_numba
 @pytest.mark.slow
 @pytest.mark.posix("symbolic links")
+@pytest.mark.release
 def test_without_pycc_the_compile_command_fills_numbas_cache(without, expected):
     environment = without("pycc")
     command = [sys.executable, "-m", "ringscope", "compile"]
@@ -134,6 +135,7 @@ def test_without_pycc_the_compile_command_fills_numbas_cache(without, expected):
 @pytest.mark.slow
 @pytest.mark.posix("symbolic links")
 @pytest.mark.parametrize("name", ["typeof_impl", "njit"])
+@pytest.mark.release
 def test_without_a_documented_name_kernels_run_as_plain_python(name, without, expected):
     outcome = run_course_tests(without(name, "support/kernel/compiler.py"))
     assert (outcome.results, len(outcome.notices)) == (expected, 1)

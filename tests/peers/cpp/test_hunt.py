@@ -26,6 +26,7 @@ def test_schedules_have_the_faults_and_the_clients_of_the_course(faults, verbs) 
         assert (scenario.peers, is_contended(scenario)) == (10, False)
 
 
+@pytest.mark.release
 def test_a_race_with_re_replication_is_found_shrunk_and_beyond_the_assignment() -> None:
     search = hunt(RandomSchedules(load_run(SOLUTION)), schedules=16)
     [finding] = search

@@ -207,6 +207,7 @@ def test_valgrind_names_the_unset_value_that_decides_a_check(tmp_path: Path) -> 
 
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
+@pytest.mark.release
 def test_one_of_several_unset_values_is_only_a_warning(tmp_path: Path) -> None:
     folder = store_with(tmp_path / "mine", TESTS_UNSET_FLAG, COUNTS_UNSET_VALUE)
     current_grade = confirmed(folder)
@@ -217,6 +218,7 @@ def test_one_of_several_unset_values_is_only_a_warning(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
+@pytest.mark.release
 def test_unset_value_in_the_store_does_not_displace_advice_on_mp1(tmp_path: Path) -> None:
     folder = store_with(tmp_path / "mine", JOINS_IF_UNSET_FLAG, COUNTS_UNSET_VALUE)
     current_grade = confirmed(folder)
@@ -249,6 +251,7 @@ def test_failure_without_a_sign_of_memory_trouble_needs_no_further_build(
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_grade_does_not_repeat_the_memory_advice_as_a_warning(
     invoke: Invoke, tmp_path: Path
 ) -> None:
