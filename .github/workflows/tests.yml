@@ -37,7 +37,7 @@ jobs:
               ${{ (github.event_name == 'pull_request'
               || github.event_name == 'push' && github.ref_type == 'branch') && 'release' || '' }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: ${{ matrix.script == 'release' && 180 || 90 }}
     # Ringscope is developed on Debian 12, and the tests of the grader's sandbox need root.
     container:
       image: python:3.15-bookworm

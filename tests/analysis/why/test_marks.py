@@ -44,7 +44,6 @@ def planted_steps(name):
 
 
 @pytest.mark.slow
-@pytest.mark.release
 def test_each_reason_for_marking_a_step_finds_the_faulty_line_more_often_than_not():
     steps = [pair for name in planted.BUGS for pair in planted_steps(name)]
     found = [(step.fact.unusual.reasons, is_right) for step, is_right in steps if step.suspect]
