@@ -21,13 +21,14 @@ from random import Random
 
 import ringscope as rs
 from ringscope.analysis.exports.run_folder import write_run
-from ringscope.analysis.lessons.conditions import FORMS, LessonError, parse_prediction
+from ringscope.analysis.lessons.conditions import LessonError, parse_prediction
 from ringscope.analysis.lessons.lesson_file import parse_lesson
 from ringscope.grading.students.folders import by_student
 from ringscope.grading.submissions.logs.grade import grade_log_set
 from ringscope.grading.submissions.logs.log_sets import find_log_class
 from ringscope.simulation.faults.registry import VERBS, parse_action, parse_line
 from ringscope.simulation.scenario import Scenario, ScenarioError, shipped
+from ringscope.simulation.scenario.conditions import CONDITION_FORMS
 from ringscope.simulation.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.simulation.scenario.recorded import recorded_run
 from ringscope.simulation.scenario.run_id import run_id, run_to_conf
@@ -162,7 +163,7 @@ def targets(folder: Path) -> dict[str, tuple[Callable[[bytes], object], list[byt
         re.sub(rb"(?m)^#.*\n", b"", path.read_bytes()) for path in [*shipped().values(), *typed * 4]
     ]
     lessons = [path.read_bytes() for path in sorted(TESTCASES_DIR.glob("lessons/*.toml"))]
-    facts = [re.sub(r" \(.*?\)", "", form).encode() for form in FORMS]
+    facts = [re.sub(r" \(.*?\)", "", form.example).encode() for form in CONDITION_FORMS]
     wide = [confs[0].decode().encode(code) for code in ("utf-16", "utf-32", "utf-16-be")]
     return {
         "scenario": (text(scenario), confs),

@@ -25,6 +25,7 @@ _MAX_EXAMPLE_CHARACTERS = 60
 #: Matches a word that the parser accepts without quotes.
 BARE_WORD = lazy_pattern(r'(?!(?i:via)\Z)[^\s"\\#]+')
 
+_ARROWS = ("->", "=>", "→")
 _WORD = lazy_pattern(r'\s*(?:(#.*)|"((?:[^"\\]|\\.)*)"(?=\s|$)|([^\s"]+)(?=\s|$))', re.DOTALL)
 _MISTAKABLE = lazy_pattern(r"//|(?i:via)[:=]\d*")
 _ESCAPE = lazy_pattern(r"\\(.)", re.DOTALL)
@@ -209,6 +210,11 @@ class LineParser:
 
     def expect_end(self) -> None:
         """Raise `ScenarioError` if any words are left on the line."""
+        if self.next_is(*_ARROWS):
+            raise ScenarioError(
+                f"{self.verb} has unexpected extra text, starting at {shown(self.words[0].text)}; "
+                "to check the result, write EXPECT instead, as in EXPECT success"
+            )
         if self.words:
             raise ScenarioError(
                 f"{self.verb} has unexpected extra text, starting at {shown(self.words[0].text)}; "

@@ -27,15 +27,15 @@ from ringscope.analysis.runs.sweep import (
     note_empty,
     note_varied,
 )
-from ringscope.checking.course.report import Check, Report, Section
+from ringscope.checking.course.report import Check, Report
 from ringscope.checking.course.subject import subject_of
 from ringscope.checking.history.measures import Measure, Numbers
 from ringscope.checking.result.campaign import (
     GradedScenario,
-    grade_seed,
     list_scenarios_to_grade,
     merge_reports,
 )
+from ringscope.checking.result.suite import grade_run
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
 from ringscope.events import to_json_value
@@ -525,17 +525,6 @@ def _read_finished_lines(file: BinaryIO) -> list[bytes]:
     else:  # The user has written the last line, so we keep it.
         file.write(b"\n")
     return text.splitlines()
-
-
-def grade_run(run: RunInputs) -> Report:
-    """Grade a run. This may be called in a worker process."""
-    report = grade_seed([run.scenario], run.seed)
-    # The quoted log lines are not shown, and would take much memory with thousands of seeds.
-    return replace(report, mp1=_without_evidence(report.mp1), mp2=_without_evidence(report.mp2))
-
-
-def _without_evidence(section: Section) -> Section:
-    return Section.of([replace(check, evidence=(), explanation=None) for check in section.checks])
 
 
 def list_rows(report: Report, name: str) -> list[Check]:

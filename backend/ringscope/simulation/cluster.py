@@ -42,6 +42,7 @@ from ringscope.events import (
     PeerStarted,
     RunStarted,
     TickEnded,
+    _StoreMessagesCounted,
 )
 from ringscope.peers.membership.lists import DOWN, JOINING, LEAVING, MEMBER
 from ringscope.peers.ring import Ring
@@ -122,6 +123,7 @@ class Cluster:
         self.ticks = scenario.ticks
         self.trace = trace
         self.counted = counted
+        self._totals_store = counted == "store" or bool(scenario.expectations)
         self.message_kinds = scenario.message_kinds
         self.has_steps = scenario.capabilities.has_steps
         self.events: list[AnyEvent] = []
@@ -310,6 +312,10 @@ class Cluster:
                 received += self._store_turns(now, paused_or_slowed)
                 sent += network.store.sent
                 lost += network.store.lost
+                if self._totals_store:
+                    self.events.append(
+                        _StoreMessagesCounted(now, network.store.sent + network.store.lost)
+                    )
             if network.kind_effects.by_kind or first_effects.awaited:
                 first_effects.report_messages(now)
 

@@ -18,7 +18,14 @@ from ringscope.simulation.scenario.framework_limits import check_unless_saved, f
 from ringscope.simulation.scenario.recorded import load_run
 from ringscope.simulation.scenario.rules import NEWEST_RULES
 from ringscope.simulation.scenario.settings import SETTINGS
-from ringscope.support.testcases import NODES_DIR, Named, is_node_file, look_up, shipped_scenario
+from ringscope.support.testcases import (
+    BUILT_IN,
+    NODES_DIR,
+    Named,
+    is_node_file,
+    look_up,
+    shipped_scenario,
+)
 
 if TYPE_CHECKING:
     from ringscope.peers.python.loading.code import NodeCode
@@ -46,6 +53,7 @@ class RunName:
     Attributes:
         source: A file, a `.conf` text, a parsed scenario, or a node whose own scenario is used.
         node: The code that the peers run.
+        is_built_in: Whether the peers run the built-in store, even if the scenario names a node.
     """
 
     source: Source
@@ -53,6 +61,7 @@ class RunName:
     membership: str | None = None
     seed: int | None = None
     rules: int | None = None
+    is_built_in: bool = False
 
     @classmethod
     def parse(
@@ -67,6 +76,8 @@ class RunName:
         """
         if source == "" and not is_node_file(Path()):
             refuse_empty_name(source)
+        if node == BUILT_IN:
+            return cls.parse(source, is_built_in=True, **fields)
         return cls(
             look_up(source) if isinstance(source, str | PathLike) else source,
             look_up(node) if isinstance(node, str | PathLike) else node,
@@ -84,6 +95,8 @@ class RunName:
         scenario = fit_shipped(self._with_node())
         if self.node or not isinstance(self.source, Scenario):
             check_unless_saved(scenario)  # After the overrides, every text may have a RULES line.
+        if self.is_built_in:
+            scenario = with_built_in_store(scenario)
         for key, value in ("MEMBERSHIP", self.membership), ("RULES", self.rules):
             if value is not None:
                 setting = SETTINGS[key]
@@ -180,7 +193,7 @@ class RunName:
         The scenario files of `others` are listed after this run's file. Their options are ignored.
         """
         options = {
-            "--node": self.node and _word(self.node),
+            "--node": BUILT_IN if self.is_built_in else self.node and _word(self.node),
             "--membership": self.membership,
             "--seed": self.seed,
             "--rules": self.rules,
@@ -200,6 +213,19 @@ class RunName:
         from ringscope.support.system.shell import command_line
 
         return command_line(["ringscope", verb, *self.words(*others), *more])
+
+
+def with_built_in_store(scenario: Scenario) -> Scenario:
+    """Return `scenario` without its node, and without the settings that belong to that node.
+
+    Raises `ScenarioError` if the scenario uses something else that only the node has.
+    """
+    if scenario.code is None:
+        return scenario
+    constants: dict[str, Any] = {
+        name.lower(): None for name, _ in scenario.constants if name not in SETTINGS
+    }
+    return scenario.with_(node=None, membership=None, **constants)
 
 
 def refuse_empty_name(*sources: object) -> None:

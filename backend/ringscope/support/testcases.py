@@ -7,6 +7,7 @@ loading the simulation.
 """
 
 import os
+import re
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from os import PathLike
@@ -38,6 +39,12 @@ _CPP_ENDINGS = (".cpp", ".cc", ".cxx", ".c", ".h", ".hpp")
 NODES_DIR = TESTCASES_DIR / "nodes"
 #: The earlier versions of the examples, as `NAME@DIGEST.py`. Stored runs and links need them.
 LEGACY_NODES_DIR = NODES_DIR / "legacy"
+#: The tests that come with Ringscope. The name of this folder stands for them in commands.
+SUITE_DIR = TESTCASES_DIR / "suite"
+#: The name of the built-in store, wherever a user names the code that the peers run.
+BUILT_IN = "built-in"
+#: Notepad adds the second ending.
+_TEST_ENDINGS = (".conf", ".conf.txt")
 
 
 def shipped() -> dict[str, Path]:
@@ -52,6 +59,31 @@ def shipped() -> dict[str, Path]:
 def shipped_nodes() -> dict[str, Path]:
     """Return the file of each shipped example node by name."""
     return {path.stem: path for path in sorted(NODES_DIR.glob("*.py"))}
+
+
+def list_tests(folder: Path) -> list[Path]:
+    """Return the scenario files directly in `folder`, sorted so that t2 comes before t10."""
+
+    def order(path: Path) -> list[str]:
+        return [part.zfill(20) if part.isdecimal() else part for part in _split_digits(path.name)]
+
+    return sorted((path for path in folder.iterdir() if is_test_name(path.name)), key=order)
+
+
+def _split_digits(name: str) -> list[str]:
+    return re.split(r"(\d+)", name.casefold())
+
+
+def is_test_name(name: str) -> bool:
+    """Return whether a file is a scenario, and not the hidden copy that macOS or an editor adds."""
+    return name.lower().endswith(_TEST_ENDINGS) and not name.startswith((".", "~"))
+
+
+def is_suite(path: Path) -> bool:
+    """Return whether `path` is a folder with scenario files, and not itself a C++ solution."""
+    with suppress(OSError, ValueError):
+        return path.is_dir() and not _has_sources(path) and bool(list_tests(path))
+    return False
 
 
 def locate_old_version(path: Path) -> Path:
@@ -157,13 +189,15 @@ class Named(NamedTuple):
 def look_up(given: PathLike[str] | str) -> Named:
     """Resolve a name or path from the local user to the file or folder that it means.
 
-    - A bare word such as `read` can mean a scenario or example that comes with Ringscope.
+    - A bare word such as `read` can mean a scenario, example or suite that comes with Ringscope.
     - So can `Path("read")`, if the user has no such file. The result then has a note about it.
     - A C++ source file resolves to the folder of the solution that it belongs to.
     """
     path = locate_old_version(Path(given))
     if given == "":
         return Named(path, "", "The name is empty, so Ringscope uses the current folder.")
+    if given == SUITE_DIR.name and not (path.is_file() or is_suite(path) or is_solution(path)):
+        return Named(SUITE_DIR, SUITE_DIR.name)
     if not isinstance(given, str) and (found := _find_shipped_for_path(path)):
         return found
     word = given if isinstance(given, str) and not given.startswith("-") else _word_for(path)

@@ -5,16 +5,16 @@ import re
 import pytest
 
 from ringscope.analysis.lessons.conditions import (
-    FORMS,
-    ConditionState,
     LessonError,
     TickWindow,
     parse_condition,
     parse_prediction,
 )
-from ringscope.peers.ring import Placement
+from ringscope.checking.expectations.facts import is_true
+from ringscope.checking.expectations.state import ConditionState
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.scenario import parse_scenario
+from ringscope.simulation.scenario.conditions import CONDITION_FORMS
 
 STORY = """\
 MAX_NNB: 5
@@ -42,12 +42,12 @@ def times() -> dict[str, list[int]]:
         "message lost", "not tick 30", "members 4 and peer 4 removed by all",
     ]  # fmt: skip
     conditions = [parse_condition(text) for text in texts]
-    state = ConditionState(Placement())
     cluster = Cluster(parse_scenario(STORY, "story"), trace=False)
+    state = ConditionState(cluster.scenario)
     found: dict[str, list[int]] = {text: [] for text in texts}
     while True:
         for condition in conditions:
-            if condition.test(state):
+            if is_true(condition, state):
                 found[condition.text].append(state.tick)
         if cluster.finished:
             return found
@@ -115,8 +115,8 @@ def test_a_comma_after_a_number_makes_a_condition_invalid() -> None:
 
 
 def test_every_listed_condition_form_parses() -> None:
-    for form in FORMS:
-        parse_condition(re.sub(r" \([^)]*\)", "", form))
+    for form in CONDITION_FORMS:
+        parse_condition(re.sub(r" \([^)]*\)", "", form.example))
 
 
 # --- predictions ----------------------------------------------------------------------------------

@@ -12,8 +12,6 @@ from pathlib import Path
 import msgspec
 
 from ringscope.analysis.lessons.conditions import (
-    PROPERTY_NAMES,
-    Condition,
     LessonError,
     Prediction,
     StepLocation,
@@ -30,6 +28,7 @@ from ringscope.analysis.lessons.forms import (
 from ringscope.analysis.lessons.toml_spelling import read_toml, split_lines
 from ringscope.peers.store.buggy_stores import BUGGY_STORES
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario, shipped
+from ringscope.simulation.scenario.conditions import PROPERTY_NAMES, Condition
 from ringscope.simulation.scenario.rules import OLDEST_RULES
 from ringscope.support.intake.decoding import read_file
 from ringscope.support.intake.files import IntakeError

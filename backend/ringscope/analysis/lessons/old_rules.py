@@ -10,13 +10,14 @@ When a release changes a check, add the previous one to `EARLIER_STATES`.
 import re
 from collections.abc import Iterator, Sequence
 
-from ringscope.analysis.lessons.conditions import PROPERTY_NAMES, ConditionState
 from ringscope.analysis.lessons.forms import LessonStep
 from ringscope.analysis.lessons.lesson_file import ParsedLesson, ParsedStep
+from ringscope.checking.expectations.state import ConditionState
 from ringscope.checking.history.copies import CopyState, CopyTracker
 from ringscope.checking.properties import PropertyChange, PropertyStatus
 from ringscope.events import AnyEvent, CopyStored, OperationEnded, TickEnded
-from ringscope.peers.ring import Placement
+from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario.conditions import PROPERTY_NAMES
 
 #: The first sentence of every note that is added to a step's text.
 NOTE_PREFIX = "This step relies on a verdict of an earlier release of Ringscope."
@@ -66,8 +67,8 @@ class _RunningCopiesDurability:
 class _Release10State(ConditionState):
     """The state that a lesson's conditions test, with durability defined as in release 0.10."""
 
-    def __init__(self, placement: Placement) -> None:
-        super().__init__(placement)
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
         self._durability = _RunningCopiesDurability(self.copies)
 
     def on_event(self, event: AnyEvent) -> None:

@@ -16,8 +16,6 @@ import msgspec
 
 from ringscope.analysis.lessons import old_rules
 from ringscope.analysis.lessons.conditions import (
-    Condition,
-    ConditionState,
     ConditionTimes,
     LessonError,
     TickWindow,
@@ -39,6 +37,8 @@ from ringscope.analysis.lessons.lesson_file import ParsedLesson, ParsedStep, rea
 from ringscope.analysis.why.nodes import has_handlers
 from ringscope.analysis.why.nodes.handler_calls import HandlerTracker, changed_members
 from ringscope.analysis.why.operation_trace import OperationTrace, trace_operations
+from ringscope.checking.expectations.facts import is_true
+from ringscope.checking.expectations.state import ConditionState
 from ringscope.checking.properties import properties_of
 from ringscope.events import AnyEvent, CopyStored, MembersJoined, OperationStarted, TickEnded
 from ringscope.peers.store.buggy_stores import BUGGY_STORES, BuggyStore
@@ -46,6 +46,7 @@ from ringscope.simulation.faults.registry import parse_action
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import Rerun
 from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario.conditions import Condition
 from ringscope.simulation.scenario.conf_syntax import with_value
 from ringscope.support.phrasing import join_words
 from ringscope.support.testcases import TESTCASES_DIR
@@ -163,7 +164,7 @@ class ConditionTracker:
     """
 
     def __init__(self, lesson: ParsedLesson, state: type[ConditionState] = ConditionState) -> None:
-        self.state = state(lesson.scenario.placement)
+        self.state = state(lesson.scenario)
         self.replica_sets: dict[str, list[tuple[int, ...]]] = defaultdict(list)
         self._conditions = {
             condition.text: condition for step in lesson.steps for condition in _conditions_of(step)
@@ -215,7 +216,7 @@ class ConditionTracker:
 
     def _test_conditions(self) -> None:
         for text, condition in self._conditions.items():
-            if condition.test(self.state):
+            if is_true(condition, self.state):
                 self.times[text].append(self.state.tick)
         for key in self._keys:
             self.replica_sets[key].append(self.state.copies.replica_set(key))
@@ -263,7 +264,8 @@ def _resolve(lesson: ParsedLesson, tracker: ConditionTracker, today: ConditionTr
     Normally `today` is the same object. If `tracker` uses an earlier release's property checks,
     `today` must hold the current results. Steps then get a note where the two differ.
     """
-    cluster = RunInputs.of(lesson.scenario).run([tracker], yield_now=yield_hook.get(None))
+    run = RunInputs.of(lesson.scenario)
+    cluster = run.run([tracker], counted="store", yield_now=yield_hook.get(None))
     try:
         ticks = list(_step_ticks(lesson.steps, tracker, cluster.ticks))
         steps = list(_resolve_steps(lesson, tracker, ticks, cluster.ticks))

@@ -6,10 +6,12 @@ from typing import NamedTuple
 import msgspec
 
 from ringscope.actions.operations import OPERATIONS
-from ringscope.analysis.lessons.conditions import ConditionState, parse_condition
+from ringscope.analysis.lessons.conditions import parse_condition
 from ringscope.analysis.lessons.exercise import ExerciseStep, StepTest
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import grade_run
+from ringscope.checking.expectations.facts import is_true
+from ringscope.checking.expectations.state import ConditionState
 from ringscope.checking.properties import summarize_properties
 from ringscope.events import AnyEvent, InvariantViolated, NodeFailed, OperationEnded, TickEnded
 from ringscope.peers.python.loading.code import NodeCode
@@ -99,7 +101,7 @@ class _TestRun:
     def __init__(self, test: StepTest, scenario: Scenario) -> None:
         self._test = test
         self._scenario = scenario
-        self._state = ConditionState(scenario.placement)
+        self._state = ConditionState(scenario)
         self._log = DebugLog(store=scenario.crud_test is not None)
         self._expected = {expected: parse_condition(expected.condition) for expected in test.expect}
         self._sent = 0
@@ -131,10 +133,10 @@ class _TestRun:
     def _check_expectations(self, tick: int) -> Iterator[_Failure]:
         for expectation, condition in list(self._expected.items()):
             if expectation.first <= tick <= expectation.last:
-                is_true = condition.test(self._state)
-                if is_true and expectation.once:
+                holds = is_true(condition, self._state)
+                if holds and expectation.once:
                     del self._expected[expectation]
-                elif not is_true and (tick == expectation.last or not expectation.once):
+                elif not holds and (tick == expectation.last or not expectation.once):
                     yield _Failure(tick, f"Tick {tick}: {expectation.otherwise}")
 
     def _check_end(self, last: int) -> Iterator[_Failure]:

@@ -58,6 +58,8 @@ class RunGrade(msgspec.Struct, frozen=True):
         audit_progress: While a copy of the run checks the keys, its progress from 0 to 1, and else
             null. `tolerance` is then that of an earlier tick, and `final` is false. This occurs
             only in a socket's messages, because a request waits for the result.
+        expectations: A check for each `EXPECT` of the scenario. `max` is the value of `POINTS`,
+            which is earned once all checks have passed.
     """
 
     run: str
@@ -70,6 +72,7 @@ class RunGrade(msgspec.Struct, frozen=True):
     verdict: RunVerdict | None = None
     tolerance: ToleranceReport | None = None
     audit_progress: float | None = None
+    expectations: Section = Section.of(())
 
 
 def is_graded_live(scenario: Scenario) -> bool:
@@ -209,7 +212,10 @@ class RunEngine:
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()
-        return RunGrade(self._run, tick, False, mp1, mp2, note, lacking)
+        if scenario.expectations:  # They say which evidence is enough.
+            lacking = ()
+        expectations = self.checker.expected(tick)
+        return RunGrade(self._run, tick, False, mp1, mp2, note, lacking, expectations=expectations)
 
     def _results_after(self, tick: int) -> list[OfficialResult]:
         if self._is_graded_last:

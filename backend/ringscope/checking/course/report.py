@@ -126,6 +126,35 @@ class LostPoints(msgspec.Struct, frozen=True, gc=False):
     defects: Sequence[Cause] = ()
 
 
+class ExpectationFacts(msgspec.Struct, frozen=True, gc=False):
+    """What an `EXPECT` of a scenario requires, and what the run has shown.
+
+    Attributes:
+        line: The line in the scenario, counted from 1.
+        expected: The answer, or the condition with its ticks.
+        seen: Sentences on what was measured. It is empty while the check has no result.
+        transaction: The operation that `seen` is about, if any.
+        key: The key that `seen` is about, if any.
+        peers: The peers that `seen` is about. For a member list, its owner comes first.
+        guarantee: The property that `seen` is about, or "".
+    """
+
+    line: int
+    expected: str
+    seen: str = ""
+    transaction: int | None = None
+    key: str | None = None
+    peers: tuple[int, ...] = ()
+    guarantee: str = ""
+
+
+class Score(msgspec.Struct, frozen=True, gc=False):
+    """The `points` that a scenario's expectations have earned: `max` if all hold, and else 0."""
+
+    points: int
+    max: int
+
+
 class Check(msgspec.Struct, frozen=True, gc=False):
     """The result of checking one grading rule.
 
@@ -154,6 +183,7 @@ class Check(msgspec.Struct, frozen=True, gc=False):
         owner: For a check without points, the id of its run. For a check of the code as a whole,
             such as its build, it is the code's `name@digest`. A check with points has the latter if
             it is lost with the course's driver, but not in the live run.
+        expectation: The details, if the check is an expectation of the scenario.
     """
 
     id: str
@@ -173,9 +203,10 @@ class Check(msgspec.Struct, frozen=True, gc=False):
     changed_premise: str = ""
     provisional_points: int = 0
     applies: bool = True
-    kind: Literal["", "guarantee", "code", "build", "hand-in", "survival"] = ""
+    kind: Literal["", "guarantee", "code", "build", "hand-in", "survival", "expectation"] = ""
     guarantee: str = ""
     owner: str = ""
+    expectation: ExpectationFacts | None = None
 
 
 class Section(msgspec.Struct, frozen=True, gc=False):
@@ -211,6 +242,8 @@ class RunFacts(msgspec.Struct, frozen=True):
         has_points: Whether one of the course's tests gives points for the run.
         built_in_outcome: The result of the built-in store in the same scenario. It is measured
             only if other code has failed with harm that is no proven bug.
+        score: The points for the scenario's expectations, or null if it has none.
+        has_stated_points: Whether the scenario sets `POINTS`.
     """
 
     run: str
@@ -225,6 +258,13 @@ class RunFacts(msgspec.Struct, frozen=True):
     changed_settings: tuple[str, ...] = ()
     has_points: bool = True
     built_in_outcome: Literal["passed", "failed", "undecided"] | None = None
+    score: Score | None = None
+    has_stated_points: bool = False
+
+    @property
+    def is_stated_test(self) -> bool:
+        """Whether the scenario's expectations say what is right, in place of the guarantees."""
+        return self.score is not None and not self.requires_all
 
     @property
     def is_plain_test(self) -> bool:

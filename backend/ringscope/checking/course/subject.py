@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from ringscope.simulation.scenario import Scenario
 
 #: These settings choose the code or one of its runs. The test stays the course's.
-_NOT_OF_THE_TEST = ("NODE", "STORE", "MEMBERSHIP", "SEED", "RULES", "ALLOW")
+_NOT_OF_THE_TEST = ("NODE", "STORE", "MEMBERSHIP", "SEED", "RULES", "ALLOW", "POINTS")
 _CORRECT_STORE = "SOUND"
 
 

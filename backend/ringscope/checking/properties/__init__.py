@@ -10,7 +10,7 @@ status is "open" until a deadline, and "violated" after that.
 """
 
 import builtins
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cache
 from math import inf
 from typing import Any, get_args
@@ -81,8 +81,12 @@ _READ_BACK = (read_back.Durability, read_back.Convergence)
 _UNITS = {prop.name: prop.unit for prop in PROPERTIES + NODE_PROPERTIES + NODE_LIVENESS}
 
 
-def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
+def properties_of(
+    scenario: Scenario, required: Collection[str] | None = None
+) -> tuple[type[Property], ...]:
     """Return the property classes that a run of `scenario` is checked against.
+
+    `required` replaces the node's own choice. Names that do not exist for this code are ignored.
 
     Raises `ScenarioError` if a user's node names an unknown property.
     """
@@ -113,6 +117,8 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
         for prop, made in conditions.items()
         if made or prop.name in capabilities.flawed_conditions
     ]
+    if required is not None:
+        return tuple(prop for prop in (Code, *of_author, *known.values()) if prop.name in required)
     return *of_code, *of_author, *(prop for name, prop in known.items() if name in names)
 
 
@@ -184,6 +190,8 @@ class PropertyMonitor:
         only: The name of the only property to check, or None to check all.
         postpones: Whether to save time by skipping intermediate verdicts. Violations and
             recoveries are still recorded at once.
+        required: The properties that a test asks for. They replace those of the node, and the
+            node's assumptions excuse no violation.
     """
 
     def __init__(
@@ -195,7 +203,9 @@ class PropertyMonitor:
         counts_along: bool = True,
         only: str | None = None,
         postpones: bool = False,
+        required: Collection[str] | None = None,
     ) -> None:
+        self._required = required
         self.changes: list[PropertyChange] = []
         self._only = only
         self._postpones = postpones
@@ -279,6 +289,10 @@ class PropertyMonitor:
         doc = next(prop.__doc__ or "" for prop in self._properties if prop.name == name)
         return first_paragraph(doc)
 
+    def find_verdict(self, name: str) -> Verdict | None:
+        """Return the latest verdict on the property `name`, or None if it has none yet."""
+        return self._last.get(name)
+
     def status(self, name: str) -> PropertyStatus | None:
         """Return the latest status of the property `name`, or None if it has no verdict yet.
 
@@ -327,12 +341,11 @@ class PropertyMonitor:
         self._last_tick = scenario.ticks - 1
         if scenario.capabilities.may_crash:
             self._activity = ActivityWatcher(scenario)
-        if scenario.assumptions.declared:
+        if scenario.assumptions.declared and self._required is None:
             self._assumed = assumptions.AssumptionWatcher(scenario)
         self._context = PropertyContext(scenario, self._membership, self._copies)
-        properties = tuple(
-            prop for prop in properties_of(scenario) if self._only in (None, prop.name)
-        )
+        known = properties_of(scenario, self._required)
+        properties = tuple(prop for prop in known if self._only in (None, prop.name))
         self._properties = [kind(self._context) for kind in properties]
         # The context and the assumption watcher need these events, even if no property does.
         self._receivers = dict.fromkeys((*DISTURBANCES, ActionApplied, NodeFailed), ())

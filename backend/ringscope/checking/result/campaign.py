@@ -89,7 +89,9 @@ def needs_confirmation(scenario: Scenario) -> bool:
     code = scenario.code
     if code is None or test is None or scenario.capabilities.kind != "C++":
         return False
-    if scenario.membership != "NODE" or scenario.timeline or list_changed_settings(scenario, test):
+    if scenario.membership != "NODE" or scenario.timeline or scenario.expectations:
+        return False
+    if list_changed_settings(scenario, test):
         return False
     return (test in MEMBERSHIP_TESTS) != bool(code.operations)
 
@@ -410,6 +412,8 @@ def _find_solutions(scenario: Scenario, given: Sequence[Scenario]) -> list[Scena
 
 def _is_test_of(scenario: Scenario, solution: Scenario) -> bool:
     """Return whether grading `solution` already includes the run of `scenario`."""
+    if scenario.expectations:
+        return False
     known = {run_id(test, test.seed) for test in _expand_to_course_tests(solution)}
     return run_id(scenario, scenario.seed) in known
 
@@ -431,13 +435,14 @@ def _expand_to_course_tests(scenario: Scenario) -> list[Scenario]:
     is_new = run_id(scenario, 0) not in {run_id(test, 0) for test in tests}
     # The default scenario of C++ is Ringscope's, and not the user's.
     has_own = code.scenario and code.language != "C++"
-    return [*tests, scenario] if has_own and is_new else tests
+    return [*tests, scenario] if has_own and (is_new or scenario.expectations) else tests
 
 
 def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:
     values = {
         field.name: getattr(scenario, field.name) for field in dataclasses.fields(ScenarioSettings)
     }
+    del values["points"]
     varied = {name: value for name, value in values.items() if value != getattr(default, name)}
     given = (pair for pair in scenario.constants if pair not in default.constants)
     return varied | {name.lower(): value for name, value in given}

@@ -7,7 +7,9 @@ its result, and a table of the checks agrees with it. There are two steps:
    guarantees that do not apply, and adds the check "survival" for a problem that no other one has.
 2. `Result.of` takes the worst check of the worst seed, and names the cause.
 
-An unchanged test of the course keeps its points, but full points do not hide a bug.
+An unchanged test of the course keeps its points, but full points do not hide a bug. The same rule
+applies to a scenario with expectations: they give the points, and only a bug or a crash adds a
+failure.
 `text` puts a result into words.
 """
 
@@ -36,29 +38,32 @@ REVISION = 1
 #: - "no-fault": All checks hold in a run without faults.
 #: - "survived": The faults have harmed nothing.
 #: - "excused": The faults have only cost what they must cost, such as an answer without a quorum.
+#: - "expected": All expectations of the scenario hold.
 #: The causes of a failure:
 #: - "build": The C++ does not build as it is submitted.
 #: - "code": The code has crashed, or was stopped.
 #: - "bug": The faults do not explain some harm.
 #: - "data", "unreadable", "wrong-answer", "lists": That harm has occurred, but is no proven bug.
 #: - "points": A check of the course that applies has failed.
+#: - "expectation": An expectation of the scenario does not hold.
 #: - "guarantee": A guarantee is violated. If the faults explain this, the user has asked for it.
 #: The causes of an undecided result:
 #: - "unconfirmed": The course may give other points for the C++, or our limits have stopped it.
 #: - "too-early": A fault is still active, the peers still have time to recover, or the course's
 #:   test has not ended.
+#: - "unevaluated": The run cannot show whether an expectation holds.
 #: - "no-evidence": Other evidence is missing.
 ResultCause = Literal[
-    "course", "missed-harm", "no-fault", "survived", "excused",
+    "course", "missed-harm", "no-fault", "survived", "excused", "expected",
     "build", "code", "bug", "data", "unreadable", "wrong-answer", "lists", "points", "guarantee",
-    "unconfirmed", "too-early", "no-evidence",
+    "expectation", "unconfirmed", "too-early", "unevaluated", "no-evidence",
 ]  # fmt: skip
 
 #: The harm that fails a run even if the faults explain it, the most important first.
 _FAILING_HARM: tuple[ResultCause, ...] = "data", "unreadable", "wrong-answer", "lists"
 _HARM_BY_IMPORTANCE = "code", *_FAILING_HARM, "guarantee", "timeout"
 _PASSES_BY_INTEREST: tuple[ResultCause, ...] = (
-    "missed-harm", "excused", "survived", "no-fault", "course",
+    "missed-harm", "excused", "survived", "expected", "no-fault", "course",
 )  # fmt: skip
 
 
@@ -73,6 +78,8 @@ def list_failing_harm(facts: RunFacts) -> list[FinalHarm]:
     is_blocked = any(doubt.kind == "active-fault" for doubt in ending.doubts)
     needs_lists = not (is_blocked or facts.is_plain_test)
     kinds = [kind for kind in _FAILING_HARM if kind != "lists" or needs_lists]
+    if facts.is_stated_test:  # Its author has said which damage is allowed.
+        kinds = []
     failing = [harm for harm in ending.harms if harm.is_bug or harm.kind in kinds]
     return sorted(failing, key=lambda harm: (not harm.is_bug, _HARM_BY_IMPORTANCE.index(harm.kind)))
 
@@ -86,8 +93,9 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str] = ()
     if ending.doubts and ending.doubts[0].kind == "unsupported":
         return _with_survival_check(_without_run_checks(report), facts, None, ending.doubts[0].text)
     harm = next(iter(list_failing_harm(facts)), None)
-    # In an unchanged test, the course's script says how much evidence is enough.
-    doubt = ending.doubts[0] if ending.doubts and not facts.is_course_test else None
+    # The course's script, or the author of the expectations, says how much evidence is enough.
+    has_own_rules = facts.is_course_test or facts.is_stated_test
+    doubt = ending.doubts[0] if ending.doubts and not has_own_rules else None
     is_only_slow = doubt is not None and doubt.kind == "timeout"
     # Without any harm, progress is exempt only for a late answer that the course's test accepts.
     exempt = facts.tolerance.exempt if facts.tolerance else ()
@@ -99,9 +107,11 @@ def apply_ending(report: Report, facts: RunFacts, required: Collection[str] = ()
         ]
         report = with_properties(report, checks)
     # Lost points do not stand for the harm, because official runs of C++ may replace them.
+    # Neither does a failed expectation, which may be about something else.
     has_failed = any(
         check.passed is False and check.owner == facts.run and check.applies
         for check in report.properties
+        if check.kind != "expectation"
     )
     if harm and not has_failed:
         return _with_survival_check(report, facts, False, harm.text)
@@ -122,9 +132,14 @@ def _without_run_checks(report: Report) -> Report:
 
     return replace(
         with_properties(report, exempt(report.properties)),
+        facts=[_without_points(facts) for facts in report.facts],
         mp1=replace(report.mp1, checks=exempt(report.mp1.checks)),
         mp2=replace(report.mp2, checks=exempt(report.mp2.checks)),
     )
+
+
+def _without_points(facts: RunFacts) -> RunFacts:
+    return replace(facts, score=replace(facts.score, points=0)) if facts.score else facts
 
 
 def _with_exemption(
@@ -209,6 +224,8 @@ def _explain_pass(report: Report) -> Result:
 def explain_pass_of_run(report: Report, facts: RunFacts) -> Result:
     """Return the result of one run of a `report` that has passed."""
     ending = facts.ending
+    if facts.score:
+        return Result("passed", "expected", report, None, facts, next(iter(ending.harms), None))
     if facts.is_course_test:
         harms = (harm for harm in ending.harms if harm.is_bug or harm.kind in _FAILING_HARM)
         harm = next(harms, None)
@@ -228,6 +245,9 @@ def _explain_failure(report: Report) -> Result:
         if check.kind == "code":
             facts = _find_facts(report, check)
             return Result("failed", "code", report, check, facts, _find_excused_harm(facts, "code"))
+    for check in failed:
+        if check.kind == "expectation":
+            return Result("failed", "expectation", report, check, _find_facts(report, check))
     if report.is_course_grade and failed[0].max:
         return Result("failed", "points", report, failed[0])
     harmed = sorted(_list_harmed_runs(report, failed[0]), key=lambda found: found.cause != "bug")
@@ -277,6 +297,8 @@ def _explain_doubt(report: Report) -> Result:
     if check.max:
         return Result("undecided", "too-early", report, check)
     facts = _find_facts(report, check)
+    if check.kind == "expectation":
+        return Result("undecided", "unevaluated", report, check, facts)
     doubt = next(iter(facts.ending.doubts), None) if facts else None
     is_early = doubt is not None and doubt.kind in ("active-fault", "too-early")
     cause: ResultCause = "too-early" if is_early else "no-evidence"
@@ -289,4 +311,6 @@ def is_missing_run(check: Check) -> bool:
 
 
 def _find_facts(report: Report, check: Check) -> RunFacts | None:
-    return next((facts for facts in report.facts if facts.run == check.owner), None)
+    # Two tests that differ only in their expectations have the same run.
+    runs = [facts for facts in report.facts if facts.run == check.owner]
+    return max(runs, key=lambda facts: check.id.startswith(f"{facts.scenario}."), default=None)

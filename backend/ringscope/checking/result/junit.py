@@ -9,13 +9,17 @@ attribute that its schema `junit-10.xsd` lacks, so a report `for_jenkins` omits 
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 from xml.etree import ElementTree
 
 from ringscope.checking.course.report import Check, Report, check_details
+from ringscope.checking.course.subject import Subject
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import GradingVerdict, all_checks, verdict_of
 from ringscope.support.phrasing import escape_unprintable
+
+if TYPE_CHECKING:
+    from ringscope.checking.result.suite import SuiteCell, SuiteTable
 
 
 class Suite(NamedTuple):
@@ -53,16 +57,41 @@ def grading_as_junit(reports: Sequence[Report], *, for_jenkins: bool = False) ->
     return junit("ringscope", suites, verdict, result, for_jenkins=for_jenkins)
 
 
+def suite_as_junit(table: "SuiteTable", *, for_jenkins: bool = False) -> str:
+    """Return a JUnit XML document with one test suite per store, and one test case per test."""
+    suites = []
+    for store in table.stores:
+        cells = [cell for cell in table.cells if cell.store == store.name]
+        properties = [
+            *_describe_subject(store.subject),
+            ("points", str(store.points)),
+            ("max_points", str(store.max)),
+        ]
+        notes = [f"{cell.test}: {cell.points} of {cell.max} points" for cell in cells]
+        suites.append(Suite(store.name, list(map(_as_case, cells)), notes, None, properties))
+    return junit("ringscope", suites, table.verdict, table.summary, for_jenkins=for_jenkins)
+
+
+def _as_case(cell: "SuiteCell") -> Check:
+    # CI systems treat a skipped case as a success, so a test that is not decided fails.
+    has_passed = cell.outcome == "passed"
+    return Check(cell.test, cell.test, cell.points, cell.max, has_passed, cell.summary)
+
+
 def _failing_suite(reason: str) -> Suite:
     return Suite("verdict", [Check("verdict", "", 0, 0, False, reason)])
 
 
+def _describe_subject(subject: Subject) -> Iterator[tuple[str, str]]:
+    yield "subject", subject.text
+    yield "subject.kind", subject.kind
+    if subject.reference:
+        yield "subject.reference", subject.reference
+
+
 def _list_properties(report: Report) -> Iterator[tuple[str, str]]:
     for subject in report.subjects:
-        yield "subject", subject.text
-        yield "subject.kind", subject.kind
-        if subject.reference:
-            yield "subject.reference", subject.reference
+        yield from _describe_subject(subject)
     for name in report.changed_scenarios:
         yield "changed_scenario", name
     for name in report.replaced_scenarios:

@@ -1,7 +1,8 @@
 """Collect the checks of a single run, and give its verdict. `decision` has the rule.
 
-A plain course test has its points, and a check for an error of the user's code or for harm. Any
-other run also has a check for each property, such as linearizability.
+A plain course test has its points, and a check for an error of the user's code or for harm. A
+scenario with expectations has a check for each of them instead of those points. Any other run also
+has a check for each property, such as linearizability.
 """
 
 from collections.abc import Sequence
@@ -25,7 +26,7 @@ from ringscope.checking.course.official import (
     void_if_not_repeatable,
 )
 from ringscope.checking.course.official_mp1 import MEMBERSHIP_TESTS
-from ringscope.checking.course.report import Check, LostPoints, Report, RunFacts, Section
+from ringscope.checking.course.report import Check, LostPoints, Report, RunFacts, Score, Section
 from ringscope.checking.course.rubric import OfficialResult
 from ringscope.checking.course.stopped_run import POINTS_SO_FAR, explain_stop, with_undecided_losses
 from ringscope.checking.course.subject import (
@@ -59,6 +60,7 @@ from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenari
 
 if TYPE_CHECKING:
     from ringscope.checking.course.live_checks import LiveChecks
+    from ringscope.checking.expectations.tracker import ExpectationTracker
     from ringscope.checking.properties import PropertyChange, PropertySummary
     from ringscope.support.summary import Summary
 
@@ -180,9 +182,12 @@ def _list_inapplicable(
 def counts_properties(run: RunInputs) -> bool:
     """Return whether properties such as linearizability count for the verdict on `run`.
 
-    They count unless the run is a course test to which no actions or message loss were added.
+    They count unless the run is a course test to which no actions, expectations or message loss
+    were added.
     """
     scenario = run.scenario
+    if scenario.expectations:
+        return True
     has_other_loss = scenario.single_failure is None and scenario.drop_messages
     return bool(course_test(scenario) is None or scenario.timeline or run.lines or has_other_loss)
 
@@ -195,6 +200,7 @@ def run_report(
     tolerance: ToleranceReport | None = None,
     *,
     requires_all: bool = False,
+    expectations: Section | None = None,
 ) -> Report:
     """Return a report with all checks that determine the verdict on `run`.
 
@@ -205,10 +211,15 @@ def run_report(
     Args:
         tolerance: The answer on faults at the end of the run, if it was computed.
         requires_all: Whether every property has to hold, in any run and under any faults.
+        expectations: The checks and points of the scenario's expectations, if it has any.
     """
     scenario = run.scenario
     changed = [run.name] if is_changed_test(scenario) else []
     report = Report(run.seed, *points, subjects=[subject_of(scenario)], changed_scenarios=changed)
+    if expectations:
+        return _with_expectations(
+            report, run, expectations, properties, errors, tolerance, requires_all=requires_all
+        )
     if stop := find_cpp_stop(run, errors):
         return as_incomplete(report, run, explain_stop(stop, is_cpp=True))
     is_plain = not (requires_all or counts_properties(run))
@@ -228,6 +239,37 @@ def run_report(
             checks = [_check_property(unexercised, facts, applies=True)]
             report = replace(report, properties=checks, unchanged=unexercised.unchanged)
         report = apply_ending(report, facts, required=["invariant"])
+    if tolerance and _is_worth_reporting(tolerance, run, report):
+        report = replace(report, tolerance={run.name: tolerance})
+    return report
+
+
+def _with_expectations(
+    report: Report,
+    run: RunInputs,
+    expectations: Section,
+    properties: "Sequence[PropertySummary]",
+    errors: NodeErrors,
+    tolerance: ToleranceReport | None,
+    *,
+    requires_all: bool,
+) -> Report:
+    """Return `report` with the checks of `expectations`, and one for a crash or a bug."""
+    facts = replace(
+        _collect_facts(run, tolerance, requires_all=requires_all),
+        score=Score(int(expectations.total), expectations.max),
+        has_stated_points=run.scenario.points is not None,
+    )
+    report = replace(report, facts=[facts], properties=expectations.checks)
+    if stop := find_cpp_stop(run, errors):
+        return replace(as_incomplete(report, run, explain_stop(stop, is_cpp=True)), facts=[facts])
+    if requires_all:
+        report = _with_guarantees(report, run, properties, facts)
+    elif errors.events:
+        error = _check_errors(facts, errors, is_cpp=run.scenario.capabilities.kind == "C++")
+        report = replace(report, properties=[*expectations.checks, error])
+    else:
+        report = apply_ending(report, facts)
     if tolerance and _is_worth_reporting(tolerance, run, report):
         report = replace(report, tolerance={run.name: tolerance})
     return report
@@ -334,7 +376,7 @@ def _with_guarantees(
         for summary in summaries
     ]
     report = replace(
-        with_properties(report, checks),
+        with_properties(report, [*report.properties, *checks]),
         unchanged=[condition for summary in properties for condition in summary.unchanged],
     )
     required = summaries if facts.requires_all else unexercised
@@ -368,6 +410,7 @@ class RunChecker:
         observers: Pass these to the run, so that they receive its events.
         log: The run's dbg.log. It is filled only for a course test. For a large group, joins and
             removals are left out, because they would take gigabytes.
+        expectations: Evaluates the scenario's expectations, or is None if it has none.
     """
 
     def __init__(self, run: RunInputs, *, is_live: bool = False) -> None:
@@ -388,6 +431,12 @@ class RunChecker:
         if self._test in MEMBERSHIP_TESTS and not is_small:
             self._counted = CountedLog(scenario.peers)
             self.observers.append(self._counted)
+        self.expectations: ExpectationTracker | None = None
+        if scenario.expectations:
+            from ringscope.checking.expectations import tracker
+
+            self.expectations = tracker.ExpectationTracker(run)
+            self.observers.append(self.expectations)
         self._checks: LiveChecks | None = None
         if is_live or (self._test and (scenario.timeline or run.lines)):
             from ringscope.checking.course import live_checks
@@ -424,6 +473,12 @@ class RunChecker:
         """Return whether the peers had survived after `tick` ticks, given the properties then."""
         return self._tolerance.report(properties, tick)
 
+    def expected(self, tick: int) -> Section:
+        """Return the checks and the points of the scenario's expectations after `tick` ticks."""
+        if self.expectations is None:
+            return Section.of(())
+        return self.expectations.section(tick, self._run.run_id)
+
     def verdict(self, properties: "Sequence[PropertySummary]") -> RunVerdict:
         """Return the verdict, given the run's property results. The run must have ended."""
         return RunVerdict.of(self._run, self.report(properties, self.results()), properties)
@@ -445,7 +500,13 @@ class RunChecker:
         points = self.points(results)
         tolerance = tolerance or self.tolerance(properties, self._run.ticks)
         report = run_report(
-            self._run, points, properties, self.errors, tolerance, requires_all=requires_all
+            self._run,
+            points,
+            properties,
+            self.errors,
+            tolerance,
+            requires_all=requires_all,
+            expectations=self.expected(self._run.ticks) if self.expectations else None,
         )
         result = Result.of([report])
         is_unproven = result.outcome == "failed" and result.harm and not result.harm.is_bug
@@ -468,19 +529,15 @@ class RunChecker:
 
 def _with_built_in_store(run: RunInputs) -> RunInputs | None:
     """Return `run` with the built-in store in place of its code, or None if they do not compare."""
-    from ringscope.simulation.scenario.settings import SETTINGS
+    from ringscope.simulation.run_name import with_built_in_store
     from ringscope.simulation.scenario.with_node import can_be_graded
 
     scenario = run.scenario
     has_other_purpose = scenario.code is not None and not can_be_graded(scenario)
     if has_other_purpose or is_correct_store(subject_of(scenario)):
         return None
-    constants = {name.lower(): None for name, _ in scenario.constants if name not in SETTINGS}
     try:
-        if scenario.code:
-            scenario = scenario.with_(node=None, membership=None, **constants)
-        else:
-            scenario = scenario.with_(store=None)
+        scenario = with_built_in_store(scenario) if scenario.code else scenario.with_(store=None)
         built_in = replace(RunInputs.of(scenario, run.seed), lines=run.lines)
         # Injected lines are not validated, and may name a kind of message that only the node has.
         parse_scenario(built_in.conf, run.name)

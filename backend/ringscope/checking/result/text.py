@@ -17,7 +17,7 @@ import msgspec
 
 from ringscope.checking.audit.ending import DoubtKind, FinalHarm
 from ringscope.checking.audit.report import ToleranceReport
-from ringscope.checking.course.report import Check, Report, RunFacts
+from ringscope.checking.course.report import Check, Report, RunFacts, Score
 from ringscope.checking.course.subject import Subject, describe_subjects
 from ringscope.checking.result.decision import Result, explain_pass_of_run
 from ringscope.checking.result.verdict import GradingVerdict, list_applying_checks, verdict_of
@@ -74,7 +74,7 @@ class ResultLine(msgspec.Struct, frozen=True):
             the result of unchanged tests without harm, whose `detail` has everything.
     """
 
-    label: Literal["", "Faults", "Course points", "Guarantees"]
+    label: Literal["", "Faults", "Course points", "Guarantees", "Expectations"]
     headline: str
     detail: str = ""
     parts: tuple[str, ...] = ()
@@ -115,7 +115,14 @@ def describe_result(reports: Sequence[Report]) -> ResultLine:
     is_course_grade = report.is_course_grade and not has_void_points
     is_failed_grade = is_course_grade and result.outcome == "failed"
     brief = ""
-    if has_full_points and (is_failed_grade or result.cause in ("bug", "code")):
+    if score := _find_stated_score(report):
+        points = f"{score.points} of {pluralize(score.max, 'point')}"
+        if score.points and score.points == score.max and result.outcome == "failed":
+            headline += f", although the expectations give {points}"
+        else:
+            brief = headline
+            headline += f" ({points})"
+    elif has_full_points and (is_failed_grade or result.cause in ("bug", "code")):
         headline += f", although the tests give {_count_points(report)}"
     elif is_course_grade:
         brief = _count_passed_checks(graded) if headline == WORDS["passed"] else headline
@@ -178,6 +185,14 @@ def _name_outcome(result: Result, reports: Sequence[Report]) -> str:
     return text
 
 
+def _find_stated_score(report: Report) -> Score | None:
+    """Return the sum of the points for expectations, or None if no scenario sets `POINTS`."""
+    if not any(facts.has_stated_points for facts in report.facts):
+        return None
+    scores = [facts.score for facts in report.facts if facts.score]
+    return Score(sum(score.points for score in scores), sum(score.max for score in scores))
+
+
 def _count_points(report: Report) -> str:
     sections = [section for section in (report.mp1, report.mp2) if section.checks]
     earned = " + ".join(str(section.total) for section in sections)
@@ -200,7 +215,7 @@ def _count_passed_checks(checks: Sequence[Check]) -> str:
 
 
 def _is_pass_of_several(result: Result) -> bool:
-    is_plain_pass = result.cause in ("survived", "excused", "no-fault")
+    is_plain_pass = result.cause in ("survived", "excused", "expected", "no-fault")
     return is_plain_pass and result.facts is not None and result.facts.is_one_of_several
 
 
@@ -219,6 +234,10 @@ def _describe_run(result: Result) -> str:
     """Return what was measured in the run of `result`, or "" if a check says everything."""
     assert result.facts is not None
     ending = result.facts.ending
+    if result.cause == "expected":
+        return _join(_count_expectations(result.report, result.facts), _describe_damage(result))
+    if result.check and result.cause in ("expectation", "unevaluated"):
+        return describe_check(result.report, result.check)
     if result.cause == "no-fault":
         return "All checks hold, and the run had no fault."
     if result.cause in ("survived", "excused"):
@@ -233,6 +252,25 @@ def _describe_run(result: Result) -> str:
     return problem.text if problem else ""
 
 
+def _count_expectations(report: Report, facts: RunFacts | None = None) -> str:
+    """Return a sentence on the expectations of one run, or of all runs if `facts` is None."""
+    checks = [check for check in report.properties if check.expectation]
+    if facts:
+        checks = [check for check in checks if check.id.startswith(f"{facts.scenario}.")]
+    held = sum(check.passed is True for check in checks)
+    if held < len(checks):
+        return f"{held} of {pluralize(len(checks), 'expectation')} {verb(held, 'holds', 'hold')}."
+    return "The expectation holds." if held == 1 else f"All {held:,} expectations hold."
+
+
+def _describe_damage(result: Result) -> str:
+    if result.harm is None:
+        return ""
+    if result.harm.limit:
+        return f"{result.harm.text} This fails nothing: {result.harm.limit}."
+    return f"{result.harm.text} This fails nothing, because it is no proven bug."
+
+
 def _name_code(subject: Subject) -> str:
     if subject.kind == "example":
         return f"the example {subject.name}"
@@ -241,6 +279,8 @@ def _name_code(subject: Subject) -> str:
 
 def describe_check(report: Report, check: Check) -> str:
     """Return the title of a `check` of `report` that has not passed, with the reason."""
+    if check.expectation:
+        return f"Line {check.expectation.line}, `{check.title}`. {check.reason}"
     # In a grade that release 0.13 stored, the three membership tests share their titles.
     is_ambiguous = any(c.title == check.title and c.id != check.id for c in report.mp1.checks)
     name = f"{check.title} ({check.id})" if is_ambiguous else check.title
@@ -273,8 +313,12 @@ def _advise(result: Result) -> str:
     if result.cause in ("code", "points") and (change := _find_framework_change(result.report)):
         return f"The run has used your changed framework. {change}"
     match result.cause:
-        case "course":
+        case "course" | "expected":
             return ""
+        case "expectation":
+            return _ASK_WHY
+        case "unevaluated":
+            return "An expectation passes only with evidence. Change the test or the code."
         case "no-fault":
             return "To test fault tolerance, add a fault, such as a crash."
         case "survived" | "excused":
@@ -378,6 +422,8 @@ def describe_faults(tolerance: ToleranceReport) -> ResultLine:
 def _describe_checks(report: Report) -> ResultLine:
     """Count the points of `report`, or its guarantees if there are no points."""
     graded = [*report.mp1.checks, *report.mp2.checks]
+    if not graded and any(facts.is_stated_test for facts in report.facts):
+        return ResultLine("Expectations", _count_expectations(report).removesuffix("."))
     if not graded:
         return ResultLine("Guarantees", _count_guarantees(report))
     points = f"{sum(check.points for check in graded)} of {sum(check.max for check in graded)}"

@@ -6,6 +6,7 @@ mistakes are also left as they are, so that the parser can report them.
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
 from ringscope.actions.action import Action
@@ -119,6 +120,19 @@ def respell_action(
     return verb + _respell_numbers(rest, action)
 
 
+def split_expectation(line: str) -> tuple[str, str]:
+    """Split `line` before its keyword `EXPECT`. Without the keyword, the second part is empty."""
+    if "expect" not in line.lower():
+        return line, ""
+    words = [word for word in in_slices(_WORD.finditer(line)) if not word["comment"]]
+    for word, following in pairwise(words):
+        if word[0] == "//":
+            break
+        if word[0].upper() in ("EXPECT", "EXPECT:") and following[0].upper() != "VIA":
+            return line[: word.start()], line[word.start() :]
+    return line, ""
+
+
 def _split_verb(line: str, verbs: Mapping[str, type[Action]]) -> tuple[str, str] | None:
     """Return the first word of `line` and the text after it, or None if there is no clear verb."""
     found = _VERB.match(line)
@@ -188,7 +202,9 @@ def _respell_texts(
     """
     words = list(in_slices(_WORD.finditer(text)))
     key = min(texts)
-    separator = words.pop(key + 1) if _has_separator(words, key) else None
+    # After the key of a read, a sign such as `->` separates nothing, and looks like an answer.
+    needs_value = texts.get(key + 1) is False
+    separator = words.pop(key + 1) if needs_value and _has_separator(words, key) else None
     plain = ""
     end = 0
     for index, word in enumerate(words[: max(texts) + 1]):

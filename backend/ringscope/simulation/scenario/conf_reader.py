@@ -4,14 +4,16 @@
 """
 
 import re
-from collections.abc import Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from functools import partial
+from itertools import islice
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 import msgspec
 
 from ringscope.actions.action import Action
-from ringscope.actions.line_parser import ScenarioError, Token
+from ringscope.actions.line_parser import ScenarioError, Token, tokenize
 from ringscope.actions.operations import ClientOperation
 from ringscope.simulation.faults.registry import parse_line, parse_tokens, split_tick, validate
 from ringscope.simulation.faults.validation import TimelineValidator
@@ -27,7 +29,11 @@ from ringscope.support.intake.values import shown
 from ringscope.support.yielding import in_slices
 
 if TYPE_CHECKING:
+    from ringscope.simulation.scenario.expectations import Expectation
     from ringscope.workloads.declared import DeclaredWorkload
+
+#: No action has this many arguments. The limit keeps a long line of the word EXPECT quick.
+_MAX_KEYWORD_TRIES = 20
 
 
 def find_unreadable_text(text: str) -> str | None:
@@ -58,6 +64,7 @@ class ConfReader:
         values_by_name: The valid values of settings and constants, by names such as `MAX_NNB`.
         values: The valid values of the built-in settings, by fields such as `peers`.
         invalid_fields: The fields that have a line, but no value in `values`.
+        expectations: The valid expectations that `read_timeline` has found.
     """
 
     def __init__(
@@ -65,6 +72,7 @@ class ConfReader:
     ) -> None:
         self._complaints = complaints
         self.entries = list(in_slices(parse_entries(text, complaints, settings)))
+        self.expectations: list[Expectation] = []
         self.lines: dict[str, int] = {}
         by_field: dict[str, Any] = {}
         for entry in self.entries:
@@ -97,7 +105,8 @@ class ConfReader:
             self._complaints.add(ScenarioError(f"MAX_NNB is missing; {advice}"))
         for entry in self.entries:  # Check each line as far as that is possible on its own.
             with self._complaints.at_line(entry.line):
-                if entry.key is None and "node" not in self.lines:
+                is_action = entry.key is None and "EXPECT" not in entry.value.upper()
+                if is_action and "node" not in self.lines:
                     parse_line(entry.value, MAX_PEERS)
 
     # --- settings that must fit together ----------------------------------------------------------
@@ -159,16 +168,63 @@ class ConfReader:
         for entry in self.entries:
             if entry.key is None:
                 with self._complaints.at_line(entry.line):
-                    tick, words = split_tick(entry.value)
-                    timed.append((tick, entry.line, words))
+                    if entry.value.startswith("EXPECT"):
+                        self._add_expectation(tokenize(entry.value)[1:], entry.line, None, ticks)
+                    else:
+                        tick, words = split_tick(entry.value)
+                        timed.append((tick, entry.line, words))
+        with_keyword = {entry.line for entry in self.entries if "EXPECT" in entry.value.upper()}
         timeline = []
         for tick, line, words in sorted(timed, key=itemgetter(0)):
             with self._complaints.at_line(line):
-                action = parse_tokens(words, tick, cluster.peers, ticks, workload)
-                validate(cluster, action, line)
-                timeline.append(NumberedAction(action, line))
+                expected = None
+                if line in with_keyword:
+                    parse = partial(
+                        parse_tokens, tick=tick, peers=cluster.peers, ticks=ticks, workload=workload
+                    )
+                    action, expected = _split_at_keyword(words, parse)
+                else:
+                    action = parse_tokens(words, tick, cluster.peers, ticks, workload)
+                if action:
+                    validate(cluster, action, line)
+                    timeline.append(NumberedAction(action, line))
+                if expected is not None:
+                    self._add_expectation(expected, line, tick, ticks, action)
         self._note_similar_keys(timeline)
         return timeline
+
+    def _add_expectation(
+        self,
+        words: Sequence[Token],
+        line: int,
+        tick: int | None,
+        ticks: int,
+        action: Action | None = None,
+    ) -> None:
+        # Most scenarios have no expectations, and every command waits for this module's imports.
+        from ringscope.simulation.scenario.expectations import MAX_EXPECTATIONS, parse_expectation
+
+        if len(self.expectations) == MAX_EXPECTATIONS:
+            raise ScenarioError(
+                f"a scenario can have at most {MAX_EXPECTATIONS:,} expectations; split this test"
+            )
+        self.expectations.append(parse_expectation(words, line, tick, ticks, action))
+
+    def check_expectations(self, peers: int, timeline: Sequence[Action] | None) -> None:
+        """Report the expectations that name a peer, operation or key that the run lacks.
+
+        `timeline` has all actions of the run, or is None if they depend on the seed.
+        """
+        from ringscope.simulation.scenario.expectations import check_subjects
+
+        operations = keys = None
+        if timeline is not None:
+            used = [action.key for action in timeline if isinstance(action, ClientOperation)]
+            operations = len(used)
+            keys = dict.fromkeys(used)
+        for expectation in self.expectations:
+            with self._complaints.at_line(expectation.line):
+                check_subjects(expectation, peers, operations, keys)
 
     def _note_similar_keys(self, timeline: Sequence[NumberedAction]) -> None:
         """Add a note for each key that is never created and is probably a mistake.
@@ -194,6 +250,27 @@ class ConfReader:
                     "created",
                     numbered.line,
                 )
+
+
+def _split_at_keyword(
+    words: list[Token], parse: Callable[[list[Token]], Action]
+) -> tuple[Action | None, list[Token] | None]:
+    """Return the action before `EXPECT` and the words after it. Either is None if it is missing.
+
+    A key or a value may also be the word EXPECT, so the keyword must follow a complete action.
+    """
+    from ringscope.simulation.scenario.expectations import find_keywords
+
+    errors = []
+    for index in islice(find_keywords(words), _MAX_KEYWORD_TRIES):
+        try:
+            return parse(words[:index]) if index else None, words[index + 1 :]
+        except ScenarioError as error:
+            errors.append(error)
+    try:
+        return parse(words), None
+    except ScenarioError as error:
+        raise errors[-1] if errors else error from None
 
 
 def _letters_of(key: str) -> str:

@@ -3,7 +3,7 @@
 The course's program reads its five settings with `fscanf`-style scans, so we accept the same
 layouts. Any white space or none may follow the colon, a value may be on the next line, and
 `MAX_NNB: 10CRUD_TEST: READ` is two pairs. We also accept settings in any order, `#` comments, blank
-lines, a byte order mark, and timeline lines, which begin with `AT`.
+lines, a byte order mark, and timeline lines, which begin with `AT` or `EXPECT`.
 
 The course's program ignores everything after the value of `CRUD_TEST`. We allow more settings
 there. But if a file has only the course's settings, in the course's order, we too ignore trailing
@@ -49,7 +49,7 @@ _VALUE = lazy_pattern(rf"\S+?(?=(?:{_NAMES})\s*:)|\S+")
 #: The bound lets `_skip_gap` yield within a long run of comments.
 _GAP = lazy_pattern(r"(?:\s+|#[^\n]*){1,1000}")
 _KEYLIKE = lazy_pattern(r"([^\s:]{1,60}(?:[ \t]+[^\s:]{1,60}){0,3})[ \t]*:")
-_TIMELINE = lazy_pattern(r"(?:AT(?=\s|$)|[Aa][Tt](?=[ \t]+\d))[^\n]*")
+_TIMELINE = lazy_pattern(r"(?:AT(?=\s|$)|EXPECT(?=\s|$)(?![ \t]*:)|[Aa][Tt](?=[ \t]+\d))[^\n]*")
 _WORD = lazy_pattern(r"\S+")
 
 
@@ -113,8 +113,8 @@ class ConfEntry(msgspec.Struct, frozen=True, gc=False):
     """One `KEY: value` pair or one `AT` line of a `.conf`.
 
     Attributes:
-        key: The name of the setting, or None for an `AT` line.
-        value: The value of the setting, or the whole `AT` line.
+        key: The name of the setting, or None for an `AT` or `EXPECT` line.
+        value: The value of the setting, or that whole line.
         line: The line number, counted from 1.
         start: The offset of the value in the result of `normalize_text`.
         end: The offset just after the value.
@@ -323,7 +323,10 @@ def with_value(text: str, key: str, value: str | None) -> str:
 
 
 def with_timeline(text: str, lines: Iterable[str]) -> str:
-    """Return the `.conf` text with its `AT` lines replaced by `lines`. `text` must be valid."""
+    """Return the `.conf` text with `lines` in place of its `AT` and `EXPECT` lines.
+
+    `text` must be valid.
+    """
     old = [entry for entry in parse_entries(text, ErrorCollector("")) if entry.key is None]
     text = normalize_text(text)
     starts = [0, *(entry.end + 1 for entry in old)]

@@ -66,9 +66,9 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
     the rules version, and all actions in the order in which they apply. It does not depend on how
     the file is formatted, or on whether an action was injected or is a line of the file.
     """
-    values = {
-        f.name: getattr(scenario, f.name) for f in fields(ScenarioSettings) if f.name != "seed"
-    }
+    values = {field.name: getattr(scenario, field.name) for field in fields(ScenarioSettings)}
+    del values["seed"]
+    del values["points"]  # Like the expectations, they do not change the run.
     # Runs made before these settings existed keep their ids.
     for name in values.keys() - _ALWAYS_HASHED:
         if values[name] == getattr(ScenarioSettings, name):

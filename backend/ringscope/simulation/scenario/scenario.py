@@ -68,6 +68,7 @@ if TYPE_CHECKING:
     from ringscope.peers.python.loading.code import NodeCode
     from ringscope.peers.python.loading.old_rules import NodeVersions
     from ringscope.simulation.faults.palette import ConfWord
+    from ringscope.simulation.scenario.expectations import Expectation
     from ringscope.workloads.declared import DeclaredWorkload
 
 #: The largest file that is read, in bytes.
@@ -97,6 +98,7 @@ class Scenario(ScenarioSettings):
     Attributes:
         timeline: The actions of the `AT` lines, sorted by tick.
         lines: The line number of each action in `timeline`.
+        expectations: What the `EXPECT` parts of the text require, in the order of their lines.
         code: The loaded code of `node`, or None for the built-in store.
         constants: The (name, value) pairs that the text sets for constants of that code.
         notes: Warnings for the user, about unclear text and about parts that have no effect.
@@ -113,6 +115,7 @@ class Scenario(ScenarioSettings):
     default_rules: InitVar[int] = NEWEST_RULES
     timeline: tuple[Action, ...] = field(default=(), init=False)
     lines: tuple[int, ...] = field(default=(), init=False)
+    expectations: tuple[Expectation, ...] = field(default=(), init=False, repr=False, compare=False)
     code: NodeCode | None = field(default=None, init=False, repr=False, compare=False)
     constants: tuple[tuple[str, ConstantValue], ...] = field(default=(), init=False, repr=False)
     notes: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
@@ -140,8 +143,9 @@ class Scenario(ScenarioSettings):
     ) -> Scenario:
         """Return a copy with other settings, as in ``with_(fanout=1)``, or a new name or timeline.
 
-        A setting of None is reset to its default. The text is updated to match. Raises
-        `ScenarioError` for an invalid value, and `TypeError` for an unknown setting.
+        A setting of None is reset to its default. The text is updated to match. A new timeline also
+        removes the expectations. Raises `ScenarioError` for an invalid value, and `TypeError` for
+        an unknown setting.
         """
         text = self.text
         known = {key.field: key.name for key in self.settings.values()}
@@ -158,6 +162,13 @@ class Scenario(ScenarioSettings):
         if self._appended:
             changed = changed._with_attributes(_appended=self._appended)
         return changed.supposing(self.supposed) if self.supposed else changed
+
+    def without_expectations(self) -> Scenario:
+        """Return the same run without its test, for code that goes on to change the run."""
+        if not self.expectations:
+            return self
+        points: dict[str, Any] = {} if self.points is None else {"points": None}
+        return self.with_(timeline=self.timeline, **points)
 
     def supposing(self, assumptions: Assumptions) -> Scenario:
         """Return a copy in which `assumptions` replace the node's own assumptions about faults.
@@ -264,6 +275,11 @@ class Scenario(ScenarioSettings):
         if constant := self.capabilities.constants.get(name):
             return self.changed_constants.get(name, constant.default)
         return getattr(self, SETTINGS[name].field) if name in SETTINGS else None
+
+    @property
+    def max_points(self) -> int:
+        """The points for meeting all expectations: the value of `POINTS`, or else 1."""
+        return 1 if self.points is None else self.points
 
     @property
     def placement(self) -> Placement:
@@ -501,11 +517,18 @@ def _check_relations(draft: Scenario, conf: ConfReader) -> None:
 
 
 def _read_timeline(draft: Scenario, conf: ConfReader, complaints: ErrorCollector) -> Scenario:
-    """Add the actions of the `AT` lines, and the warnings about parts that have no effect."""
-    timeline = conf.read_timeline(draft.validator(), draft.ticks, draft.workload)
+    """Add the actions, the expectations, and the warnings about parts that have no effect."""
+    validator = draft.validator()
+    timeline = conf.read_timeline(validator, draft.ticks, draft.workload)
     draft = draft._with_timeline(timeline, draft.text)
+    if conf.expectations and not complaints.errors:  # An invalid line may be the one with the key.
+        conf.check_expectations(validator.peers, None if draft.crud_test else draft.timeline)
     given = [entry.key for entry in conf.entries if entry.key]
-    return draft._with_attributes(idle_words=tuple(draft._words.note_all(given)))
+    notes = draft._words.note_all(given)
+    if draft.points is not None and not conf.expectations:
+        notes.append("sets POINTS, which has no effect without EXPECT")
+    expectations = sorted(conf.expectations, key=attrgetter("line"))
+    return draft._with_attributes(expectations=tuple(expectations), idle_words=tuple(notes))
 
 
 def _has_older_rules(text: str) -> bool:

@@ -31,6 +31,7 @@ MAX_VIRTUAL_NODES = 256
 #: The maximum number of positions on a ring. It is low because each member list needs its own ring.
 MAX_POSITIONS = 10_000
 MAX_SEED = 2**63 - 1
+MAX_POINTS = 10_000
 
 #: Accepted aliases of settings. Some versions of the course's files use `NODES`.
 OTHER_NAMES = {"NODES": "MAX_NNB", "PEERS": "MAX_NNB", "MSG_DROP_PROBABILITY": "MSG_DROP_PROB"}
@@ -211,6 +212,10 @@ class ScenarioSettings:
     rules: int = setting(
         NEWEST_RULES, _whole(OLDEST_RULES, NEWEST_RULES), str(NEWEST_RULES),
         "Version of the simulation rules that the run uses. The default is the newest version.",
+    )  # fmt: skip
+    points: int | None = setting(
+        None, _whole(0, MAX_POINTS), "20",
+        "Points that a store earns if all expectations hold. In a suite, the default is 1.",
     )  # fmt: skip
 
 

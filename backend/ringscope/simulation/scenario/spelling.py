@@ -23,7 +23,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.actions.operations import ClientOperation
 from ringscope.peers.python.assumptions import ASSUMPTION_NAMES
 from ringscope.simulation.faults.registry import VERBS, suggest_verb
-from ringscope.simulation.faults.spelling import FileStyle, respell_action
+from ringscope.simulation.faults.spelling import FileStyle, respell_action, split_expectation
 from ringscope.simulation.scenario.conf_syntax import (
     LATER_KEYS,
     ErrorCollector,
@@ -209,6 +209,8 @@ class _Speller:
 def _respell_settings_or_action(text: str, context: _Context) -> _Respelled | None:
     """Return `text` in the strict syntax, or None if it has neither a setting nor an action."""
     for inner in dict.fromkeys((_without_markup(text), text)):
+        if _is_final_expectation(inner):
+            return _Respelled(_respell_expectation(inner))
         respelled = _respell_settings(inner, context) or _respell_timeline(inner, context.style)
         # For example, the line may have full-width letters.
         if respelled is None and not inner.isascii():
@@ -502,6 +504,8 @@ _LATER_TICK = lazy_pattern(r"\s(?:at\s|@\s?)(?:tick\s)?(\d+)\b", re.IGNORECASE)
 _VALUE_LIKE_A_PEER = lazy_pattern(
     r"(?i)\w+\s+\S+\s+(?P<value>(?:@|@?(?:peer|node)[:=_-]?)(?P<peer>\d+))(?!\S)"
 )
+#: The start of an expectation. With a colon and only one more word, it may be a node's constant.
+_EXPECTATION = lazy_pattern(r"(?i)expect(?:\s(?!\s*[:=])|:\s+[^\s#]+\s+[^\s#])")
 _WORD_OR_NUMBER = lazy_pattern(r"[^\W\d_]+|\d+")
 
 
@@ -522,8 +526,42 @@ def _respell_timeline(text: str, style: FileStyle) -> _Respelled | None:
             return _Respelled(text) if _TIMELINE_START.match(text) else None
         if _is_operation_or_prose(timed.action):
             return None
-    respelled = respell_action(timed.action, VERBS, style)
-    return _Respelled(timed.head + respelled, _describe_doubt(timed.action, respelled))
+    action, expectation = split_expectation(timed.action)
+    if expectation and not action:
+        return _Respelled(timed.head + _respell_expectation(expectation))
+    typed = action.rstrip() if expectation else action
+    respelled = respell_action(typed, VERBS, style)
+    doubt = _describe_doubt(typed, respelled)
+    if expectation:
+        # The word may also be a key or a value, whose case matters.
+        respelled += action.removeprefix(typed) + _respell_expectation(expectation, keeps_case=True)
+    return _Respelled(timed.head + respelled, doubt)
+
+
+def _is_final_expectation(text: str) -> bool:
+    """Return whether `text` is an `EXPECT` line, and not prose such as `expect a crash here`."""
+    if not _EXPECTATION.match(text):
+        return False
+    if text.startswith("EXPECT"):
+        return True
+    from ringscope.simulation.scenario.conditions import parse_condition
+
+    try:
+        parse_condition(_respell_expectation(text).removeprefix("EXPECT").partition(" #")[0])
+    except ScenarioError:
+        return False
+    return True
+
+
+def _respell_expectation(text: str, *, keeps_case: bool = False) -> str:
+    """Rewrite the keyword, the colon after it and the comment. All other words stay."""
+    keyword = text[: len("EXPECT")]
+    rest = text[len(keyword) :]
+    if rest.startswith(":") and (keyword.isupper() or not keeps_case):
+        rest = rest[1:]
+    if not re.search('["#]', rest):
+        rest = re.sub(r"(?<=\s)//(?=\s)", "#", rest, count=1)
+    return (keyword if keeps_case else keyword.upper()) + rest
 
 
 def _split_leading_tick(text: str) -> _TimedAction | None:
@@ -586,6 +624,8 @@ def _is_action(text: str, *, has_tick: bool = False) -> bool:
 
     `has_tick` says whether a clear tick, such as `at 120`, comes before `text`.
     """
+    if has_tick and _EXPECTATION.match(text):
+        return True
     before_comment = re.split("#|//", text[:_MAX_GUESS_CHARACTERS])[0]
     words = _WORD_OR_NUMBER.findall(before_comment)
     if not words or not text.startswith(words[0]):
@@ -628,6 +668,13 @@ _WORD_AND_PEER = lazy_pattern(r"[A-Za-z]+ (peer |node )?\d+\s*")
 
 def _check_prose(text: str, context: _Context) -> None:
     """Raise `ScenarioError` if `text` looks like a malformed action or setting, not prose."""
+    # After the course's settings, any text is a comment.
+    if context.has_begun and "CRUD_TEST" not in context.given and re.search(r"\bEXPECT\b", text):
+        raise ScenarioError(
+            f"{shown(text.strip())} is not an expectation; write it as in AT 120 READ tea EXPECT "
+            "success, AT 120 EXPECT key tea has 3 copies WITHIN 40, or EXPECT property accuracy "
+            "holds"
+        )
     if _is_action_without_tick(text, context):
         raise ScenarioError(
             f"{shown(text.strip())} has no tick; write AT and a tick before it, as in AT 120 "
