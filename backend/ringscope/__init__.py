@@ -25,11 +25,11 @@ if TYPE_CHECKING:
     from ringscope.checking.history.measures import Measure as Measure
     from ringscope.checking.properties import judge_run as judge_run
     from ringscope.notebook.dashboard import serve as serve
+    from ringscope.notebook.grading import grade as grade
     from ringscope.notebook.hunt import hunt as hunt
     from ringscope.notebook.run import Run as Run
     from ringscope.notebook.run import load as load
     from ringscope.notebook.run import run as run
-    from ringscope.notebook.sweep import grade as grade
     from ringscope.notebook.sweep import sweep as sweep
     from ringscope.peers import ring as ring
     from ringscope.peers.programs.program import Program as Program
@@ -61,7 +61,7 @@ _HOMES = {
     "Scenario": "simulation.scenario",
     "ScenarioError": "simulation.scenario",
     "Workload": "workloads.workload",
-    "grade": "notebook.sweep",
+    "grade": "notebook.grading",
     "hunt": "notebook.hunt",
     "judge_run": "checking.properties",
     "load": "notebook.run",

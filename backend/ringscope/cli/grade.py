@@ -10,7 +10,9 @@ __lazy_modules__ = [
     "ringscope.analysis.search.search",
     "ringscope.checking.audit.report",
     "ringscope.checking.result.campaign",
+    "ringscope.checking.result.junit",
     "ringscope.cli.advice",
+    "ringscope.cli.grade_suite",
     "ringscope.cli.nearby_solution",
     "ringscope.grading.submissions.current_grade",
     "ringscope.grading.submissions.official_runs.grading",
@@ -31,6 +33,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from textwrap import shorten
+from typing import Any
 
 import click
 import msgspec
@@ -45,6 +48,7 @@ from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, Section
 from ringscope.checking.result.campaign import grade_seed, list_runs_to_grade, needs_confirmation
 from ringscope.checking.result.decision import Result
+from ringscope.checking.result.junit import grading_as_junit
 from ringscope.checking.result.text import describe_result, summary_of
 from ringscope.checking.result.verdict import verdict_of, worst_of
 from ringscope.cli import grade_report
@@ -55,6 +59,7 @@ from ringscope.cli.grade_report import (
     print_result,
     print_scenarios,
 )
+from ringscope.cli.grade_suite import grade_suite
 from ringscope.cli.group import MAX_SEED, BadInput, exit_with_result, jobs_option, main
 from ringscope.cli.nearby_solution import find_solution
 from ringscope.cli.parallel import dask_option, open_executor, progress
@@ -86,7 +91,7 @@ from ringscope.support.parallel.map import map_parallel
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import escape_unprintable, pluralize
 from ringscope.support.system.shell import command_line
-from ringscope.support.testcases import COURSE_SCENARIOS, shipped_scenario
+from ringscope.support.testcases import COURSE_SCENARIOS, is_suite, shipped_scenario
 
 MAX_SEEDS = 1_000_000
 #: With fewer runs than this, starting worker processes costs more time than it saves.
@@ -95,7 +100,10 @@ WORTH_PROCESSES = 40
 
 @main.command()
 @takes_runs(
-    several=True, default=lambda: map(shipped_scenario, COURSE_SCENARIOS), gives_verdict=True
+    several=True,
+    default=lambda: map(shipped_scenario, COURSE_SCENARIOS),
+    gives_verdict=True,
+    several_nodes=True,
 )
 @click.option(
     "--seeds",
@@ -103,7 +111,16 @@ WORTH_PROCESSES = 40
     multiple=True,
     help="Grade with each seed from A to B, and print a summary.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per seed.")
+@click.option(
+    "--format",
+    "form",
+    type=click.Choice(["text", "json", "junit", "jenkins"]),
+    default="text",
+    help="Print the result in this format. CI systems read junit.",
+)
+@click.option(
+    "--json", "as_json", is_flag=True, help="Print one JSON object per seed, or one for a suite."
+)
 @click.option("--table", "shows_table", is_flag=True, help="Also print a table of all checks.")
 @jobs_option
 @dask_option
@@ -112,12 +129,16 @@ def grade(
     context: click.Context,
     names: list[RunName],
     seeds: tuple[str, ...],
+    form: str,
     as_json: bool,
     shows_table: bool,
     jobs: int | None,
     dask: str | None,
 ) -> None:
-    """Grade scenarios by the course's official rules.
+    """Grade scenarios by their EXPECT lines, or by the course's official rules.
+
+    CONF may be a folder of tests, and the word `suite` stands for the tests that come with
+    Ringscope. The result is then a table of tests by stores, with points.
 
     Without CONF, this grades the course's seven scenarios. Each assignment is worth 90 points. A
     node is graded only on the assignments that it implements. If you name your code and scenarios,
@@ -132,10 +153,23 @@ def grade(
     seed = names[0].seed
     if seed is not None and seeds:
         raise click.UsageError("give either --seed or --seeds, not both")
-    with advice_if_unbuilt(is_shown=not as_json), _point_to_other_solutions(names):
-        load(names, examined=False, reviewed=True)
+    if as_json and form not in ("text", "json"):
+        raise click.UsageError("give either --json or --format, not both")
+    if as_json:
+        form = "json"
+    as_json = form == "json"
+    with advice_if_unbuilt(is_shown=form == "text"), _point_to_other_solutions(names):
+        is_table = _is_suite(names, context.params)
+        load(names, examined=False, reviewed=not is_table)
     runs = list_runs_to_grade(names)
     scenarios = [run.scenario for run in runs]
+    if is_table:
+        tried: Sequence[int | None] = join_seeds(seeds) if seeds else [seed]
+        count = len(scenarios) * len(tried)
+        processes = min(jobs or usable_cores(), count) if count >= WORTH_PROCESSES else 1
+        announce(scenarios, processes)
+        verdict = grade_suite(runs, tried, processes, dask, form=form, shows_checks=shows_table)
+        exit_with_result(context, verdict)
     if seed is None and not seeds:
         seed = common_seed(scenarios)
     chosen = join_seeds(seeds or [str(seed)])
@@ -155,7 +189,7 @@ def grade(
                 if as_json and not has_cpp:
                     click.echo(report_json(report, run_ids(scenarios, report.seed)))
         decided, current_grades = _confirm_with_official_runs(
-            runs, reports, jobs, None if as_json else advice
+            runs, reports, jobs, advice if form == "text" else None
         )
     except KeyboardInterrupt:
         _print_interrupted(scenarios, reports, as_json, has_cpp)
@@ -163,6 +197,8 @@ def grade(
     if as_json:
         _print_json(runs, decided if has_cpp else [], current_grades)
         _print_cause(decided)
+    elif form != "text":
+        click.echo(grading_as_junit(decided, for_jenkins=form == "jenkins").encode(), nl=False)
     else:
         # After a list of scenarios, readers look for the result at the end.
         is_result_first = len(runs) == 1 and not decided[0].is_course_grade
@@ -175,8 +211,15 @@ def grade(
             print_result(describe_result(decided).text)
     # Whoever names a scenario or a node has chosen what to grade.
     if not (context.params["confs"] or context.params["node"]):
-        _point_to_ungraded_solution(decided[0], err=as_json)
+        _point_to_ungraded_solution(decided[0], err=form != "text")
     exit_with_result(context, verdict_of(decided))
+
+
+def _is_suite(names: Sequence[RunName], params: Mapping[str, Any]) -> bool:
+    """Return whether the command's result is a table of tests by stores."""
+    if len(set(params["node"])) > 1 or any(is_suite(Path(conf)) for conf in params["confs"]):
+        return True
+    return any(name.scenario.expectations and not name.is_node for name in names)
 
 
 @contextmanager

@@ -12,7 +12,13 @@ from ringscope.cli.group import BadInput, main
 from ringscope.peers.programs.guess import guess_class
 from ringscope.support.system import missing_posix
 from ringscope.support.system.shell import command_line
-from ringscope.support.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_nodes
+from ringscope.support.testcases import (
+    NODES_DIR,
+    SUITE_DIR,
+    TESTCASES_DIR,
+    is_node_name,
+    shipped_nodes,
+)
 
 
 @main.command()
@@ -27,7 +33,12 @@ def new(name: str, file: Path | None, example: bool) -> None:
     Use `new program FOLDER` if you have an ordinary Python program in FOLDER. This writes a short
     file that lets each peer run your program. Ringscope guesses the settings in that file as well
     as it can.
+
+    Use `new suite FOLDER` to copy the tests that come with Ringscope, as a start for your own.
     """
+    if name == SUITE_DIR.name:
+        _copy_suite(file or Path("tests"))
+        return
     if name == "program":
         if limit := missing_posix("a program with sockets"):
             click.secho(f"Warning: {limit}.", fg="yellow", err=True)
@@ -61,6 +72,16 @@ def _write(file: Path, content: bytes, suggested_fix: str) -> None:
         f"Wrote {file}. This command runs the file each time you save it: ringscope serve "
         f"{command_line([file])}"
     )
+
+
+def _copy_suite(folder: Path) -> None:
+    if folder.exists():
+        raise BadInput(
+            f"{folder} already exists; choose another folder, as in: ringscope new suite FOLDER"
+        )
+    shutil.copytree(SUITE_DIR, folder, copy_function=shutil.copyfile)
+    path = command_line([f"{folder}{os.sep}"])
+    click.echo(f"Wrote {folder}{os.sep}. Next: ringscope grade {path} --node YOUR_STORE")
 
 
 def _copy_program(folder: Path) -> None:

@@ -175,13 +175,13 @@ def run(
             f"{folder}{os.sep}",
             err=in_json,
         )
-        observed = _ObservedRun(inputs, is_checked=properties)
+        observed = _ObservedRun(inputs, requires_all=properties)
         observed.write(folder, is_recorded=recorded)
         observed.print_warnings()
         has_errors |= observed.has_errors
         if result := observed.check():
             checked.append(result)
-    _print_checked(checked, in_json=in_json)
+    _print_checked(checked, in_json=in_json, has_table=properties)
     if has_errors:
         context.exit(FAILED)
     if checked:
@@ -202,13 +202,16 @@ class _ObservedRun:
     """A run that writes its logs, with the observers that find its errors and check its properties.
 
     Args:
-        is_checked: Whether the run gets a verdict. If not, its properties only cause warnings.
+        requires_all: Whether every property has to hold. Otherwise, only a run with expectations
+            gets a verdict, and the properties of other runs only cause warnings.
 
     Attributes:
         has_errors: Whether `print_warnings` has printed an error that fails the command.
     """
 
-    def __init__(self, inputs: RunInputs, *, is_checked: bool) -> None:
+    def __init__(self, inputs: RunInputs, *, requires_all: bool) -> None:
+        is_checked = requires_all or bool(inputs.scenario.expectations)
+        self._requires_all = requires_all
         self.has_errors = False
         self._inputs = inputs
         self._errors = NodeErrors()
@@ -279,14 +282,18 @@ class _ObservedRun:
         if not (self._monitor and self._checker):
             return None
         found = summarize_properties(self._monitor.changes)
-        checked, _ = _check_all_properties(self._inputs, self._checker, found)
+        checked, _ = _check_run(self._inputs, self._checker, found, requires_all=self._requires_all)
         return checked
 
 
-def _check_all_properties(
-    inputs: RunInputs, checker: RunChecker, properties: Sequence[PropertySummary]
+def _check_run(
+    inputs: RunInputs,
+    checker: RunChecker,
+    properties: Sequence[PropertySummary],
+    *,
+    requires_all: bool,
 ) -> tuple[CheckedRun, Report]:
-    report = checker.report(properties, checker.results(), requires_all=True)
+    report = checker.report(properties, checker.results(), requires_all=requires_all)
     verdict = RunVerdict.of(inputs, report, properties)
     return CheckedRun(inputs.scenario.name, inputs.seed, inputs.run_id, properties, verdict), report
 
@@ -295,12 +302,13 @@ def _print_warning(text: str) -> None:
     click.secho(text, fg="yellow", err=True)
 
 
-def _print_checked(checked: Sequence[CheckedRun], *, in_json: bool) -> None:
+def _print_checked(checked: Sequence[CheckedRun], *, in_json: bool, has_table: bool) -> None:
     if in_json:
         click.echo(msgspec.json.format(msgspec.json.encode(checked)))
     elif checked:
         for result in checked:
-            console_on(sys.stdout).print(_properties_table(result))
+            if has_table:
+                console_on(sys.stdout).print(_properties_table(result))
             print_result(result.verdict.answers[0].text)
 
 
@@ -359,7 +367,7 @@ def check_seeds(
 def _check_and_report(scenario: Scenario, seed: int) -> tuple[CheckedRun, Report]:
     inputs = RunInputs.of(scenario, seed)
     checker = RunChecker(inputs)
-    return _check_all_properties(inputs, checker, checker.run())
+    return _check_run(inputs, checker, checker.run(), requires_all=True)
 
 
 def _print_summary(name: str, runs: Sequence[CheckedRun]) -> None:

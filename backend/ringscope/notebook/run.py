@@ -41,7 +41,7 @@ from ringscope.analysis.why.explanation import Explanation
 from ringscope.analysis.why.programs import with_output
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import grade_run
-from ringscope.checking.course.report import Check
+from ringscope.checking.course.report import Check, Score
 from ringscope.checking.history.comparison import (
     ComparedRun,
     Comparison,
@@ -439,13 +439,20 @@ class Run:
 
     @property
     def grade(self) -> Any:
-        """A table of the course's official checks, with the points that this run earns in each.
+        """A table of the course's official checks and of the scenario's expectations, with points.
 
-        The table is empty if the course has no test for this scenario.
+        The table is empty if the scenario has neither.
         """
-        checks = self._checks()
+        checks = [*self._checks(), *self._list_expectations()]
         summarize = partial(self._summarize_grade, checks)
         return with_summary(table(CHECKS, map(check_row, checks)), summarize)
+
+    def _list_expectations(self) -> list[Check]:
+        if not self.scenario.expectations:
+            return []
+        section = self._results.checker.expected(self.scenario.ticks)
+        score = Score(int(section.total), section.max)
+        return [*section.checks, as_points_check(self.scenario.name, score)]
 
     def _summarize_grade(self, checks: Sequence[Check]) -> Summary:
         verdict = None
@@ -454,7 +461,7 @@ class Run:
                 verdict = self.verdict
                 checker = self._results.checker
                 mp1, mp2 = checker.points(checker.results())
-                checks = [*mp1.checks, *mp2.checks]
+                checks = [*mp1.checks, *mp2.checks, *self._list_expectations()]
         summary = summarize_grade(self.scenario, checks, verdict)
         has_passed = all(check.passed or not check.applies for check in checks)
         return with_advice(summary, [] if has_passed else [self._inputs])
@@ -723,6 +730,14 @@ class RunSnapshot:
 # --- the official grade as a table ----------------------------------------------------------------
 
 CHECKS = ("check", "title", "points", "max", "passed", "reason", "tick")
+
+
+def as_points_check(name: str, score: Score) -> Check:
+    """Return a row for the points of the test `name`, which its expectations earn together."""
+    has_passed = score.points == score.max
+    reason = "All expectations hold." if has_passed else "The points need all expectations to hold."
+    passed = has_passed if score.max else None
+    return Check(f"{name}.points", f"Points of {name}", score.points, score.max, passed, reason)
 
 
 def check_row(check: Check) -> tuple[object, ...]:

@@ -1,10 +1,6 @@
-"""Measure or grade many runs, over parameters and seeds, on all local cores or on a cluster."""
+"""Measure many runs, over parameters and seeds, on all local cores or on a cluster."""
 
-__lazy_modules__ = [
-    "ringscope.grading.submissions.official_runs.grading",
-    "ringscope.checking.course.subject",
-    "ringscope.support.parallel.pool",
-]
+__lazy_modules__ = ["ringscope.support.parallel.pool"]
 
 import json
 import logging
@@ -18,8 +14,6 @@ from os import PathLike
 from time import process_time
 from typing import Any, BinaryIO, cast
 
-from msgspec.structs import replace
-
 from ringscope.analysis.runs.sweep import (
     combinations,
     measure_run,
@@ -27,29 +21,16 @@ from ringscope.analysis.runs.sweep import (
     note_empty,
     note_varied,
 )
-from ringscope.checking.course.report import Check, Report
-from ringscope.checking.course.subject import subject_of
 from ringscope.checking.history.measures import Measure, Numbers
-from ringscope.checking.result.campaign import (
-    GradedScenario,
-    list_scenarios_to_grade,
-    merge_reports,
-)
-from ringscope.checking.result.suite import grade_run
-from ringscope.checking.result.text import describe_result
-from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
 from ringscope.events import to_json_value
-from ringscope.grading.submissions.official_runs.grading import as_interrupted, confirm_runs
 from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
-from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
-from ringscope.notebook.summaries import summarize_grading, with_advice
-from ringscope.notebook.tables import table, with_result, with_summary
+from ringscope.notebook.run import ScenarioSource, load_quietly
+from ringscope.notebook.tables import table
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.run_name import refuse_empty_name
-from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, ScenarioError, shipped
+from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.simulation.scenario.framework_limits import check_scenario
 from ringscope.simulation.scenario.rules import OLDEST_RULES
 from ringscope.simulation.scenario.run_id import run_id
@@ -59,7 +40,6 @@ from ringscope.support.intake.values import UnreadableError, read_choice, read_r
 from ringscope.support.output import check_output
 from ringscope.support.parallel.map import map_parallel
 from ringscope.support.parallel.pool import reused_pool
-from ringscope.support.summary import Summary
 from ringscope.support.tracebacks import brief
 
 #: A context manager that provides an executor, or None to work in this process. It is entered only
@@ -124,10 +104,12 @@ def sweep(
             mapper = _make_mapper(executor, chosen)
             return table(*sweep_rows(scenario, chosen, seeds, values, mapper, resume))
     except SweepStopped as stopped:
-        raise _stopped_with(stopped.columns, stopped.rows) from None
+        raise interrupt_with_table(stopped.columns, stopped.rows) from None
 
 
-def _stopped_with(columns: Sequence[str], rows: Sequence[Sequence[object]]) -> KeyboardInterrupt:
+def interrupt_with_table(
+    columns: Sequence[str], rows: Sequence[Sequence[object]]
+) -> KeyboardInterrupt:
     """Return the `KeyboardInterrupt` to raise after Ctrl-C, with the `rows` so far in its `table`.
 
     No subclass is used, because Python exits with the status of Ctrl-C only for this exact class.
@@ -344,77 +326,6 @@ def _distinct(values: Any) -> list[Any]:
     return list(dict.fromkeys(values.tolist() if hasattr(values, "tolist") else values))
 
 
-def grade(
-    *scenarios: ScenarioSource,
-    node: PathLike[str] | str | type | None = None,
-    seeds: Iterable[int] | str | None = None,
-    executor: Executor | None = None,
-) -> Any:
-    """Grade scenarios by the course's official rules.
-
-    If a scenario contains more than the course's test, such as extra faults, its properties are
-    included as checks without points.
-
-    C++ also runs the course's tests with the course's driver, which gives the points.
-
-    Args:
-        *scenarios: Scenarios or nodes, in any form that `load` accepts. The default is the seven
-            scenarios of the course. A node is graded on the scenarios of the assignments that it
-            implements. Your own node also runs each of the other scenarios that names no code.
-        node: Your own code to run in the `scenarios`, as in `run`. Without scenarios, the node is
-            graded on those of its assignments.
-        seeds: The seeds, as numbers or as a string such as `"1-20"`. None uses each scenario's own
-            seed.
-        executor: A `concurrent.futures` executor. None uses all cores of this machine, unless there
-            are only a few runs.
-
-    Returns:
-        A table with one row per scenario, seed and check, with the points and the reason. The
-        column `subject` names the code that ran. The table's attribute `has_passed` is true only
-        if all runs have passed. A check that does not apply has None in the column `passed`.
-
-    Raises:
-        ScenarioError: If a scenario or a seed is invalid.
-        KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
-    """
-    refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
-    check_executor(executor)
-    given: Sequence[ScenarioSource] = scenarios
-    if node is not None:
-        given = [load(scenario, node=node) for scenario in scenarios] or [node]
-    elif not scenarios:
-        given = [shipped()[name] for name in COURSE_SCENARIOS]
-    chosen = [None] if seeds is None else read_seeds(seeds)
-    columns = ("scenario", "seed", *CHECKS, "subject")
-    runs: list[RunInputs] = []
-    reports: list[Report] = []
-    try:
-        loaded = list_scenarios_to_grade(list(map(load, given)))
-        runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
-        with closing(_map_on(executor, grade_run, runs)) as results:
-            reports.extend(results)
-        reports = confirm_runs(runs, reports)
-    except KeyboardInterrupt:
-        finished = [
-            as_interrupted([run.scenario], report)
-            for run, report in zip(runs, reports, strict=False)
-        ]
-        raise _stopped_with(columns, _list_graded_rows(runs, finished)) from None
-    rows = _list_graded_rows(runs, reports)
-    summarized = with_summary(table(columns, rows), partial(summarize_reports, loaded, reports))
-    return with_result(summarized, has_passed=verdict_of(reports) == "passed")
-
-
-def _list_graded_rows(
-    runs: Sequence[RunInputs], reports: Sequence[Report]
-) -> list[tuple[object, ...]]:
-    return [
-        (run.name, run.seed, *check_row(check), subject_of(run.scenario).text)
-        for run, report in zip(runs, reports, strict=False)
-        for check in list_rows(report, run.name)
-    ]
-
-
 # --- sharing the work -----------------------------------------------------------------------------
 
 
@@ -456,10 +367,10 @@ def _make_mapper(
     executor: Executor | None, measures: Sequence[type[Measure]]
 ) -> Callable[..., Generator[Numbers]]:
     fingerprints = [fingerprint(measure) for measure in measures if not _is_shipped(measure)]
-    return partial(_map_on, executor, code=" ".join(fingerprints))
+    return partial(map_on, executor, code=" ".join(fingerprints))
 
 
-def _map_on[Item, Result](
+def map_on[Item, Result](
     executor: Executor | None, work: Callable[[Item], Result], runs: Sequence[Item], code: str = ""
 ) -> Generator[Result]:
     """Map `work` over `runs` on `executor`, or on a local process pool if there are many runs.
@@ -525,40 +436,3 @@ def _read_finished_lines(file: BinaryIO) -> list[bytes]:
     else:  # The user has written the last line, so we keep it.
         file.write(b"\n")
     return text.splitlines()
-
-
-def list_rows(report: Report, name: str) -> list[Check]:
-    """Return the checks of a run, such that the column `passed` is all true only after a pass.
-
-    pandas skips None. So a check that does not apply gets None, and an undecided run gets a row.
-    """
-    checks = [
-        check if check.applies else replace(check, passed=None) for check in all_checks(report)
-    ]
-    if verdict_of([report]) == "undecided":
-        line = describe_result([report])
-        reason = f"{line.headline}. {line.detail}"
-        checks.append(Check(f"{name}.verdict", f"Result of {name}", 0, 0, False, reason))
-    return checks
-
-
-def summarize_reports(scenarios: Sequence[Scenario], reports: Sequence[Report]) -> Summary:
-    """Summarize `reports`, which has equally many consecutive runs for each of the `scenarios`."""
-    seeds = len(reports) // len(scenarios)
-    if not seeds:
-        return Summary("Not decided", ["Nothing was graded. The argument seeds= has no seeds."])
-    by_scenario = [reports[first : first + seeds] for first in range(0, len(reports), seeds)]
-    by_seed = []
-    for index in range(seeds):
-        graded = list(map(GradedScenario, scenarios, reports[index::seeds], strict=False))
-        by_seed.append(merge_reports(graded, reports[index].seed))
-    names = [scenario.name for scenario in scenarios]
-    summary = summarize_grading(
-        describe_result(by_seed), list(zip(names, by_scenario, strict=True))
-    )
-    losing = [
-        RunInputs.of(scenario, worst_of(runs).seed)
-        for scenario, runs in zip(scenarios, by_scenario, strict=True)
-        if verdict_of(runs) != "passed"
-    ]
-    return with_advice(summary, losing)

@@ -79,10 +79,10 @@ def with_summary(plain: Any, summarize: "Callable[[], Summary]") -> Any:
     return summarize_frame(plain, with_footnote)
 
 
-def with_result(summarized: Any, *, has_passed: bool) -> Any:
-    """Give a table from `with_summary` the attribute `has_passed`. Its copies do not have it."""
+def with_result(summarized: Any, **attributes: object) -> Any:
+    """Give a table from `with_summary` attributes such as `has_passed`. Its copies lack them."""
     # With an assignment, pandas would warn that attributes do not create columns.
-    vars(summarized)["has_passed"] = has_passed
+    vars(summarized).update(attributes)
     return summarized
 
 

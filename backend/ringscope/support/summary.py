@@ -19,6 +19,7 @@ class Summary(NamedTuple):
         columns: The headings of the table.
         rows: The cells of the table. The last cell of a row is a reason, and may have many lines.
         footnote: A hint below the table.
+        has_text_heading: Whether the text form needs the headings, too.
     """
 
     headline: str
@@ -26,6 +27,7 @@ class Summary(NamedTuple):
     columns: Sequence[str] = ()
     rows: Sequence[Sequence[str]] = ()
     footnote: str = ""
+    has_text_heading: bool = False
 
     def as_text(self) -> str:
         """Return the summary as lines of text, with each reason indented below its row."""
@@ -33,8 +35,9 @@ class Summary(NamedTuple):
         return "\n".join(escape_unprintable(line) for part in parts for line in part.split("\n"))
 
     def _row_lines(self) -> Iterator[str]:
-        widths = [max(map(len, column)) for column in zip(*self.rows, strict=True)]
-        for *cells, reason in self.rows:
+        rows = [(*self.columns[:-1], ""), *self.rows] if self.has_text_heading else self.rows
+        widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+        for *cells, reason in rows:
             yield "  ".join(map(str.ljust, cells, widths, strict=False)).rstrip()
             yield from (f"    {line}" for line in reason.splitlines())
 

@@ -601,7 +601,10 @@ def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
     For example, `allow="loss"` permits lost messages although the node assumes none. `allow`
     replaces the scenario's `ALLOW` setting, and None keeps that setting. Raises `ScenarioError` for
     an assumption that the node does not declare.
+
+    The scenario's expectations are removed, because they are not about the runs of a search.
     """
+    scenario = scenario.without_expectations()
     if allow is None:
         return scenario
     names = [word for name in read_names("allow", allow) for word in name.split()]

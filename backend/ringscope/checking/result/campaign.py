@@ -352,6 +352,9 @@ def list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
     names_by_scenario = {name.scenario: name for name in names}
     runs = []
     for name in names:
+        if name.is_built_in:
+            runs.append(name)
+            continue
         solutions = _find_solutions(name.scenario, list(names_by_scenario))
         if not solutions:
             runs += runs_to_grade(name)

@@ -11,7 +11,12 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.checking.course.report import Check, Report, Score, Section
-from ringscope.checking.course.subject import Subject, describe_subjects, is_correct_store
+from ringscope.checking.course.subject import (
+    Subject,
+    describe_subjects,
+    is_correct_store,
+    subject_of,
+)
 from ringscope.checking.result.campaign import grade_seed
 from ringscope.checking.result.decision import Result
 from ringscope.checking.result.text import WORDS, describe_result
@@ -22,6 +27,7 @@ from ringscope.checking.result.verdict import (
     worst_outcome,
 )
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.support.phrasing import pluralize
 from ringscope.support.testcases import BUILT_IN
 
@@ -108,6 +114,34 @@ class SuiteTable(msgspec.Struct, frozen=True):
         verdict = worst_outcome(cell.outcome for cell in cells)
         return cls(verdict, _summarize(verdict, stores, cells), tests, stores, cells)
 
+    def as_text_rows(self) -> list[list[str]]:
+        """Return the table as rows of text: the headings, one row per test, and the totals."""
+        cells = {(cell.test, cell.store): cell for cell in self.cells}
+        width = len(str(max((store.max for store in self.stores), default=0)))
+        rows = [["test", "points", *(store.name for store in self.stores)]]
+        for test in self.tests:
+            found = (cells.get((test.name, store.name)) for store in self.stores)
+            results = [_describe_cell(cell, width) if cell else "-" for cell in found]
+            rows.append([test.name, str(test.max or "-"), *results])
+        totals = [f"{store.points:{width}} of {store.max}" for store in self.stores]
+        return [*rows, ["total", str(sum(test.max for test in self.tests)), *totals]]
+
+
+def list_runs(scenarios: Sequence[Scenario], seeds: Sequence[int | None]) -> list[RunInputs]:
+    """Return a run of each scenario with each seed. None stands for the scenario's own seed.
+
+    Raises `ScenarioError` if two different tests would share a cell of the table.
+    """
+    distinct: dict[tuple[str, Subject], Scenario] = {}
+    for scenario in scenarios:
+        first = distinct.setdefault((scenario.name, subject_of(scenario)), scenario)
+        if first.text != scenario.text:
+            raise ScenarioError(
+                f"two different tests are called {scenario.name}, so they would share a row of "
+                "the table; rename one of the files"
+            )
+    return [RunInputs.of(scenario, seed) for scenario in distinct.values() for seed in seeds]
+
 
 def grade_run(run: RunInputs) -> Report:
     """Grade one run. This may be called in a worker process."""
@@ -166,6 +200,13 @@ def _new_cell(store: str, graded: Sequence[tuple[RunInputs, Report]]) -> SuiteCe
     )
 
 
+def _describe_cell(cell: SuiteCell, width: int) -> str:
+    text = f"{cell.points if cell.max else '-':>{width}} {WORDS[cell.outcome].lower()}"
+    if 0 < cell.passed_seeds < cell.seeds:
+        text += f" ({cell.passed_seeds:,} of {cell.seeds:,} seeds pass)"
+    return text
+
+
 def _new_store(name: str, subject: Subject, cells: Sequence[SuiteCell]) -> SuiteStore:
     column = [cell for cell in cells if cell.store == name]
     points = sum(cell.points for cell in column)
@@ -185,5 +226,8 @@ def _summarize(
         if store.max:
             text += f", and earns {store.points} of {pluralize(store.max, 'point')}"
         sentences.append(f"{text}.")
+    seeds = max((cell.seeds for cell in cells), default=1)
+    if seeds > 1:
+        sentences.append(f"A test has to pass with all {seeds:,} seeds.")
     sentences.append(describe_subjects([store.subject for store in stores]))
     return " ".join(sentences).strip()

@@ -122,6 +122,8 @@ def describe_result(reports: Sequence[Report]) -> ResultLine:
         else:
             brief = headline
             headline += f" ({points})"
+        if graded:
+            parts.append(_describe_checks(report).text)
     elif has_full_points and (is_failed_grade or result.cause in ("bug", "code")):
         headline += f", although the tests give {_count_points(report)}"
     elif is_course_grade:
