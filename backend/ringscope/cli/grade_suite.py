@@ -60,7 +60,7 @@ def grade_suite(
     else:
         _print_table(table)
         _print_details(table, names, shows_checks=shows_checks)
-        print_result(table.summary.replace(". ", ".\n", 1))
+        print_result(table.summary.replace(" Tested code:", "\nTested code:", 1))
     return table.verdict
 
 

@@ -192,12 +192,15 @@ def _observe_operation(state: ConditionState, number: str, deed: str) -> Observa
     if ended.outcome == "success" and has_value and ended.value is not None:
         ending = f"returned {_quote(ended.value)}"
     elif ended.logged == "fail":
-        ending = "was logged as failed, which counts as a timeout because the key allowed it"
+        ending = "was logged as failed. That counts as a timeout, because the key allowed it"
+    elif ended.logged == "unclear":
+        ending = "was logged as failed. It is not known whether that means a refusal or a timeout"
     holds = deed in ("starts", "ends") or ended.outcome == _OUTCOMES[deed]
     observation = Observation(holds, f"{subject} {ending}.", True, transaction, ended.key or None)
-    if ended.logged == "unclear" and deed != "starts":
-        return _unknown(f"{subject} has no clear result in the log of the code.", observation)
-    return observation
+    if ended.line and deed not in ("starts", "ends"):
+        return _unknown(f"{subject} could not be matched to a result in the log.", observation)
+    is_unclear = ended.logged == "unclear" and deed in ("fails", "times out")
+    return observation._replace(is_known=not is_unclear)
 
 
 def _observe_answer(state: ConditionState, number: str, value: str) -> Observation:

@@ -114,7 +114,7 @@ class ExpectationTracker:
         if start.transaction in self._state.ended:
             facts = (_as_fact(answer, start.transaction) for answer in expectation.answers)
             observations = [observe_fact(fact, self._state) for fact in facts]
-            return _as_decision(max(observations, key=lambda found: found.is_true), tick)
+            return _as_decision(max(observations, key=_rank), tick)
         if tick < expectation.last:
             return None
         seen = "The run ended before the operation did. Raise TICKS."
@@ -142,6 +142,13 @@ class ExpectationTracker:
 
 def _as_decision(observation: Observation, tick: int) -> _Decision:
     return _Decision(observation.is_true if observation.is_known else None, tick, observation)
+
+
+def _rank(observation: Observation) -> int:
+    """Order the alternatives of `or`: one that holds is best, and then one that might hold."""
+    if not observation.is_known:
+        return 1
+    return 2 if observation.is_true else 0
 
 
 def _as_fact(answer: Answer, transaction: int) -> Fact:

@@ -28,7 +28,7 @@ from ringscope.checking.result.verdict import (
 )
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError
-from ringscope.support.phrasing import pluralize
+from ringscope.support.phrasing import pluralize, verb
 from ringscope.support.testcases import BUILT_IN
 
 
@@ -218,14 +218,17 @@ def _summarize(
     verdict: GradingVerdict, stores: Sequence[SuiteStore], cells: Sequence[SuiteCell]
 ) -> str:
     sentences = [f"{WORDS[verdict]}."]
-    for store in stores:
-        outcomes = [cell.outcome for cell in cells if cell.store == store.name]
-        text = (
-            f"{store.name} passes {outcomes.count('passed')} of {pluralize(len(outcomes), 'test')}"
-        )
-        if store.max:
-            text += f", and earns {store.points} of {pluralize(store.max, 'point')}"
+    if len(stores) == 1:
+        passed = sum(cell.outcome == "passed" for cell in cells)
+        text = f"{passed} of {pluralize(len(cells), 'test')} {verb(passed, 'passes', 'pass')}"
+        if stores[0].max:
+            text += f", for {stores[0].points} of {pluralize(stores[0].max, 'point')}"
         sentences.append(f"{text}.")
+    else:
+        passed = sum(store.outcome == "passed" for store in stores)
+        sentences.append(
+            f"{passed} of {len(stores)} stores {verb(passed, 'passes', 'pass')} every test."
+        )
     seeds = max((cell.seeds for cell in cells), default=1)
     if seeds > 1:
         sentences.append(f"A test has to pass with all {seeds:,} seeds.")
