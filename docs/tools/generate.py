@@ -245,7 +245,7 @@ The oldest are deleted. Guests' uploads are counted separately. |
 | job | jobs at the same time | limits of each job |
 |---|---|---|
 | gradings of scenarios | {jobs}, and {queued} more wait their turn | \
-{grade_files} scenarios, {grade_cells:,} runs, \
+{grade_files} scenarios, {grade_nodes} nodes, {grade_cells:,} runs, \
 {grade_peers:,} peers, {grade_seconds:,.0f} s of processor time |
 | failure searches | {hunts} | {hunt_peers} peers, {hunt_seconds:.0f} s |
 | experiments | {experiments} | {experiment_runs:,} runs, \

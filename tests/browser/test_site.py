@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
-from tests.browser.workbench import expect_text
+from tests.browser.workbench import expect_check_in_sight, expect_text
 
 from ringscope.benchmarks.site import READY, ask_engine, differences, static_host
 from ringscope.checking.course.debug_log import DebugLog
@@ -107,6 +107,19 @@ def test_course_page_of_the_static_site_grades_a_node(browser: Browser, static_s
         drop(page, {"mine.py": f"{gossip}# This is my own version.\n"})
         press(page, "Grade my node")
         expect(page.locator("h1[data-outcome]")).to_contain_text("Passed (90 of 90 points)")
+
+
+@pytest.mark.release
+def test_static_site_grades_dropped_tests(browser: Browser, static_site: Path) -> None:
+    test = "MAX_NNB: 4\nTICKS: 60\nAT 30 CREATE tea black\nAT 40 READ tea EXPECT value {}\n"
+    with static_host(static_site) as (address, _), browser.new_context() as context:
+        page = context.new_page()
+        page.goto(address)
+        expect(page.locator(READY)).to_be_attached()
+        drop(page, {"a.conf": test.format("black"), "b.conf": test.format("red")})
+        expect(page.locator("[data-total-of]")).to_have_text("1 of 2 Failed")
+        page.locator("td[data-outcome=failed]").get_by_role("link").click()
+        expect_check_in_sight(page, "b.line-4", "failed")
 
 
 def is_told_why_nothing_starts(browser: Browser, site: Path) -> None:

@@ -100,9 +100,10 @@ class ServerLimits:
     events: int = 20_000  # events in one answer
     facts: int = 1_000_000  # changes of member lists in these events
     # Gradings of scenarios
-    grade_files: int = 32
+    grade_files: int = 200
+    grade_nodes: int = 20
     grade_peers: int = MAX_MEMBERSHIP_PEERS
-    grade_cells: int = 7_000  # scenarios times seeds
+    grade_cells: int = 7_000  # scenarios times nodes times seeds
     at_once: int = 5  # by default, a request waits for a grading with up to this many seeds
     jobs: int = 2  # concurrent gradings
     grade_seconds: float = 1800.0

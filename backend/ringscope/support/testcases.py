@@ -63,15 +63,14 @@ def shipped_nodes() -> dict[str, Path]:
 
 def list_tests(folder: Path) -> list[Path]:
     """Return the scenario files directly in `folder`, sorted so that t2 comes before t10."""
-
-    def order(path: Path) -> list[str]:
-        return [part.zfill(20) if part.isdecimal() else part for part in _split_digits(path.name)]
-
-    return sorted((path for path in folder.iterdir() if is_test_name(path.name)), key=order)
+    tests = (path for path in folder.iterdir() if is_test_name(path.name))
+    return sorted(tests, key=lambda path: rank_test(path.name))
 
 
-def _split_digits(name: str) -> list[str]:
-    return re.split(r"(\d+)", name.casefold())
+def rank_test(name: str) -> list[str]:
+    """Return the key by which the file `name` is sorted among the tests of a suite."""
+    parts = re.split(r"(\d+)", name.casefold())
+    return [part.zfill(20) if part.isdecimal() else part for part in parts]
 
 
 def is_test_name(name: str) -> bool:

@@ -49,6 +49,8 @@
         {#snippet children(Page)}<Page {node} />{/snippet}
       </Lazy>{/key}
   {/await}
+{:else if route?.name === "suite"}
+  <Lazy code={import("./SuitePage.svelte")} {onshown}>{#snippet children(Page)}<Page job={route.job} />{/snippet}</Lazy>
 {:else if route?.name === "run"}
   <Lazy code={import("./RunPage.svelte")} {onshown}>{#snippet children(Page)}<Page {route} />{/snippet}</Lazy>
 {:else if route?.name === "compare"}

@@ -3,15 +3,21 @@
   import { chosenFiles, droppedFiles, type FileWithPath } from "../grade/files";
   import { upload } from "../grade/upload.svelte";
   import { openLesson } from "../learn/customLessons";
+  import { IS_SITE } from "../routing/routes";
   import { ApiError, UNAUTHORIZED } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { scenarioLoader } from "../run/scenarioLoader.svelte";
   import { fileOpener, recognize } from "../run/userFiles";
   import Modal from "../ui/Modal.svelte";
   import { showToast } from "../ui/toasts.svelte";
+  import { suite } from "./suite.svelte";
+  import { isSuite, listTestFiles } from "./suiteFiles";
 
   /** If there are more files than this, they are treated as submissions to grade. */
   const MAX_CHOICES = 24;
+  const UPLOADED_CODE = IS_SITE
+    ? "Drop this file alone to load its node. Then choose the node as a store."
+    : "A server never runs a node from an upload. To add it to the table, pass it to ringscope serve.";
   type PlayableFile = FileWithPath & { readonly kind: string };
 
   let isDragging = $state(false);
@@ -38,6 +44,7 @@
     if (nodeOnPage.edit && first && !more.length && /\.py$/i.test(first.name)) return nodeOnPage.edit(first);
     let found: readonly PlayableFile[] = [];
     try {
+      if (await isSuite(await dropped)) return gradeSuite(await dropped);
       found = await playable(await dropped);
     } catch (error) {
       // Other errors are left to the upload below. For this error, the upload would prompt for the token a second time.
@@ -47,6 +54,13 @@
     choices = found;
     if (found.length === 1) open(found[0]!);
     if (!found.length) void upload.start(dropped);
+  }
+
+  function gradeSuite(files: readonly FileWithPath[]) {
+    choices = [];
+    const code = files.find(({ path }) => /\.py$/i.test(path));
+    if (code) showToast(UPLOADED_CODE, `${code.file.name} is not graded`, "bad");
+    void suite.grade({ kind: "files", files: listTestFiles(files) });
   }
 
   /** Return the scenarios, recordings and lessons among the files, or [] if the files include something to grade. */
@@ -76,7 +90,7 @@
 />
 {#if isDragging}
   <div class="veil" aria-hidden="true">
-    <p>Drop a scenario to run it, a lesson to open it, or logs, a folder or an archive to grade them</p>
+    <p>Drop a scenario to run it, a lesson to open it, or tests, logs, a folder or an archive to grade them</p>
   </div>
 {/if}
 {#if choices.length}

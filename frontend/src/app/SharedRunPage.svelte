@@ -5,11 +5,12 @@
   import { IS_SITE, parseUrl, ROOT, type RunRoute, runRoute } from "../routing/routes";
   import { router } from "../routing/router.svelte";
   import { checkText, problem, readFiles, readRuns, ApiError, startRun } from "../run/api";
+  import { testLinesOf } from "../run/confSettings";
   import { download } from "../ui/download";
   import Header from "../ui/Header.svelte";
   import { showToast } from "../ui/toasts.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
-  import type { Problem } from "../wire";
+  import type { Problem, RunInfo } from "../wire";
 
   let { encoded }: { encoded: string } = $props();
   let trouble: Problem | null = $state(null);
@@ -30,9 +31,16 @@
 
   async function play(shared: SharedRun) {
     const route = parseUrl(`${ROOT}/runs/shared`, shared.view) as RunRoute;
-    const tick = route.tick ?? 0;
-    const run_id = shared.run_id ?? (await checkText(shared.name, shared.conf)).run_id;
-    const known = (await readRuns()).find((run) => run_id !== "" && run.run_id === run_id && run.tick >= tick);
+    let tick = route.tick ?? 0;
+    let run_id = shared.run_id;
+    if (run_id === undefined) {
+      const checked = await checkText(shared.name, shared.conf);
+      run_id = checked.run_id;
+      tick = Math.min(tick, checked.ticks);
+    }
+    // Two tests with different expectations can have the same run id.
+    const isSame = (run: RunInfo) => run.run_id === run_id && testLinesOf(run.scenario) === testLinesOf(shared.conf);
+    const known = (await readRuns()).find((run) => run_id !== "" && isSame(run) && run.tick >= tick);
     const run = known ?? (await startRun({ name: shared.name, text: shared.conf, tick, paused: true, run_id }));
     if (closed) return;
     router.replace(runRoute(run.id, { ...route, tick: tick < run.tick ? tick : null }));

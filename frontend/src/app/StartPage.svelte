@@ -1,7 +1,7 @@
 <script lang="ts">
   /** The start page. It offers scenarios to run, links to lessons and grading, and lists the recent runs. */
   import { onMount } from "svelte";
-  import { COURSE, IS_SITE, ROOT, runRoute } from "../routing/routes";
+  import { COURSE, IS_SITE, ROOT, runRoute, SUITE } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { readRuns, readScenarios, ApiError } from "../run/api";
   import { runTitle } from "../run/family";
@@ -95,11 +95,14 @@
           <Icon name="play" size={0.875} /> Run {servedNode.source}
         </button>
       {/if}
+      <a {...link(SUITE)}><Icon name="check" /> Test with a suite</a>
       {#if playing}<a class="watch" {...link(runRoute(playing.id))}>
           <Icon name="play" size={0.875} /> Watch {runTitle(playing)}
         </a>{/if}
     </div>
-    <p class="quiet small hint">Or drop the file on this page. You can also drop logs, lessons and zip files.</p>
+    <p class="quiet small hint">
+      Or drop the file on this page. You can also drop a folder of tests, logs, lessons and zip files.
+    </p>
     {#if !IS_SITE}<OwnCode />{/if}
     <div class="picture"><HeroRing /></div>
   </section>

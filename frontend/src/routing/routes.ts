@@ -164,6 +164,8 @@ export type Route =
   | { readonly name: "start" }
   /** The grades in the course's scenarios. Without `node`, the served code or the built-in store is graded. */
   | { readonly name: "course"; readonly node?: string }
+  /** The table of tests by stores. `job` is the id of its grading, or null for the form that starts one. */
+  | { readonly name: "suite"; readonly job: string | null }
   | RunRoute
   | GradeRoute
   | CompareRoute
@@ -186,6 +188,7 @@ export const DEFAULT_FOCUS: Focus = read(FOCUS, new URLSearchParams());
 
 export const START: Route = { name: "start" };
 export const COURSE: Route = { name: "course" };
+export const SUITE: Route = { name: "suite", job: null };
 export const LESSONS: Route = { name: "learn", lesson: null };
 export const runRoute = (run: string, overrides: Partial<RunRoute> = {}): RunRoute => ({
   tick: null,
@@ -219,6 +222,7 @@ export function parseUrl(path: string, search: string, hash = ""): Route | null 
     return id === null ? START : { name: "run", run: id, ...read(TICK, query), ...read(FOCUS, query) };
   if (kind === "write" && IS_SITE) return { name: "write", node: id };
   if (kind === "grade") return { name: "grade", grading: id, ...read(GRADE, query) };
+  if (kind === "suite") return { name: "suite", job: id };
   if (kind === "experiment" && id === null) return { name: "experiment", ...read(EXPERIMENT, query) };
   if (kind === "course" && id === null)
     return query.get("node") ? { name: "course", node: query.get("node")! } : COURSE;
@@ -263,6 +267,8 @@ export function serverUrl(route: Route): string {
       return `${ROOT}/`;
     case "course":
       return `${ROOT}/course${route.node ? `?node=${encodeURIComponent(route.node)}` : ""}`;
+    case "suite":
+      return buildUrl(route.job === null ? ["suite"] : ["suite", route.job], {}, route);
     case "run":
       return buildUrl(["runs", route.run], { ...TICK, ...FOCUS }, route);
     case "grade":

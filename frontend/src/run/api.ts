@@ -12,6 +12,7 @@ import type {
   ExperimentProgress,
   FaultForm,
   Frame,
+  Grading,
   Health,
   Hunt,
   Lecture,
@@ -295,6 +296,24 @@ export const readExercises = (): Promise<Exercise[]> => call("/exercises");
 /** Check the served node against one step of an exercise. Steps are numbered from 1. */
 export const checkStep = (exercise: string, step: number): Promise<StepResult> =>
   post(`/exercises/${exercise}/check`, { step });
+
+// --- suites of tests ---
+
+/** Start grading stored scenarios or texts, without waiting for the result. */
+export const gradeSuiteTexts = (
+  scenarios: readonly (string | { name: string; text: string })[],
+  nodes: readonly string[],
+): Promise<Grading> => post("/grade", { scenarios, node: nodes, wait: 0 });
+/** Start grading `.conf` files and archives of them with each of the `nodes`, without waiting for the result. */
+export function gradeSuiteFiles(files: readonly File[], nodes: readonly string[]): Promise<Grading> {
+  const body = new FormData();
+  for (const file of files) body.append("file", file);
+  for (const node of nodes) body.append("node", node);
+  return call("/grade?wait=0", { method: "POST", body });
+}
+export const readSuiteGrading = (job: string, signal: AbortSignal): Promise<Grading> =>
+  call(`/grade/${encodeURIComponent(job)}`, { signal });
+export const cancelSuiteGrading = (job: string): Promise<null> => call(`/grade/${job}`, { method: "DELETE" });
 
 // --- searches for failures ---
 

@@ -2,6 +2,9 @@
 
 export const namesNode = (text: string): boolean => /^[ \t]*NODE[ \t]*:/im.test(text);
 
+/** Return the lines of a scenario that state its test. They do not change the run or its id. */
+export const testLinesOf = (text: string): string => (text.match(/^[^#\n]*\b(EXPECT|POINTS)\b.*$/gim) ?? []).join("\n");
+
 /** Return the scenario text with `setting` set to `value`. A new setting goes below the `NODE` line or at the top. */
 export function withSetting(text: string, setting: string, value: string): string {
   const line = `${setting}: ${value}`;

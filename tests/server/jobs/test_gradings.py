@@ -80,7 +80,7 @@ def test_grading_uses_the_scenario_seed_by_default(
     library = ScenarioLibrary(storage, ServerLimits())
     workers = WorkerPool(ServerLimits(), time.runtime)
     gradings = GradingJobs(storage, library, workers, ServerLimits(), time.runtime)
-    assert gradings.start([("x", conf)], seeds).seeds == graded
+    assert gradings.start([[("x", conf)]], seeds).seeds == graded
     storage.close()
 
 
@@ -89,9 +89,9 @@ def test_grading_uses_the_scenario_seed_by_default(
     ("body", "reason"),
     [
         ({"scenarios": [conf("x"), conf("x")]}, "same name"),
-        ({"scenarios": [conf("x"), conf("y", CREATE + "SEED: 9\n")]}, "different SEED settings"),
         ({"scenarios": [conf("a?b")]}, "cannot be the name"),
-        ({"scenarios": [conf(f"x{n}") for n in range(33)]}, "at most 32"),
+        ({"scenarios": [conf(f"x{n}") for n in range(201)]}, "at most 200 scenarios"),
+        ({"node": [f"n{n}" for n in range(21)]}, "at most 20 nodes"),
     ],
 )
 def test_an_invalid_grading_is_rejected(
@@ -169,7 +169,7 @@ def test_grading_is_marked_as_failed_after_its_server_was_killed(
         return storage, GradingJobs(storage, library, workers, ServerLimits(), time.runtime)
 
     storage, gradings = opened()
-    job = gradings.start([("x", CREATE)], "1-9").job  # virtual time never runs it
+    job = gradings.start([[("x", CREATE)]], "1-9").job  # virtual time never runs it
     storage.close()
     storage, gradings = opened()
     found = gradings.find(job)

@@ -36,7 +36,9 @@ def add_note(note: str) -> None:
 
     @after_this_request
     def add_header(response: Response) -> Response:
-        response.headers.add("Ringscope-Note", quote(note, f" {punctuation}", errors="replace"))
+        header = quote(note, f" {punctuation}", errors="replace")
+        if header not in response.headers.getlist("Ringscope-Note"):
+            response.headers.add("Ringscope-Note", header)
         return response
 
 

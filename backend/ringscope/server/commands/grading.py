@@ -14,7 +14,7 @@ from ringscope.checking.result.campaign import (
     runs_to_grade,
     scenarios_to_grade,
 )
-from ringscope.checking.result.junit import grading_as_junit
+from ringscope.checking.result.junit import grading_as_junit, suite_as_junit
 from ringscope.grading.books.corrections import Correction
 from ringscope.grading.books.mark_sheet import StaffChoices
 from ringscope.grading.books.proposal import Proposal
@@ -26,22 +26,24 @@ from ringscope.server.commands.scenario_choice import (
     ConfName,
     ConfText,
     Membership,
-    NodeName,
     check_empty_node,
     choose_scenario,
+    is_built_in,
     served_run,
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
+from ringscope.server.jobs.gradings import SuiteRequest
 from ringscope.server.jobs.omitted_corrections import Decision, StaffDecisions
 from ringscope.server.jobs.reports import BOOK_REPORTS, SMALL_REPORT_BYTES, BookFormat, logs_report
-from ringscope.server.problems import as_invalid, conflict, invalid
+from ringscope.server.problems import as_invalid, bad_request, conflict, invalid
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading
 from ringscope.server.wire.gradings import Grading
 from ringscope.server.wire.submissions import LogGrading, LogLines
 from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, ScenarioError
 from ringscope.support.phrasing import pluralize
+from ringscope.support.testcases import SUITE_DIR, list_tests
 
 LineNumber = Annotated[int, Meta(ge=1, le=2**53)]
 #: The longest time that a request may wait for a grading, in seconds.
@@ -66,7 +68,19 @@ Scenarios = (
     | UnsetType
 )
 StoredNames = (
-    Annotated[Sequence[str] | str, Meta(description="names of stored scenarios")] | UnsetType
+    Annotated[
+        Sequence[str] | str,
+        Meta(description="names of stored scenarios; suite stands for the shipped suite"),
+    ]
+    | UnsetType
+)
+_NodeName = Annotated[str, Meta(max_length=64)]
+NodeNames = (
+    Annotated[
+        Sequence[_NodeName] | _NodeName,
+        Meta(description="nodes to grade: those that the server has loaded, or built-in"),
+    ]
+    | None
 )
 GradingId = Annotated[str, Meta(description="id of the grading")]
 Column = Annotated[
@@ -127,7 +141,7 @@ def grade_scenarios(
     scenario: StoredNames = UNSET,
     text: ConfText = None,
     name: ConfName = None,
-    node: NodeName = None,
+    node: NodeNames = None,
     membership: Membership = None,
 ) -> Grading:
     """Grade one or more scenarios, and get the verdict.
@@ -135,6 +149,9 @@ def grade_scenarios(
     Send a .conf as `file`, or the name of a stored scenario as `scenario`. The JSON body `{}`, or
     no body, grades the course's seven scenarios. In the response, `verdict` is `passed`, `failed`
     or `undecided`, and `summary` gives the cause.
+
+    To grade a suite, repeat `file` or send a zip of the folder, and repeat `node`. If a scenario
+    has expectations or there are several nodes, `table` has the result of each test for each store.
 
     If the grading takes longer than `wait` seconds, the status is 202 and `verdict` is null. Then
     poll `GET /api/grade/{job}`.
@@ -144,19 +161,21 @@ def grade_scenarios(
     if seed is not None:
         seeds = str(seed)
     given = _list_given_scenarios(scenario, scenarios, text, name)
-    check_empty_node(server, node, given)
-    if not (given or node or membership) and (scenario, scenarios) != (UNSET, UNSET):
+    nodes = _list_nodes(server, node, given)
+    if not (given or nodes or membership) and (scenario, scenarios) != (UNSET, UNSET):
         raise invalid(
             "the list of scenarios is empty; specify at least one scenario, or omit the list to "
             "grade the course's scenarios"
         )
-    server.gradings.check_count(len(given))
-    if membership and not (given or node):
-        given = [Conf(test, server.library.shipped_text(test)) for test in COURSE_SCENARIOS]
-    files = _list_files_to_grade(server, given, node, membership)
-    if node and not files:
-        files = _scenarios_of_node(server, node, membership)
-    grading = server.gradings.start(files, seeds, _list_replaced_by_uploads(server, given))
+    given = _with_shipped_suite(server, given)
+    server.gradings.check_count(len(given), len(nodes))
+    if nodes:
+        columns = [_list_files_to_grade(server, given, store, membership) for store in nodes]
+    else:
+        columns = [_list_files_to_grade(server, given, None, membership)]
+    request = SuiteRequest(nodes, _texts_by_name(server, given))
+    replaced = _list_replaced_by_uploads(server, given)
+    grading = server.gradings.start(columns, seeds, replaced, request)
     seconds = server.gradings.default_wait(grading) if wait is None else wait
     return server.gradings.wait(grading.job, seconds, server.caller.is_connected)
 
@@ -182,6 +201,41 @@ def _list_given_scenarios(
     return given
 
 
+def _list_nodes(server: Services, node: NodeNames, given: Sequence[Conf | str]) -> list[str]:
+    """Return the different nodes of a request. Raises `ProblemError` for an empty name or list."""
+    if node is None:
+        return []
+    nodes = [node] if isinstance(node, str) else list(dict.fromkeys(node))
+    if not any(nodes):
+        check_empty_node(server, "", given)
+        return []
+    if not all(nodes):
+        raise bad_request("node: one of the names is empty; give it a value, or leave it out")
+    return nodes
+
+
+def _with_shipped_suite(server: Services, given: Sequence[Conf | str]) -> list[Conf | str]:
+    """Replace the name `suite` by the shipped tests, unless a scenario has that name."""
+    expanded: list[Conf | str] = []
+    for choice in given:
+        if choice == SUITE_DIR.name and server.library.find_exactly(SUITE_DIR.name) is None:
+            expanded += [Conf(path.stem, path.read_text("utf-8")) for path in list_tests(SUITE_DIR)]
+        else:
+            expanded.append(choice)
+    return expanded
+
+
+def _texts_by_name(server: Services, given: Sequence[Conf | str]) -> dict[str, str]:
+    texts = {}
+    for choice in given:
+        if isinstance(choice, Conf):
+            conf = choice
+        else:
+            conf = choose_scenario(server, choice, None, None, must_be_current=False)
+        texts[conf.name] = conf.text
+    return texts
+
+
 def _list_replaced_by_uploads(server: Services, given: Sequence[Conf | str]) -> list[str]:
     replaced = []
     for choice in given:
@@ -196,13 +250,20 @@ def _list_files_to_grade(
     server: Services, given: Sequence[Conf | str], node: str | None, membership: str | None
 ) -> list[tuple[str, str]]:
     """Return the (name, text) pairs to grade. A served node among `given` runs the others, too."""
+    if not given:
+        return _list_course_tests(server, node, membership)
     if len(given) > 1 and not node:
         scenarios = [_load(server, choice, None, membership) for choice in given]
         if any(map(is_solution, scenarios)):
             with as_invalid(ScenarioError, "invalid-scenario"):
                 scenarios = list_scenarios_to_grade(scenarios)
             return [(scenario.name, scenario.text) for scenario in scenarios]
-    return [file for choice in given for file in _to_grade(server, choice, node, membership)]
+    files = []
+    yield_now = server.runtime.time_slice()
+    for choice in given:
+        files += _to_grade(server, choice, node, membership)
+        yield_now()
+    return files
 
 
 def _load(
@@ -229,14 +290,18 @@ def _to_grade(
     if node:
         scenario = _load(server, given, None, None)
         if scenarios_to_grade([scenario]) != [scenario]:  # `given` stands for the course's tests.
-            return _scenarios_of_node(server, node, membership)
+            return _list_course_tests(server, node, membership)
     scenarios = scenarios_to_grade([_load(server, given, node, membership)])
     return [(scenario.name, scenario.text) for scenario in scenarios]
 
 
-def _scenarios_of_node(
-    server: Services, node: str, membership: str | None
+def _list_course_tests(
+    server: Services, node: str | None, membership: str | None
 ) -> list[tuple[str, str]]:
+    """Return the (name, text) pairs that grade `node`, or the built-in store if that is None."""
+    if node is None or is_built_in(server, node):
+        tests = [Conf(name, server.library.shipped_text(name)) for name in COURSE_SCENARIOS]
+        return _list_files_to_grade(server, tests, None, membership)
     with as_invalid(ScenarioError, "invalid-scenario"):
         runs = runs_to_grade(served_run(server, node, membership))
         return [(run.scenario.name, run.scenario.text) for run in runs]
@@ -252,7 +317,7 @@ def grade_for_ci(
     scenario: StoredNames = UNSET,
     text: ConfText = None,
     name: ConfName = None,
-    node: NodeName = None,
+    node: NodeNames = None,
     membership: Membership = None,
     form: _JunitFormat = "junit",
 ) -> str:
@@ -276,7 +341,10 @@ def _junit(grading: Grading, form: _JunitFormat) -> str:
     if grading.state != "done":
         reason = grading.error or f"it has done {grading.done} of {grading.total} runs"
         raise conflict(f"grading {grading.job} is {grading.state}: {reason}", "not-done")
-    return grading_as_junit(grading.reports, for_jenkins=form == "jenkins")
+    for_jenkins = form == "jenkins"
+    if grading.table is not None:
+        return suite_as_junit(grading.table, for_jenkins=for_jenkins)
+    return grading_as_junit(grading.reports, for_jenkins=for_jenkins)
 
 
 @rest("GET /api/grade/<job>")

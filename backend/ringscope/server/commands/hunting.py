@@ -15,6 +15,7 @@ from ringscope.server.commands.scenario_choice import (
     StoredName,
     check_empty_node,
     choose_scenario,
+    is_built_in,
     served_run,
 )
 from ringscope.server.commands.table import rest
@@ -63,7 +64,8 @@ def start_hunt(
     """Search for runs that violate a guarantee, by adding random faults and operations."""
     check_empty_node(server, node, [scenario])
     faults = [name for name in faults if name]
-    if node and scenario is None and text is None:
+    has_scenario = scenario is not None or text is not None
+    if node and not has_scenario and not is_built_in(server, node):
         text = _scenario_text_of(server, node)
     conf = choose_scenario(server, scenario, text, name, node, membership, "hunt", rules)
     server.library.check_name(conf.name)

@@ -15,6 +15,7 @@ _EXAMPLES = {
     "List the scenarios": "curl $api/scenarios",
     "Grade stored scenarios, and read `verdict`": "curl -d scenario=mine,other $api/grade",
     "Grade a file, for CI": "curl -F file=@mine.conf -F seeds=1-5 $api/grade/junit.xml",
+    "Grade a suite, and read `table`": "curl -F file=@tests.zip -F node=built-in $api/grade",
     "Grade the course's seven scenarios": "curl -X POST $api/grade",
     "Grade a log": "curl -F log=@dbg.log -F conf=read $api/grade-log",
     "Start a run, shown at /runs/{id}": "curl -d scenario=mine -d seed=7 $api/runs",

@@ -17,6 +17,7 @@ from ringscope.grading.submissions.current_grade import Standing
 from ringscope.peers.python.loading.files import find_node
 from ringscope.server.commands.current_files import check_files_of_run, check_served_node
 from ringscope.server.commands.runs import RunId
+from ringscope.server.commands.scenario_choice import is_built_in
 from ringscope.server.commands.table import event, rest
 from ringscope.server.jobs.node_checks import check_exercise_step, check_node_determinism
 from ringscope.server.problems import ProblemError, as_invalid, conflict, invalid, not_found
@@ -100,6 +101,8 @@ class NodeScenario(msgspec.Struct, frozen=True):
 @rest("GET /api/nodes/<node>/course")
 def list_course_scenarios(server: Services, node: _NodeName) -> list[NodeScenario]:
     """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
+    if is_built_in(server, node):
+        return [NodeScenario(name, server.library.shipped_text(name)) for name in COURSE_SCENARIOS]
     check_served_node(server, node)
     with as_invalid(ScenarioError):
         tests = (run.scenario for run in server.files.name_of(find_node(node)).course_tests())
@@ -113,6 +116,8 @@ def read_standing(server: Services, node: _NodeName) -> Standing:
     The points of C++ code are provisional until the course's own test program confirms them. Repeat
     the request while `confirmation.state` is "pending".
     """
+    if is_built_in(server, node):
+        return read_course_grade(server)
     server.files.refresh(may_build=False)
     if "@" not in node:
         check_served_node(server, node)
@@ -126,7 +131,7 @@ def read_course_grade(server: Services, node: _NodeName | None = None) -> Standi
     An upload with the name of a course's scenario replaces it for the built-in store.
     """
     trusted = server.caller.trusted
-    if node is not None:
+    if node is not None and not is_built_in(server, node):
         server.files.refresh(may_build=False)
         if "@" not in node:
             check_served_node(server, node)

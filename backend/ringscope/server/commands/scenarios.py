@@ -28,6 +28,7 @@ from ringscope.server.commands.scenario_choice import (
     choose_scenario,
     has_lost_line_ends,
 )
+from ringscope.server.commands.suite_archive import is_archive_of_tests, mentions_expectation
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import (
     ANY_FILE,
@@ -157,8 +158,10 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
     file_name, data = file
     kind = kind_of(data, file_name)
     name = clean_name(file_name)
-    if kind in ("log", "archive"):
+    if kind == "log":
         return RecognizedFile(kind, name)
+    if kind == "archive":
+        return RecognizedFile(kind, name, has_expectations=is_archive_of_tests(data, server.limits))
     try:
         decoded = decode(data)
     except IntakeError as error:
@@ -170,7 +173,9 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
         with suppress(ProblemError):  # Errors are reported later, when the scenario is started.
             notes += server.library.check(saved.text, name).notes
     renamed = renaming_notes(file_name) if kind in ("scenario", "lesson") else ()
-    return RecognizedFile(kind, name, saved.text, (*renamed, *decoded.notes, *notes, *saved.notes))
+    all_notes = (*renamed, *decoded.notes, *notes, *saved.notes)
+    is_test = kind == "scenario" and mentions_expectation(saved.text)
+    return RecognizedFile(kind, name, saved.text, all_notes, has_expectations=is_test)
 
 
 @rest("GET /api/words")

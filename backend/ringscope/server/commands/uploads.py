@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Collection, Mapping
+from io import BytesIO
 from typing import Any, NamedTuple, get_args
 
 import msgspec
@@ -11,11 +12,12 @@ from werkzeug.exceptions import RequestEntityTooLarge
 
 from ringscope.grading.submissions.logs.grade import RUBRICS, Rubric
 from ringscope.server.commands.forms import MULTIPART, add_note, drop_empty_fields
+from ringscope.server.commands.suite_archive import SuiteArchive
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, bad_request, invalid, no_code
 from ringscope.server.storage.library import NAME_RULE
 from ringscope.support.intake.decoding import decode
-from ringscope.support.intake.files import IntakeError
+from ringscope.support.intake.files import ARCHIVE_FORMATS, IntakeError, format_of
 from ringscope.support.intake.recognition import clean_name, file_stem
 from ringscope.support.testcases import is_node_name
 
@@ -276,6 +278,42 @@ def _without_body(request: Request) -> dict[str, Any]:
     return {}
 
 
+def _read_tests(request: Request, limits: ServerLimits) -> dict[str, Any]:
+    """Like `_read_confs`, but an archive in a form stands for the scenarios that it contains."""
+    if request.mimetype != MULTIPART or not any(map(_is_archive, request.files.getlist("file"))):
+        return _read_confs(request, limits)
+    files = []
+    for file in _files_in_form(request, "file", *request.form):
+        if _is_archive(file):
+            files += _unpack(file, limits, has_node=any(request.values.getlist("node")))
+        else:
+            files.append(file)
+    return {"scenarios": [_conf(file, is_named=False) for file in files]}
+
+
+def _is_archive(file: FileStorage) -> bool:
+    format_name = format_of(file.read())
+    file.seek(0)
+    return format_name in ARCHIVE_FORMATS
+
+
+def _unpack(file: FileStorage, limits: ServerLimits, *, has_node: bool) -> list[FileStorage]:
+    """Return the scenarios in an archive. `has_node` says whether the request names a node."""
+    name = (file.filename or "the archive")[:80]
+    try:
+        archive = SuiteArchive.read(file.read(), limits)
+    except IntakeError as error:
+        raise invalid(f"{name}: {error}", "invalid-scenario") from None
+    # A student's zip contains the course's scenarios, which the built-in store would pass.
+    if (code := archive.find_code()) and not has_node:
+        raise invalid(
+            f"{name} contains the code {code[:80]}, but this request never runs uploaded code; "
+            "pass your code to `ringscope serve` and name it in `node`, or pass node=built-in",
+            "no-code",
+        )
+    return [FileStorage(BytesIO(test), path) for path, test in archive.tests.items()]
+
+
 def _read_one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
     is_form = request.mimetype == MULTIPART
     if is_form and (files := len(request.files.getlist("file"))) > 1:
@@ -285,7 +323,7 @@ def _read_one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
 
 _CONF_MEDIA = ("application/json", "multipart/form-data", "text/plain")
 ONE_CONF = Upload(_read_one_conf, None, _CONF_MEDIA, many=False)
-CONFS = Upload(_read_confs, None, _CONF_MEDIA)
+CONFS = Upload(_read_tests, None, _CONF_MEDIA)
 
 
 def _read_any_file(request: Request, _: ServerLimits) -> dict[str, Any]:

@@ -43,6 +43,8 @@ def pages(static: Path = STATIC_DIR, public: str = "") -> Blueprint:
     @blueprint.get("/learn/<path:_path>")
     @blueprint.get("/compare/<path:_path>")
     @blueprint.get("/course")
+    @blueprint.get("/suite")
+    @blueprint.get("/suite/<path:_path>")
     @blueprint.get("/experiment")
     @blueprint.get("/play")
     @blueprint.get("/play/")  # The static site's links end with a slash.

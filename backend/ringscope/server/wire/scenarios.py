@@ -77,6 +77,8 @@ class RecognizedFile(msgspec.Struct, frozen=True):
         text: The decoded text. It is empty for logs and archives, and if there is an `error`.
         notes: What was assumed in reading the file.
         error: Why the file could not be decoded, or null.
+        has_expectations: Whether it is a scenario with an expectation, or an archive of scenarios
+            that has such a scenario and no code or logs.
     """
 
     kind: FileKind
@@ -84,6 +86,7 @@ class RecognizedFile(msgspec.Struct, frozen=True):
     text: str = ""
     notes: Sequence[str] = ()
     error: str | None = None
+    has_expectations: bool = False
 
 
 class ConfProblem(msgspec.Struct, frozen=True):

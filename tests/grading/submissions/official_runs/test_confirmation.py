@@ -405,6 +405,13 @@ def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, sto
         assert (grading["verdict"], grading["reports"][0]["mp2"]["total"]) == ("failed", 0)
         assert 'verdict="failed"' in client.get(f"/api/grade/{job}/junit.xml").text
 
+        suite = {"scenario": "create", "node": ["built-in", "mine"], "wait": 600}
+        cells = client.post("/api/grade", json=suite).json["table"]["cells"]
+        assert [(cell["outcome"], cell["points"]) for cell in cells] == [
+            ("passed", 3),
+            ("failed", 0),
+        ]
+
 
 def test_official_crash_is_added_to_the_cause_of_the_live_run(invoke: Invoke, mp1: Path) -> None:
     edited(mp1, "MP1Node.cpp", OVERDUE, "if (false) " + OVERDUE)

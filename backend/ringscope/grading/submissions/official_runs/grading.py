@@ -79,8 +79,14 @@ def decide_grading(
     return DecidedGrading(decided, current_grades)
 
 
-def confirm_runs(runs: Sequence[RunInputs], reports: Sequence[Report]) -> list[Report]:
-    """Return the `reports`, one on each of the `runs`, with the official runs of any C++."""
+def confirm_runs(
+    runs: Sequence[RunInputs], reports: Sequence[Report], folders: Mapping[str, Path] | None = None
+) -> list[Report]:
+    """Return the `reports`, one on each of the `runs`, with the official runs of any C++.
+
+    `folders` has the path of each solution by its reference. If it is None, the paths are those
+    from which this process has loaded the solutions.
+    """
     decided = list(reports)
     indexes: dict[Scenario, list[int]] = {}
     for index, run in enumerate(runs):
@@ -102,7 +108,8 @@ def confirm_runs(runs: Sequence[RunInputs], reports: Sequence[Report]) -> list[R
             by_seed.append(merge_reports(graded, seed))
         live = current_grade_in(tests, worst_of(by_seed))
         confirmer = Confirmer(live, tests, seeds, explains=False)
-        list(confirmer.run(code._solution_path))
+        folder = code._solution_path if folders is None else folders.get(code.reference)
+        list(confirmer.run(folder))
         for test in tests:
             of_test = [reports[index] for index in indexes[test]]
             completed = with_evidence(of_test, [test], code, confirmer.evidence)
