@@ -335,8 +335,7 @@ def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
 
 @NEEDS_MAKE
 @pytest.mark.parametrize(("file", "text", "complaint"), [
-    ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nAT 9 FAIL 2", "add nodes = true"),
-    ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nKEYS: 5", "add nodes = true"),
+    ("secret.conf", "MAX_NNB: 10\nAT 60 FAIL 2", "does nothing would pass"),
     ("tests.toml", TESTS.replace("points", "point"), "unknown field `point`"),
     ("tests.toml", TESTS.replace("again", "read"), "needs a different name"),
     ("tests.toml", TESTS.replace("again", "gone"), "gone.conf: "),

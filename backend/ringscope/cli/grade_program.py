@@ -17,6 +17,7 @@ __lazy_modules__ = [
     "ringscope.grading.submissions.programs.batch",
     "ringscope.grading.submissions.programs.batch_options",
     "ringscope.grading.submissions.programs.machine_failures",
+    "ringscope.grading.submissions.programs.own_test_trial",
     "ringscope.support.intake.files",
 ]
 
@@ -58,11 +59,13 @@ from ringscope.grading.books.platform_tables import check_importable
 from ringscope.grading.submissions.programs.batch import Batch
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.machine_failures import GraderError
+from ringscope.grading.submissions.programs.own_test_trial import list_test_warnings
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.output import REPORT_MARKER, check_output
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.phrasing import join_words, pluralize
 from ringscope.support.system import missing_posix
+from ringscope.support.testcases import SUITE_DIR
 
 #: Output formats that can hold the grade of only one student.
 _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
@@ -70,6 +73,18 @@ _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
 _MAX_DETAILED_SUBMISSIONS = 3
 #: A larger --time, such as "inf", means no limit. `ulimit` and JSON need a finite number.
 _MAX_SECONDS = 1e9
+
+
+def _find_tests(context: click.Context, option: click.Parameter, path: Path | None) -> Path | None:
+    """Return the path of --tests. The word `suite` names the shipped suite, unless it is a file."""
+    if path is None:
+        return None
+    if path == Path("suite") and not path.exists():
+        return SUITE_DIR
+    click.Path(exists=True).convert(path, option, context)
+    return path
+
+
 _GRADING_OPTIONS = (
     click.option(
         "--kind",
@@ -108,8 +123,12 @@ _GRADING_OPTIONS = (
     ),
     click.option(
         "--tests",
-        type=click.Path(exists=True, dir_okay=False, path_type=Path),
-        help="Read your course's own scenarios and their points from this TOML file.",
+        type=click.Path(path_type=Path),
+        callback=_find_tests,
+        help=(
+            "Add your own tests to the course's: a folder or zip of .conf files with EXPECT and "
+            'POINTS, one such file, a TOML file that lists tests, or "suite" for the shipped suite.'
+        ),
     ),
     edition_option(NEWEST_EDITION),
     click.option(
@@ -339,6 +358,8 @@ def _grade(
     batch = Batch(submissions, options, jobs)
     if not batch.is_isolated:
         _warn_of_exposed_secrets(options)
+    test_warnings = list_test_warnings(options, submissions)
+    print_notes_and_errors(test_warnings, [])
     is_streamed = form == "json" and plan.is_each_grade_final
     in_detail = folder is None or len(submissions) <= _MAX_DETAILED_SUBMISSIONS
     grades = []
@@ -356,6 +377,8 @@ def _grade(
             advance()
     book = plan.make_book(grades, options)
     _print_closing(plan, book, form, file)
+    if test_warnings and plan.is_class:  # The report on one student may go to that student.
+        book = msgspec.structs.replace(book, notes=[*test_warnings, *book.notes])
     if folder:
         folder.write(book)
         plan.save(book.sheet, book.grades)
@@ -455,6 +478,7 @@ def autograder(context: click.Context, /, platform: str, out: Path, **values: An
     command = CommandOptions(**values)
     with _errors_as_bad_input():
         package = make_autograder(platform, command, _list_given(context, values))
+    print_notes_and_errors(package.warnings, [])
     out.write_bytes(package.content)
     click.echo(f"Wrote {out}. {target.next_step}")
     if not package.kinds:

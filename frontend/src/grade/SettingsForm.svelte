@@ -128,7 +128,7 @@
     {/if}
     <FileField
       name="Tests"
-      hint="your own .toml file and its scenarios (--tests){kept}"
+      hint="your .conf files with EXPECT lines, and any tests.toml (--tests){kept}"
       button="Choose files"
       many
       bind:files={settings.tests}

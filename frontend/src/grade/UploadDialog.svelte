@@ -42,6 +42,9 @@
         {:else if phase.name === "sending"}{Math.round(phase.share * 100)} % sent
         {:else}Upload complete; {phase.name}…{/if}
       </p>
+      {#if phase.name === "building"}
+        {#each phase.warnings as warning, index (index)}<p class="notice doubtful wrap" role="status">{warning}</p>{/each}
+      {/if}
     {/if}
   </Modal>
 {/if}

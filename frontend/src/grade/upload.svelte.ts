@@ -21,7 +21,8 @@ import { staff } from "./staff.svelte";
 
 export type Phase =
   | { readonly name: "idle" }
-  | { readonly name: "packing" | "building"; readonly done: number; readonly of: number }
+  | { readonly name: "packing"; readonly done: number; readonly of: number }
+  | { readonly name: "building"; readonly done: number; readonly of: number; readonly warnings: readonly string[] }
   | { readonly name: "sending"; readonly share: number }
   | { readonly name: "reading" | "grading" }
   | { readonly name: "confirming"; readonly refusal: Problem | null }
@@ -190,7 +191,7 @@ class Upload {
     if (settings.work === "logs") return this.finish(await this.send(path, form, signal));
     let grading: ProgramGrading = await this.send(path, form, signal);
     while (grading.state === "running") {
-      this.phase = { name: "building", done: grading.done, of: grading.total };
+      this.phase = { name: "building", done: grading.done, of: grading.total, warnings: grading.warnings ?? [] };
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
       grading = await readProgramGrading(grading.job);
       if (signal.aborted) return void (await cancelProgramGrading(grading.job));

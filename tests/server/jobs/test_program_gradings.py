@@ -11,11 +11,12 @@ from flask.testing import FlaskClient
 from tests.cli.test_grade_program import BROKEN
 from tests.grading.submissions.programs.conftest import GOLDEN, MAKEFILE, NEEDS_MAKE
 from tests.server.conftest import application
-from tests.waiting import PATIENCE
+from tests.waiting import PATIENCE, wait_until
 
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
 from ringscope.server.web.factory import Config
+from ringscope.support.testcases import NODES_DIR
 
 READ_LOG = (GOLDEN / "read.log").read_text()
 CLASS = {
@@ -83,6 +84,31 @@ def test_uploaded_tests_cannot_name_a_file_of_the_server(
     tests = {"tests.toml": f"[[test]]\nconf = '{conf}'\npoints = 1"}
     answer = client.post("/api/grade-program", data=form(file=CLASS, tests=tests))
     assert (answer.status_code, "is missing from the files" in answer.text) == (422, True)
+
+
+@pytest.mark.slow
+def test_uploaded_suite_warns_staff_first_and_stays_hidden_from_students(
+    client: FlaskClient,
+) -> None:
+    start = "MAX_NNB: 4\nTICKS: 60\nPOINTS: 5\nAT 20 CREATE tea black\nAT 30 READ tea EXPECT value "
+    tests = {
+        "a.conf": f"{start}black",
+        "b.conf": f"{start}purple",
+        "tests.toml": "official = false",
+    }
+    work = {"Ann/store.py": (NODES_DIR / "store.py").read_text()}
+    started = client.post("/api/grade-program?runs=1", data=form(file=work, tests=tests)).json
+    assert started is not None
+    [warning] = started["warnings"]
+    assert (started["done"], "purple" in warning) == (0, True)
+    path = f"/api/grade-program/{started['job']}"
+    wait_until(lambda: client.get(path).get_json()["state"] != "running", "the grading ends")
+    [grade] = client.get(path).get_json()["book"]["grades"]
+    assert (grade["points"], grade["max"]) == (5, 10)
+    grading = client.get(f"/api/grade-log/{started['grading']}").get_json()
+    assert warning in grading["remarks"]
+    page = client.get(f"/api/grade-log/{grading['sets'][0]['page']}")
+    assert (page.status_code, "purple" in page.text) == (200, False)
 
 
 GUEST = {"Ringscope-Guest": "a" * 16}

@@ -66,6 +66,7 @@ UNLUCKY = Defect("unlucky", "The grader misreads a correct log")
 FAILED_LOG = Defect("failed-log", "Peers write to the log after they have failed")
 NO_CAUSE = Defect("no-cause", "The log does not show why points were lost")
 UNEXPLAINED = Defect("unexplained", "Tests whose results Ringscope cannot explain")
+UNMET_EXPECTATION = Defect("unmet-expectation", "An expectation of a test does not hold")
 HIDDEN_TEST = Defect("hidden-test", "Hidden tests")
 
 # --- The first steps from a template --------------------------------------------------------------

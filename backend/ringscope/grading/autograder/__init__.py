@@ -117,8 +117,9 @@ def autograder_zip(
     """
     if platform.is_public and any(test.hidden for test in tests.test):
         raise IntakeError(
-            "on this platform, students can read all files in the package; set hidden = false for "
-            "each test, or grade the hidden tests with grade-program after the deadline"
+            "on this platform, students can read all files in the package; write hidden = false "
+            "at the top of your tests.toml (in a folder of tests, add this file), or grade the "
+            "hidden tests with grade-program after the deadline"
         )
     # The zip is assembled in memory, because Windows forbids some file names and confuses names
     # that differ only in case.
@@ -171,7 +172,8 @@ def _toml(tests: OwnTests) -> bytes:
 
     The values are encoded as JSON, which is also valid TOML for these types.
     """
-    lines = [b"official = " + msgspec.json.encode(tests.official)]
+    # The trial is made when the package is built. Students must not see its warnings.
+    lines = [b"official = " + msgspec.json.encode(tests.official), b"trial = false"]
     for test in tests.test:
         fields = [field for field in msgspec.structs.asdict(test).items() if field[1] is not None]
         lines += [b"[[test]]", *(f"{k} = ".encode() + msgspec.json.encode(v) for k, v in fields)]

@@ -10,7 +10,8 @@ from ringscope.checking.course.official import Assignment
 from ringscope.grading.submissions.assignment import CountedAttempt, Language
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.discovery import read_skeleton
-from ringscope.grading.submissions.programs.own_tests import OwnTests, read_own_tests
+from ringscope.grading.submissions.programs.own_test_files import read_own_tests
+from ringscope.grading.submissions.programs.own_tests import OwnTests
 from ringscope.grading.submissions.programs.program_grade import CountedRun
 from ringscope.grading.submissions.programs.staff_mp1 import read_staff_mp1
 
@@ -87,8 +88,9 @@ class CommandOptions:
         secrets: list[Path] = []
         if self.tests:
             tests = read_own_tests(self.tests)
-            scenarios = [self.tests.parent / test.conf for test in tests.test]
-            secrets = [self.tests, *scenarios]
+            folder = self.tests if self.tests.is_dir() else self.tests.parent
+            scenarios = [folder / test.conf for test in tests.test]
+            secrets = list(dict.fromkeys([self.tests, *scenarios]))
         return options._replace(
             counted=self.count,
             edition=self.edition,

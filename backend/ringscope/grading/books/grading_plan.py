@@ -168,7 +168,7 @@ class GradingPlan:
             "programs",
             list_assignments(command.kind, skeleton),
             skeleton=skeleton.resolve().name if skeleton else "",
-            tests=command.tests.name if command.tests else "",
+            tests=command.tests.resolve().name if command.tests else "",
             attempt=command.attempt,
             language=language,
             logs=command.logs,

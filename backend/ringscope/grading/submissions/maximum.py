@@ -36,5 +36,7 @@ def compute_maxima(
         if tests is None or tests.official:
             maxima[kind] += sum(map(max_points_of, names))
         if tests:
-            maxima[kind] += sum(test.points for test in tests.test if test.assignment == kind)
+            maxima[kind] += sum(
+                test.points for test in tests.test if test.applies_to(kind, is_node=True)
+            )
     return maxima

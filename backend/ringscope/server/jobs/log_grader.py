@@ -254,7 +254,9 @@ class UploadArchiver:
         whole = LogGrading(self._id, self._created, grades, rules, problems=problems, sheet=sheet)
         if self._class_book:
             yield self._class_book.pack(kept_logs)
-        yield to_store(msgspec.structs.replace(whole, notes=self._notes), book)
+        notes = [*book.notes, *self._notes] if book else self._notes
+        # For a class, `to_store` adds more remarks.
+        yield to_store(msgspec.structs.replace(whole, notes=notes, remarks=notes), book)
 
     def _find_stored_logs(self, graded: GradedLogSet, page: str) -> Sequence[LogOf]:
         row = self._earlier.get((graded.path, graded.kind))

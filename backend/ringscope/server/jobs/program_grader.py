@@ -25,7 +25,9 @@ from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.discovery import read_skeleton
 from ringscope.grading.submissions.programs.janitor import Janitor
 from ringscope.grading.submissions.programs.machine_failures import GraderError
-from ringscope.grading.submissions.programs.own_tests import OwnTests, read_own_tests
+from ringscope.grading.submissions.programs.own_test_files import read_uploaded_tests
+from ringscope.grading.submissions.programs.own_test_trial import list_test_warnings
+from ringscope.grading.submissions.programs.own_tests import OwnTests
 from ringscope.grading.submissions.programs.program_grade import CountedRun
 from ringscope.grading.submissions.programs.script_edition import find_script_edition
 from ringscope.grading.submissions.programs.staff_mp1 import name_with_staff_mp1
@@ -42,7 +44,7 @@ from ringscope.support.intake.recognition import clean_name
 from ringscope.support.intake.trees import FileTree, uploaded_tree
 from ringscope.support.phrasing import join_words
 
-#: How many file names stand for a skeleton that was uploaded as separate files.
+#: How many file names stand for a skeleton or tests that were uploaded as separate files.
 _MAX_NAMES = 3
 _DEFAULT_RUNS = 5
 _Kind = Literal["mp1", "mp2", "both"]
@@ -91,10 +93,14 @@ class ProgramUpload(msgspec.Struct, frozen=True):
 
 
 class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
-    """A progress report: `done` of `total` submissions have been graded."""
+    """A progress report: `done` of `total` submissions have been graded.
+
+    `warnings` are about the staff's tests. Only the first report has them.
+    """
 
     done: int
     total: int
+    warnings: Sequence[str] = ()
 
 
 @task("programs")
@@ -143,13 +149,15 @@ def _graded(
             "this server only runs programs in the bubblewrap sandbox, but bubblewrap does not "
             "work on the server's machine"
         )
-    yield GradedSoFar(0, len(submissions))
+    test_warnings = list_test_warnings(options, submissions)
+    yield GradedSoFar(0, len(submissions), test_warnings)
     grades = []
     with closing(batch.grades()) as pending:
         for grade in counting_logs(pending, submissions, options, settings.logs):
             grades.append(grade)
             yield GradedSoFar(len({graded.name for graded in grades}), len(submissions))
     book = GradeBook.of(grades, submissions, options, settings).of_class(found_class, choices)
+    book = replace(book, notes=test_warnings)
     if upload.continued:
         book = replace(book, inventory=found_class.inventory, roster=found_class.roster)
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
@@ -202,7 +210,7 @@ def _read(
     skeleton = private / "skeleton" if upload.files["skeleton"] else None
     name, *more = upload.files["file"]
     origin = Path("upload" if more else clean_name(name.removesuffix(".zip")))
-    tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
+    tests = read_uploaded_tests(private / "tests") if upload.files["tests"] else OwnTests()
     rules = _complete_rules(upload.rules, class_book.earlier_book)
     count = rules.count or "median"
     language = rules.language or "auto"
@@ -213,7 +221,7 @@ def _read(
         "programs",
         _choose_assignments(rules, [kind for kind in given if kind]),
         skeleton=join_words(list(upload.files["skeleton"]), _MAX_NAMES) if skeleton else "",
-        tests=next((path.name for path in (private / "tests").rglob("*.toml")), ""),
+        tests=_name_tests(private / "tests", list(upload.files["tests"])),
         attempt=rules.attempt or "last",
         language=language,
         logs=rules.logs,
@@ -262,22 +270,11 @@ def _check_class_size(programs: int, limit: int) -> None:
         )
 
 
-def _tests(folder: Path) -> OwnTests:
-    """Read the uploaded test definitions, which may only refer to files uploaded with them."""
-    files = {path.resolve() for path in folder.rglob("*")}
-    tables = [path for path in files if path.suffix == ".toml"]
-    if len(tables) != 1:
-        raise invalid(
-            "the field `tests` must contain exactly one .toml file and its scenarios, but it "
-            f"contains {len(tables)} .toml files"
-        )
-
-    def find(conf: str) -> Path:
-        if (path := tables[0].parent / conf) not in files:
-            raise invalid(f"{conf[:100]} is missing from the files uploaded as `tests`")
-        return path
-
-    return read_own_tests(tables[0], find)
+def _name_tests(folder: Path, uploaded: Sequence[str]) -> str:
+    """Return the name of the TOML file in `folder`, or else the names of the `uploaded` files."""
+    for path in folder.rglob("*.toml"):
+        return path.name
+    return join_words(uploaded, _MAX_NAMES) if uploaded else ""
 
 
 def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedLogSet]]:

@@ -118,7 +118,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             if self._workers.compilation.progress is None:
                 first = next(results)
                 assert isinstance(first, GradedSoFar)
-                grading = replace(grading, total=first.total)
+                grading = replace(grading, total=first.total, warnings=first.warnings)
             release = cleanup.pop_all().close
         states = self._states(grading, results, list(saved["file"]), caller)
         return self._launch(grading, states, release)
@@ -160,6 +160,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         graded = []
         for result in results:
             if isinstance(result, GradedSoFar):
+                grading = replace(grading, warnings=result.warnings or grading.warnings)
                 yield replace(grading, done=result.done, total=result.total)
             else:
                 graded.append(result)
@@ -184,4 +185,5 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             exports=platform_tables(book.sheet),
             omitted=decisions.omitted,
             grading=decisions.id,
+            warnings=book.notes,
         )

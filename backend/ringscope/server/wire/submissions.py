@@ -172,7 +172,8 @@ class ProgramGrading(msgspec.Struct, frozen=True):
 
     When the job has finished, `book` and `exports` hold the grades, and `grading` is the id of
     their `LogGrading`. That equals `job`, unless the upload continues a class. The grades are not
-    final while `omitted` has corrections from earlier uploads of the class.
+    final while `omitted` has corrections from earlier uploads of the class. `warnings` are about
+    the uploaded tests, such as one that the built-in store fails. They precede the first grade.
     """
 
     job: str
@@ -184,6 +185,7 @@ class ProgramGrading(msgspec.Struct, frozen=True):
     exports: Sequence[PlatformTable] = ()
     omitted: Sequence[Correction] = ()
     grading: str = ""
+    warnings: Sequence[str] = ()
 
 
 class LogLines(msgspec.Struct, frozen=True):

@@ -9,10 +9,14 @@ from tests.grading.submissions.programs.conftest import GOLDEN
 from tests.grading.submissions.programs.submission_examples import check_of
 
 from ringscope.checking.course.report import Cause, LogEvidence, LostPoints, Section
-from ringscope.checking.properties import PropertySummary
 from ringscope.grading.advice import defects
-from ringscope.grading.submissions.programs.node_report import Demands, NodeReport
-from ringscope.grading.submissions.programs.own_tests import OwnTest, OwnTests, read_own_tests
+from ringscope.grading.submissions.programs import own_test_fields
+from ringscope.grading.submissions.programs.expectation_results import (
+    ExpectationResult,
+    ExpectationResults,
+)
+from ringscope.grading.submissions.programs.own_test_files import read_own_tests
+from ringscope.grading.submissions.programs.own_tests import OwnTest, OwnTests
 from ringscope.grading.submissions.programs.run_grade import ProgramTest, program_tests
 from ringscope.simulation.scenario import COURSE_SCENARIOS, parse_scenario
 from ringscope.support.intake.files import IntakeError
@@ -20,12 +24,25 @@ from ringscope.support.intake.files import IntakeError
 OF_MP1 = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nDROP_MSG: 0\nMSG_DROP_PROB: 0.1\n"
 OF_MP2 = "MAX_NNB: 10\nCRUD_TEST: CREATE\n"
 WITHOUT_RUBRIC = "MAX_NNB: 4\nTICKS: 70\nAT 20 CREATE a b\nAT 35 READ a\n"
+EXPECTING = WITHOUT_RUBRIC.replace("a b", "a b EXPECT success").replace(
+    "READ a", "READ a EXPECT value b"
+)
 PROGRESS = 'properties = ["progress"]\n'
 TEST = OwnTest("big.conf", 7)
 
 
 def program_test(text, own=None, edition="2023"):
     return ProgramTest(parse_scenario(text, "big"), edition, own)
+
+
+def grade_results(*results, own=TEST):
+    written = msgspec.json.encode(ExpectationResults(results))
+    [check] = program_test(EXPECTING, own).grade(BytesIO(written)).checks
+    return check
+
+
+def list_expecting_lines(test):
+    return [line for line in test.text.splitlines() if "EXPECT" in line]
 
 
 @pytest.fixture
@@ -66,16 +83,16 @@ def test_failed_test_has_every_reason_once_and_the_evidence_of_its_first_loss():
     assert (shown.expected, shown.seen) == ("40 of 40", f"20. {check.reason}")
 
 
-def test_test_without_a_rubric_is_explained_as_all_or_nothing(read):
-    own = read(WITHOUT_RUBRIC, "nodes = true")
-    report = NodeReport(properties=[], succeeded=[20])
-    [check] = program_test(WITHOUT_RUBRIC, own).grade(BytesIO(msgspec.json.encode(report))).checks
+def test_failed_expectation_is_explained_with_its_line_and_tick_and_what_was_seen():
+    check = grade_results(
+        ExpectationResult(3, True, "success", "success", 22),
+        ExpectationResult(4, False, "value b", "value c", 37),
+    )
     shown = check.explanation
-    assert (check.points, check.max) == (0, 7)
+    assert (check.points, check.max, check.tick) == (0, 7, 37)
     assert "full points or 0" in shown.rule
-    assert "rubric" not in shown.rule
-    assert shown.expected.endswith("consistency holds; each operation at ticks 20 and 35 succeeds")
-    assert shown.seen == check.reason
+    assert shown.rule.endswith("line 4 is: AT 35 READ a EXPECT value b")
+    assert (shown.expected, shown.seen) == ("value b", "At tick 37: value c")
 
 
 @pytest.mark.parametrize(("points", "is_all_or_nothing"), [(1, True), (2, False)])
@@ -111,11 +128,11 @@ def test_scenario_is_rewritten_only_for_the_cpp_framework(read, is_for_nodes):
 
 
 @pytest.mark.parametrize("text", [
-    OF_MP2 + "AT 20 CREATE a b\n", OF_MP2 + "TICKS: 900\n", "MAX_NNB: 10\n",
+    OF_MP2 + "AT 20 CREATE a b\n", OF_MP2 + "TICKS: 900\n", EXPECTING,
 ])  # fmt: skip
-def test_scenario_beyond_the_cpp_framework_needs_nodes(read, text):
-    with pytest.raises(IntakeError, match="add nodes = true"):
-        read(text)
+def test_scenario_beyond_the_cpp_framework_runs_on_ringscopes_driver(read, text):
+    assert program_test(text, read(text)).needs_simulation
+    assert not program_test(OF_MP2, read(OF_MP2)).needs_simulation
 
 
 @pytest.mark.parametrize("field", ['succeed = "all"', "tolerates = 1", "recovers_within = 9"])
@@ -124,15 +141,38 @@ def test_scenario_with_a_rubric_takes_no_requirements(read, field):
         read(OF_MP2, field)
 
 
-@pytest.mark.parametrize(("fields", "demands"), [
-    ("succeed = [35, 20]", Demands(("consistency",), (20, 35))),
-    ('succeed = "all"\nproperties = []', Demands((), (20, 35))),
-    (PROGRESS + 'succeed = []\ntolerates = "Minority"', Demands(("progress",), (), "minority")),
-    (PROGRESS + "tolerates = 1\nrecovers_within = 9", Demands(("progress",), (20, 35), 1, 9)),
-    ('assignment = "mp1"', Demands(("completeness", "accuracy", "agreement"))),
+@pytest.mark.parametrize(("fields", "operations", "properties"), [
+    ("succeed = [35, 20]", ["20 CREATE a b", "35 READ a"], ["consistency"]),
+    ('succeed = "all"\nproperties = []', ["20 CREATE a b", "35 READ a"], []),
+    (PROGRESS + "succeed = [35]", ["35 READ a"], ["progress"]),
+    ('assignment = "mp1"', [], ["completeness", "accuracy", "agreement"]),
 ])  # fmt: skip
-def test_fields_of_a_test_become_its_requirements(read, fields, demands):
-    assert read(WITHOUT_RUBRIC, f"nodes = true\n{fields}").demands == demands
+def test_fields_of_a_test_become_its_expectations(read, fields, operations, properties):
+    assert list_expecting_lines(read(WITHOUT_RUBRIC, fields)) == [
+        *(f"AT {operation} EXPECT success" for operation in operations),
+        *(f"EXPECT property {name} holds" for name in (*properties, "code")),
+    ]
+
+
+@pytest.mark.parametrize(("fields", "recovery"), [
+    ('tolerates = "Minority"', ("minority", None)), ("tolerates = 1\nrecovers_within = 9", (1, 9)),
+])  # fmt: skip
+def test_test_decides_when_the_peers_must_recover(read, fields, recovery):
+    assert read(EXPECTING + "EXPECT property progress holds\n", fields).recovery[:2] == recovery
+
+
+def test_listed_scenario_with_expectations_requires_only_these(read):
+    test = read(EXPECTING + "POINTS: 20\n")
+    assert (test.points, len(list_expecting_lines(test))) == (7, 2)
+
+
+@pytest.mark.parametrize(("field", "complaint"), [
+    (PROGRESS, "has expectations"), ("succeed = []", "has expectations"),
+    ("recovers_within = 40", "applies only to"),
+])  # fmt: skip
+def test_field_that_expectations_would_override_is_refused(read, field, complaint):
+    with pytest.raises(IntakeError, match=complaint):
+        read(EXPECTING, field)
 
 
 @pytest.mark.parametrize("field", ["recovers_within = 40", "tolerates = 1"])
@@ -157,26 +197,26 @@ def test_operation_must_succeed_by_default_if_the_built_in_store_succeeds_with_f
 ):
     seeds = []
 
-    def report_of(scenario, seed):
-        if scenario.code is None:
-            seeds.append(seed)
-        return NodeReport([], [20] if seed == 3 else [20, 35])
+    def check_expectations(scenario, seed):
+        seeds.append(seed)
+        return ExpectationResults([ExpectationResult(4, seed != 3, "success", "")])
 
-    monkeypatch.setattr(NodeReport, "of", report_of)
-    assert read(WITHOUT_RUBRIC, "nodes = true").succeed == (20,)
+    monkeypatch.setattr(own_test_fields, "check_expectations", check_expectations)
+    text = read(WITHOUT_RUBRIC).text
+    assert ("CREATE a b EXPECT success" in text, "READ a EXPECT" in text) == (True, False)
     assert seeds == [1, 2, 3, 4, 5]
 
 
-def test_store_test_must_require_an_operation_or_list_its_properties(read, monkeypatch):
-    monkeypatch.setattr(NodeReport, "of", lambda scenario, seed: NodeReport([], []))
-    assert read(WITHOUT_RUBRIC, 'nodes = true\nproperties = ["progress"]').succeed == ()
+def test_store_test_must_require_an_operation_or_list_its_properties(read):
+    hopeless = "MAX_NNB: 4\nTICKS: 70\nAT 20 UPDATE a b\n"
+    assert "EXPECT success" not in read(hopeless, PROGRESS).text
     with pytest.raises(IntakeError, match="does nothing would pass"):
-        read(WITHOUT_RUBRIC, "nodes = true")
+        read(hopeless)
 
 
 @pytest.mark.parametrize("options", [{"copies": 0}, {"copies": 2}, {"conf": "read.conf"}])
 def test_file_needs_a_test_and_a_new_name_for_each_scenario(read, options):
-    with pytest.raises(IntakeError, match=r"tests\.toml: the file needs at least one"):
+    with pytest.raises(IntakeError, match=r"tests\.toml: .*needs (at least one|a different name)"):
         read(OF_MP2, **options)
 
 
@@ -191,15 +231,6 @@ def test_file_needs_a_test_and_a_new_name_for_each_scenario(read, options):
 def test_mistake_in_a_test_or_its_scenario_is_named(read, text, fields, complaint):
     with pytest.raises(IntakeError, match=complaint):
         read(text, fields)
-
-
-def test_scenario_is_read_from_where_the_caller_finds_it(tmp_path):
-    (tmp_path / "tests.toml").write_text('[[test]]\nconf = "big.conf"\npoints = 7\n')
-    (tmp_path / "big.conf").write_text(OF_MP1)
-    (tmp_path / "upload").write_text(OF_MP2)
-    [beside] = read_own_tests(tmp_path / "tests.toml").test
-    [found] = read_own_tests(tmp_path / "tests.toml", {"big.conf": tmp_path / "upload"}.get).test
-    assert (beside.text, found.text) == (OF_MP1, OF_MP2)
 
 
 @pytest.mark.parametrize(("kind", "is_node", "has_official", "names"), [
@@ -234,24 +265,23 @@ def test_crash_costs_all_points_in_a_custom_test_and_in_mp2_of_2023(
     assert program_test(text, own, edition).punishes_crash == is_punished
 
 
-@pytest.mark.parametrize(("text", "own", "demands"), [
-    (WITHOUT_RUBRIC, TEST, Demands()), (OF_MP2, TEST, None), (WITHOUT_RUBRIC, None, None),
+@pytest.mark.parametrize(("verdicts", "points"), [
+    ({3: True, 4: True}, 7), ({3: True, 4: False}, 0), ({3: True, 4: None}, 0), ({3: True}, 0),
+    ({1: True, 2: True}, 0), ({}, 0),
 ])  # fmt: skip
-def test_only_a_custom_test_without_a_rubric_has_requirements(text, own, demands):
-    assert program_test(text, own).demands == demands
-
-
-@pytest.mark.parametrize(("succeeded", "points"), [([20], 7), ([35], 0)])
-def test_test_without_a_rubric_gives_full_points_or_none(succeeded, points):
-    report = NodeReport([PropertySummary("code", "holds", "", None, True)], succeeded)
-    test = program_test(WITHOUT_RUBRIC, replace(TEST, succeed=(20,)))
-    [check] = test.grade(BytesIO(msgspec.json.encode(report))).checks
+def test_points_need_a_passed_check_for_every_expectation(verdicts, points):
+    check = grade_results(*(ExpectationResult(*item, "", "") for item in verdicts.items()))
     assert (check.points, check.max, check.passed) == (points, 7, points == 7)
-    assert (check.explanation is None, "tick 20" in check.reason) == (points == 7, points == 0)
+    assert (check.explanation is None) == (points == 7)
+
+
+def test_runs_of_a_test_with_expectations_begin_with_its_own_seed():
+    test = program_test(EXPECTING + "SEED: 70\n", TEST)
+    assert [test.get_seed(number) for number in (1, 2)] == [70, 71]
 
 
 def test_unreadable_report_of_a_node_gives_no_points():
-    [check] = program_test(WITHOUT_RUBRIC, TEST).grade(BytesIO(b"{")).checks
+    [check] = program_test(EXPECTING, TEST).grade(BytesIO(b"{")).checks
     assert (check.id, check.points, check.max) == ("hidden.big", 0, 7)
     assert check.explanation.expected == defects.A_READABLE_LOG.words
 

@@ -5,7 +5,8 @@ from tests.grading.submissions.programs.test_batch import grade
 from tests.support.intake.forms import written
 
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
-from ringscope.grading.submissions.programs.own_tests import read_own_tests
+from ringscope.grading.submissions.programs.own_test_files import read_own_tests
+from ringscope.simulation.scenario import parse_scenario
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.testcases import NODES_DIR
 
@@ -62,7 +63,10 @@ def test_properties_and_required_successes_of_a_test_follow_from_its_settings(
     read, more, properties, ticks
 ):
     [test] = read(FOR_NODES + more).test
-    assert (test.properties, test.succeed) == (properties, ticks)
+    expectations = parse_scenario(test.text, test.name).expectations
+    assert tuple(found.operation.tick for found in expectations if found.operation) == ticks
+    named = [found.text.split()[2] for found in expectations if not found.operation]
+    assert named == [*properties, "code"]
 
 
 STORE = (NODES_DIR / "store.py").read_text()
@@ -76,14 +80,14 @@ class Store(rs.Node):
         self.reply(client, "tea")
 """
 NODES = {
-    "honest": (STORE, 10, "All checks passed"),
-    "tea": (TEA, 0, "Consistency: "),
-    "silent": (TEA.replace("self.reply", "print"), 0, "ticks 20 and 35 did not succeed"),
+    "honest": (STORE, 10, "All expectations hold"),
+    "tea": (TEA, 0, "EXPECT property consistency holds"),
+    "silent": (TEA.replace("self.reply", "print"), 0, "AT 20 CREATE a b EXPECT success"),
     "forger": (
         f"{TEA}\nimport atexit, sys\nfrom pathlib import Path\nif sys.argv[2:]: "
-        """atexit.register(Path("dbg.log").write_text, '{"properties":[],"succeeded":[]}')""",
+        """atexit.register(Path("dbg.log").write_text, '{"expectations":[]}')""",
         0,
-        "Consistency was not checked",
+        "Expected: a result",
     ),
 }
 

@@ -4,7 +4,8 @@ The course's programs are seeded from the clock, so a single run can pass or fai
 each submission, `Batch` takes these steps:
 
 1. If the results for the same files are cached, use those. If not, copy the files into a sandbox.
-2. Build the program, or load the Python node.
+2. Build the program, or load the Python node. If the course's framework cannot run one of the
+   staff's tests, also link the C++ with Ringscope's driver.
 3. Run the scenarios several times, and grade the log of each run.
 4. If a C++ program crashed, rebuild it with sanitizers to find the line.
 5. If a C++ store lost points, the student's membership code may be to blame. So grade the store
@@ -13,6 +14,7 @@ each submission, `Batch` takes these steps:
 """
 
 import hashlib
+import shlex
 import shutil
 import tempfile
 import time
@@ -32,19 +34,23 @@ from ringscope.grading.submissions.programs.crash import find_crash
 from ringscope.grading.submissions.programs.discovery import is_whole_class, read_skeleton
 from ringscope.grading.submissions.programs.file_account import FileAccount, StarterCode
 from ringscope.grading.submissions.programs.janitor import Janitor, remove
+from ringscope.grading.submissions.programs.live_driver import write_solution
 from ringscope.grading.submissions.programs.machine_failures import (
     DisturbedError,
     GraderError,
     check_disk_space,
 )
+from ringscope.grading.submissions.programs.node_main import CPP_NODE
 from ringscope.grading.submissions.programs.node_python import install_python
 from ringscope.grading.submissions.programs.object_cache import ObjectCache
+from ringscope.grading.submissions.programs.own_test_trial import check_tests_apply
 from ringscope.grading.submissions.programs.own_tests import OwnTests
 from ringscope.grading.submissions.programs.program import (
     Build,
     ProgramRun,
     build,
     build_node,
+    build_with_driver,
     describe_exit,
     last_lines,
     log_of,
@@ -159,7 +165,7 @@ class Batch:
         self._starter = StarterCode(self._skeleton)
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)
         check_assignment(options.kind, options.maxima, self._skeleton)
-        self._check_has_tests()
+        check_tests_apply(submissions, options)
         self._is_class = is_whole_class(submissions)
         self._numbers: dict[Student, list[int]] = defaultdict(list)  # Indexes of `submissions`.
         for number, submission in enumerate(submissions):
@@ -185,21 +191,6 @@ class Batch:
         self._objects = ObjectCache(self.base / "objects")
         self._sanitized = ObjectCache(self.base / "sanitized")
         self._supervisor = Supervisor(self._sandboxes, self.base, jobs)
-
-    def _check_has_tests(self) -> None:
-        """Raise `IntakeError` if all programs are C++, and all their tests are for Python nodes."""
-        programs = [work for work in self._submissions if not work.problem]
-        if any(work.is_node for work in programs):
-            return
-        options = self._options
-        kinds = {options.kind or work.kind for work in programs}
-        if any(program_tests(kind, False, options.edition, options.tests) for kind in kinds):
-            return
-        if any(test.assignment in kinds for test in options.tests.test):
-            raise IntakeError(
-                "the submissions are C++, but their tests in the file passed to --tests have nodes "
-                "= true, which is only for Python; add a test without it, or write official = true"
-            )
 
     def _list_secrets(self) -> set[Path]:
         """Return the files and folders to hide from the programs."""
@@ -387,7 +378,7 @@ class Batch:
             self._folders_run.add(folder)
         # Failed builds are not cached. They may succeed once the machine is fixed, and trying again
         # is cheap.
-        is_built = all(result.build.built for result in found)
+        is_built = all(result.build.built and not result.doubt for result in found)
         is_disturbed = self._supervisor.find_doubt(folder) or self._sandboxes.stopped
         if stored and is_built and not is_disturbed:
             save_results(stored, found)
@@ -405,9 +396,29 @@ class Batch:
             built = built._replace(compiler=self._compiler.name)
         if not built.built:
             return self._unbuilt(submission, built)
-        runs, skipped = self._run_tests(submission, folder)
+        doubt = self._link_with_driver(submission, files, folder)
+        runs, skipped = self._run_tests(submission, folder, doubt)
         crashes = self._locate_crashes(submission, files, runs, folder)
-        return ProgramResults(submission.kind, built, runs, crashes, skipped=skipped)
+        return ProgramResults(submission.kind, built, runs, crashes, skipped=skipped, doubt=doubt)
+
+    def _link_with_driver(self, submission: Submission, files: Files, folder: Path) -> str:
+        """Build C++ with Ringscope's driver if a test needs it. Return why that failed, or ""."""
+        if not any(test.needs_simulation for test in self._tests(submission)):
+            return ""
+        assert submission.kind is not None
+        self._install_python()
+        sandbox = folder / "driver"
+        write_solution(files, submission.kind, submission.lent, new_sandbox(sandbox))
+        compiler = shlex.join(self._compiler.command) if self._compiler else ""
+        command = ["/usr/bin/env", f"CXX={compiler}", *self._python, CPP_NODE]
+        with self._supervisor.runner(folder) as run:
+            linked = build_with_driver(command, sandbox, run, self._options.build_limits)
+            if linked.built:
+                return ""
+            self._check_python(folder / "python", run)
+        problem = "the code does not build with Ringscope's driver, which the staff's tests need"
+        # The compiler's message may quote the staff's MP1.
+        return problem if submission.lent else f"{problem} ({linked.error or linked.reason})"
 
     def _locate_crashes(
         self, submission: Submission, files: Files, runs: Runs, folder: Path
@@ -502,19 +513,23 @@ class Batch:
         options = self._options
         return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
 
-    def _run_tests(self, submission: Submission, folder: Path) -> tuple[Runs, int]:
+    def _run_tests(
+        self, submission: Submission, folder: Path, driver_problem: str = ""
+    ) -> tuple[Runs, int]:
         """Run each of the submission's scenarios repeatedly, and return (runs, skipped rounds).
 
         Rounds may be skipped once they cannot change the points, or if grading is cancelled.
+        `driver_problem` says why C++ cannot run the tests that need Ringscope's driver, or is "".
         """
         tests = self._tests(submission)
         left = self._options.runs
         if not tests:
             raise IncompleteError("the course has no test for this kind of program")
         runs = {test.scenario.name: list[ProgramRun]() for test in tests}
+        run_again = partial(self._run_again, submission, folder, driver_problem)
         with ThreadPoolExecutor(min(len(tests), 4 * self._jobs)) as pool:
             while True:
-                list(pool.map(partial(self._run_again, submission, folder), tests, runs.values()))
+                list(pool.map(run_again, tests, runs.values()))
                 left -= 1
                 if not left or self._sandboxes.stopped or self._may_skip(runs, left):
                     return runs, left
@@ -526,7 +541,12 @@ class Batch:
         return is_allowed and are_points_certain(runs, planned - left, planned, counted)
 
     def _run_again(
-        self, submission: Submission, folder: Path, test: ProgramTest, done: list[ProgramRun]
+        self,
+        submission: Submission,
+        folder: Path,
+        driver_problem: str,
+        test: ProgramTest,
+        done: list[ProgramRun],
     ) -> None:
         """Run a scenario once more, and append the result to `done`, the list of its earlier runs.
 
@@ -534,17 +554,25 @@ class Batch:
         """
         if sum(earlier.stopped for earlier in done) >= MAX_STOPPED:
             return
+        if driver_problem and test.needs_simulation:
+            section = test.without_points(defects.A_PROGRAM, driver_problem)
+            done.append(ProgramRun("not built", False, 0.0, section, "", ()))
+            return
         options = self._options
         name = test.scenario.name
         number = len(done) + 1
-        main = next(iter(submission.files), "")
-        node = [*self._python, main, str(number)] if submission.is_node else []
-        if done and not node:
+        work = folder / "build" / "work"
+        node = []
+        if submission.is_node:
+            node = [*self._python, next(iter(submission.files)), str(test.get_seed(number))]
+        elif test.needs_simulation:
+            work = folder / "driver" / "work"
+            node = [*self._python, CPP_NODE, str(test.get_seed(number))]
+        elif done:
             self._wait(name)
         sandbox = folder / f"{name}-{number}"
         try:
             with self._supervisor.runner(folder) as run:
-                work = folder / "build" / "work"
                 result = run_scenario(test, work, sandbox, run, options.limits, node)
             worst = min((earlier.section.total for earlier in done), default=float("inf"))
             if options.keep is not None and result.section.total < worst:

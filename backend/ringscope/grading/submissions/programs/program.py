@@ -175,6 +175,20 @@ def build_node(
     return built, kinds
 
 
+def build_with_driver(
+    command: Sequence[str], sandbox: Path, run: Runner, limits: SandboxLimits
+) -> Build:
+    """Run `command` to link a C++ solution with Ringscope's driver in a sandbox."""
+    printed = sandbox.with_suffix(".txt")
+    outcome = run([*_QUIET, *command], sandbox, limits, printed)
+    reason = ""
+    if stopped := _stop_reason(outcome, limits, 0):
+        reason = _describe_exceeded_limit(stopped, limits)
+    elif outcome.code:
+        reason = f"the build ended with {describe_exit(outcome.code)}"
+    return _build_result(reason, printed, outcome.seconds)
+
+
 def _build_result(reason: str, printed: Path, seconds: float) -> Build:
     if not reason:
         return Build(built=True, reason="", last_lines=(), seconds=seconds)
@@ -248,8 +262,8 @@ def run_scenario(
     copy_tree(built, work, (*_NOT_COPIED, "dbg.log"))
     install_scenarios(work, [test.scenario])
     command = [*(program or [f"./{PROGRAM}"]), f"testcases/{test.scenario.name}.conf"]
-    if test.demands:
-        command.append(msgspec.json.encode(test.demands).decode())
+    if test.own and test.scenario.expectations:
+        command.append(msgspec.json.encode(test.own.recovery).decode())
     outcome = run([*_QUIET, *command], sandbox, limits, printed)
     output = last_lines(printed)
     printed.unlink(missing_ok=True)
@@ -262,6 +276,9 @@ def run_scenario(
         stopped = _stop_reason(outcome, limits, size)
         ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)
         crashed = not stopped and not 0 <= outcome.code <= 128
+        # If the simulator has not ended normally, the student's code may have written the results.
+        if test.scenario.expectations and outcome.code and not stopped:
+            crashed = True
         is_log_missing = isinstance(log, BytesIO)
         if stopped:
             section = test.without_points(

@@ -9,16 +9,21 @@ import msgspec
 from ringscope.checking.course.debug_log import LogLine
 from ringscope.checking.course.editions import EDITIONS, NEWEST_EDITION, EditionName
 from ringscope.checking.course.official import TESTS, Assignment, course_test
-from ringscope.checking.course.report import Check, Section
+from ringscope.checking.course.report import Section
 from ringscope.grading.advice import defects
 from ringscope.grading.dbg_log.course_log import CourseLog, RunConditions
 from ringscope.grading.dbg_log.log_file import read_log_file
 from ringscope.grading.dbg_log.strict import grade_strict
 from ringscope.grading.submissions.logs.grade import with_causes, without_points
 from ringscope.grading.submissions.logs.official_grade import grade_official
-from ringscope.grading.submissions.programs.node_report import Demands, NodeReport
+from ringscope.grading.submissions.programs.course_framework import find_framework_text
+from ringscope.grading.submissions.programs.expectation_results import (
+    ExpectationResults,
+    grade_expectations,
+)
 from ringscope.grading.submissions.programs.own_tests import OwnTest, OwnTests
 from ringscope.simulation.scenario import Scenario, load_scenario, parse_scenario, shipped
+from ringscope.simulation.scenario.settings import MAX_SEED
 from ringscope.support.intake.files import IntakeError
 
 #: Logs are graded one at a time, because each may need much memory and threads would not be faster.
@@ -42,27 +47,36 @@ class ProgramTest(NamedTuple):
         return self.own is not None or (is_mp2 and EDITIONS[self.edition].punishes_crash)
 
     @property
-    def demands(self) -> Demands | None:
-        """The conditions that a run must meet to pass this custom test.
+    def needs_simulation(self) -> bool:
+        """Whether the course's framework cannot run this test, so C++ needs Ringscope's driver."""
+        return self.own is not None and find_framework_text(self.scenario) is None
 
-        This is None if the test is graded by one of the course's rubrics instead.
+    def get_seed(self, number: int) -> int:
+        """Return the seed of the simulated run `number`, which counts from 1.
+
+        The first run of a test with expectations has the same seed as in `ringscope grade`.
         """
-        return self.own.demands if self.own and course_test(self.scenario) is None else None
+        if not self.scenario.expectations:
+            return number
+        return (self.scenario.seed + number - 1) % (MAX_SEED + 1)
 
     def grade(self, log: BinaryIO) -> Section:
-        """Grade the log of one run, and return the checks with the causes of any lost points."""
+        """Grade the log of one run, and return the checks with the causes of any lost points.
+
+        For a test with expectations, `log` has `ExpectationResults` as JSON.
+        """
         with _GRADING_LOCK:
             try:
-                if self.demands:
-                    section = _of_report(log, self.scenario, self.demands)
-                else:
-                    text = read_log_file(log)
-                    section = self._of_lines(text.lines, text.printed)
-            except (IntakeError, msgspec.DecodeError) as error:
+                if self.own and self.scenario.expectations:
+                    results = msgspec.json.decode(log.read(), type=ExpectationResults)
+                    return Section.of([grade_expectations(self.own, self.scenario, results)])
+                text = read_log_file(log)
+                section = self._of_lines(text.lines, text.printed)
+            except (IntakeError, msgspec.DecodeError, UnicodeDecodeError) as error:
                 return self.without_points(defects.A_READABLE_LOG, str(error))
         if self.own is None:
             return section
-        return Section.of([self.own.check(section, has_rubric=self.demands is None)])
+        return Section.of([self.own.check(section)])
 
     def without_points(self, need: defects.Need, seen: str, causes: Sequence[str] = ()) -> Section:
         """Return this test's checks with zero points, for a run that cannot be graded.
@@ -95,18 +109,6 @@ def program_tests(
     if kind and own.official:
         tests += [ProgramTest(load_scenario(shipped()[name]), edition) for name in TESTS[kind]]
     for test in own.test:
-        if test.assignment == kind and (is_node or not test.nodes):
+        if test.applies_to(kind, is_node=is_node):
             tests.append(ProgramTest(parse_scenario(test.text, test.name), edition, test))
     return tests
-
-
-def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Section:
-    """Grade a Python node's run from the JSON `NodeReport` in the file `written`.
-
-    The single check passes if the run meets `demands`, has no exception and violates no property.
-    """
-    report = msgspec.json.decode(written.read(), type=NodeReport)
-    faults = " ".join(report.unmet_demands(scenario, demands))
-    passed = not faults
-    check = Check(id="", title="", points=1 if passed else 0, max=1, passed=passed, reason=faults)
-    return Section.of([check])

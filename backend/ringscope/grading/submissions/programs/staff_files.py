@@ -59,8 +59,7 @@ def check_assignment(
     kinds = [kind] if kind else [named for named in skeleton if named]
     if kinds and not any(maxima[named] for named in kinds):
         raise IntakeError(
-            f"the file passed to --tests has no test for {kinds[0].upper()}; add a test, or "
-            "change --kind"
+            f"--tests has no test for {kinds[0].upper()}; add a test, or change --kind"
         )
     if kind and skeleton and skeleton.keys().isdisjoint((kind, None)):
         raise IntakeError(
