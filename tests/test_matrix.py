@@ -226,7 +226,7 @@ def saved_page(doors: Doors) -> None:
 
 
 def export(doors: Doors) -> None:
-    for form in sorted({*EXPORT_FORMATS} - {"html"}):
+    for form in sorted({*EXPORT_FORMATS} - {"html", "test"}):
         result = doors.shell("export", "--format", form, "--seed", SEED)
         assert (form, result.exit_code) == (form, 0)
         if form in ("conf", "jsonl"):

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, expect
 from tests.browser.test_access import serious
-from tests.browser.workbench import expect_state, expect_text, expect_tick, selected, visit
+from tests.browser.workbench import action, expect_state, expect_text, expect_tick, selected, visit
 
 from ringscope.analysis.runs.saved_page import whole_page
 from ringscope.simulation.inputs import RunInputs
@@ -161,3 +161,22 @@ def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_p
     assert serious(page) == []
     assert errors == []
     context.close()
+
+
+def test_clicked_crash_is_saved_as_a_test_with_one_click(
+    open_page: OpenPage, run_at: RunAt
+) -> None:
+    run = run_at(80, "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE tea black\nAT 290 READ tea\n", "tea")
+    page = open_page(f"{run}?peer=3")
+    action(page, "Crash").click()
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Save as test").click()
+    assert download.value.suggested_filename == "tea-test.conf"
+    test = download.value.path().read_text("utf-8")
+    assert "AT 60 CREATE tea black EXPECT success\n" in test
+    assert re.search(r"AT 80 FAIL (REPLICAS 1|BYSTANDER) tea\n", test)
+
+    page = open_page(run_at(20, "MAX_NNB: 10\n", "empty"))
+    page.get_by_role("button", name="Share", exact=True).click()
+    page.get_by_role("dialog").get_by_role("button", name="Save as test").click()
+    expect_text(page, "the run has no operation and no fault before tick 21")

@@ -1,6 +1,7 @@
 """Run a scenario from a notebook or script, and inspect it with tables, plots and explanations."""
 
 __lazy_modules__ = [
+    "ringscope.analysis.exports.as_test.writer",
     "ringscope.analysis.runs.saved_page",
     "ringscope.analysis.why.check",
     "ringscope.analysis.why.explanation",
@@ -30,6 +31,7 @@ from typing import Any, NamedTuple, SupportsIndex
 
 import msgspec
 
+from ringscope.analysis.exports.as_test.writer import NoTestError, write_test
 from ringscope.analysis.exports.formats import FORMATS
 from ringscope.analysis.exports.run_folder import write_run
 from ringscope.analysis.exports.tables import MESSAGES, OPERATIONS, SERIES
@@ -641,6 +643,22 @@ class Run:
         check_types(str | PathLike, "the path of a file or folder", path=path)
         with briefly(OSError):
             self._save(Path(path))
+
+    def save_as_test(self, path: PathLike[str] | str) -> None:
+        """Save a `.conf` that expects what happened in this run, and that correct stores pass.
+
+        `ringscope manual exports` says how the test differs from the run.
+
+        Raises:
+            ValueError: If nothing can be expected of every correct store.
+            FileExistsError: If saving would overwrite a different file.
+        """
+        check_types(str | PathLike, "the path of a file", path=path)
+        with briefly(NoTestError):
+            text = write_test(self._inputs, self.scenario.ticks)
+        with briefly(OSError):
+            check_output(path, "conf", text)
+            Path(path).write_text(text, encoding="utf-8", newline="\n")
 
     def _save(self, path: Path) -> None:
         conf = self._inputs.conf

@@ -270,6 +270,9 @@ export const readStory = (id: string, onProgress: (story: Lesson) => void, signa
 /** Fetch the story of a run as the text of a lesson file. */
 export const readLessonText = (id: string): Promise<string> =>
   fetchResponse(runPath(id, "lesson.toml")).then((answer) => answer.text());
+/** Fetch a `.conf` that expects what happened in a run before the tick `until`. */
+export const readTestText = (id: string, until: number): Promise<string> =>
+  fetchResponse(`${runPath(id, "test.conf")}?to=${until}`).then((answer) => answer.text());
 /** Return the download URL of one of a run's files, such as `dbg.log`. */
 export const fileOf = (id: string, name: string): string => `${ROOT}/api${runPath(id, name)}`;
 

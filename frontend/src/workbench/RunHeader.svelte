@@ -11,6 +11,7 @@
   import Icon from "../ui/Icon.svelte";
   import GradeNode from "./GradeNode.svelte";
   import OlderRules from "./OlderRules.svelte";
+  import SaveAsTest from "./SaveAsTest.svelte";
   import Share from "./Share.svelte";
 
   let { run }: { run: Run } = $props();
@@ -79,6 +80,9 @@
     {#if !isOffline && !nodeOnPage.editing}<div class={["load", { optional: isOwn }]}>
         <ChooseFiles text="Load a .conf" label="Choose a file" many bare onchoose={fileOpener.open} />
       </div>{/if}
+    {#if info?.injected.length && !isOffline && !nodeOnPage.editing}<div class={["test", { crowded: isOwn }]}>
+        <SaveAsTest {run} bare />
+      </div>{/if}
     {#if info}<button class="bare story" title="Show the run as a story, starting at this tick" onclick={openStory}>
         Story
       </button>{/if}
@@ -109,7 +113,8 @@
     max-width: 100%;
     border-color: var(--line);
   }
-  .load {
+  .load,
+  .test {
     display: flex;
   }
   .own {
@@ -146,6 +151,17 @@
   /* The buttons for the user's node need this space. The scenario panel also has a button to load files. */
   @container page (52rem < width < 68rem) {
     .optional {
+      display: none;
+    }
+  }
+  /* The Share dialog also has this button. */
+  @container page (width < 56rem) {
+    .test {
+      display: none;
+    }
+  }
+  @container page (width < 76rem) {
+    .crowded {
       display: none;
     }
   }

@@ -9,6 +9,7 @@
   import Icon from "../ui/Icon.svelte";
   import Modal from "../ui/Modal.svelte";
   import type { RunInfo } from "../wire";
+  import SaveAsTest from "./SaveAsTest.svelte";
 
   let { run }: { run: Run } = $props();
   /** The route at the time the dialog was opened, or null while it is closed. The run may advance in the meantime. */
@@ -46,6 +47,7 @@
     );
   }
 
+  const closeDialog = () => (route = null);
   const kilobytes = (size: number) => `${(size / 1000).toFixed(1)} kB`;
 </script>
 
@@ -99,13 +101,17 @@
 </button>
 {#if route && run.info}
   {const here = $derived(location.origin + formatUrl(route))}
-  <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={() => (route = null)}>
+  <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={closeDialog}>
     {#if run.info.conf}{@render packedLink(run.info, route)}{:else}{@render serverLink(here)}{/if}
     {@render list(
       files.filter(([name]) => COMMON_FILES.includes(name)),
       route,
     )}
-    {#if !run.isReplay}<details>
+    {#if !run.isReplay}<div class="test">
+        <SaveAsTest {run} ondone={closeDialog} />
+        <span class="quiet small">a scenario that expects what has happened, to grade any store</span>
+      </div>
+      <details>
         <summary class="more">More links and files</summary>
         <div class="stack">
           {#if run.info.conf}{@render serverLink(here)}{/if}
@@ -127,7 +133,8 @@
 {/if}
 
 <style>
-  li {
+  li,
+  .test {
     display: grid;
     grid-template-columns: 8rem 1fr;
     gap: 0.75rem;

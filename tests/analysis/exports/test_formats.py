@@ -20,7 +20,7 @@ def test_the_manual_names_every_column(column: str) -> None:
 
 
 def test_the_manual_and_the_command_name_every_format() -> None:
-    assert set(EXPORT_FORMATS) == {*FORMATS, "conf", "html"}
+    assert set(EXPORT_FORMATS) == {*FORMATS, "conf", "test", "html"}
     for name in EXPORT_FORMATS:
         assert f"| `{name}` | " in MANUAL
     assert EXPRESSION in MANUAL

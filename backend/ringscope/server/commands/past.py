@@ -402,6 +402,19 @@ def read_conf(server: Services, run: RunId) -> str:
     return info.conf
 
 
+@rest("GET /api/runs/<run>/test.conf", media="text/plain")
+def read_test(server: Services, run: RunId, to: FileEnd = None) -> str:
+    """Download the run as a test: a .conf that expects what every correct store does in this run.
+
+    The test has the actions before the tick `to`, even if the run has not reached that tick yet.
+    """
+    session = _simulated_session(server, run)
+    until = _file_end(session, None)
+    task = exports.save_as_test(session.inputs, until if to is None else min(to, until))
+    [text] = server.workers.results(task, session.id, wanted=server.caller.is_connected)
+    return text
+
+
 @rest("GET /api/runs/<run>/lesson.toml", media="text/plain")
 def read_lesson_file(server: Services, run: RunId) -> Iterator[bytes]:
     """Download the run's story (scenes with captions) as an editable lesson file."""

@@ -60,6 +60,15 @@ def export(
             yield from _chunks(text)
 
 
+@task("inquiries")
+def save_as_test(context: TaskContext, inputs: RunInputs, until: int) -> Iterator[str]:
+    """Yield a `.conf` that expects what happened in the ticks before `until`."""
+    from ringscope.analysis.exports.as_test.writer import NoTestError, write_test
+
+    with as_invalid(NoTestError):
+        yield write_test(inputs, until, context.yield_now)
+
+
 def _chunks(text: bytes) -> Iterator[bytes]:
     for first in range(0, len(text), _CHUNK_BYTES):
         yield text[first : first + _CHUNK_BYTES]
