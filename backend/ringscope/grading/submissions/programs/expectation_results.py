@@ -49,7 +49,7 @@ def check_expectations(scenario: Scenario, seed: int) -> ExpectationResults:
             results.append(
                 ExpectationResult(facts.line, passed, facts.expected, facts.seen, check.tick)
             )
-        elif check.kind == "code" and check.passed is False:
+        elif check.kind == "code" and not check.passed:
             error = check.reason
     return ExpectationResults(results, error)
 
