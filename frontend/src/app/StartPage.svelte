@@ -159,6 +159,7 @@
   }
   .ways {
     --gap: 0.5rem 0.75rem;
+    max-width: 42rem;
     margin-top: 0.25rem;
   }
   .ways > :global(:is(a, button)) {

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** The table of a graded suite, with a row for each test and a column for each store. Each cell opens its run. */
+  import { MediaQuery } from "svelte/reactivity";
   import { link } from "../routing/router.svelte";
   import type { Route } from "../routing/routes";
   import { encodeLink } from "../routing/shareLink";
@@ -13,13 +14,15 @@
   const SIGNS = { passed: "passed", failed: "failed", undecided: "doubtful" } as const;
   /** A tick after the end of every run. A link with this tick opens the end. */
   const END = 999_999_999;
+  const isPhone = new MediaQuery("max-width: 760px");
 
   const cellOf = (test: string, store: string) =>
     table.cells.find((cell) => cell.test === test && cell.store === store);
 
   /** Return the route that opens the run of `cell` at its failed check, or else at its end. */
   async function routeOf({ test, conf, outcome, tick }: SuiteCell): Promise<Route> {
-    const view = `?tick=${outcome === "passed" ? END : (tick ?? END)}`;
+    let view = `?tick=${outcome === "passed" ? END : (tick ?? END)}`;
+    if (isPhone.current) view += "&tab=grade"; // Otherwise the checks would be below the ring, out of sight.
     return { name: "play", packed: await encodeLink({ name: test, conf, view }) };
   }
 </script>
@@ -69,7 +72,11 @@
 {#snippet result({ outcome, points, max, check, summary, seed, seeds, passed_seeds }: SuiteCell)}
   <span class="row points">
     <Verdict state={SIGNS[outcome]} word={OUTCOMES[outcome].word} />
-    <span><strong>{points}</strong><span class="quiet">/{max}</span></span>
+    {#if max}
+      <span><strong>{points}</strong><span class="quiet">/{max}</span></span>
+    {:else}
+      <span class="quiet small">no points</span>
+    {/if}
     {#if seeds > 1}<span class="quiet small">{passed_seeds} of {seeds} seeds pass</span>{/if}
   </span>
   {#if outcome !== "passed"}
@@ -87,7 +94,7 @@
   }
   table {
     --names: min(14rem, 28vw);
-    min-width: calc(var(--names) + var(--stores) * 9rem);
+    min-width: calc(var(--names) + var(--stores) * 7rem);
     table-layout: fixed;
     font-size: var(--body);
   }

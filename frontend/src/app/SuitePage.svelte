@@ -70,7 +70,7 @@
     {:else if grading?.verdict}
       {const { word, tone } = $derived(OUTCOMES[grading.verdict])}
       <h1 class="headline" data-outcome={grading.verdict}>Suite: <span class={tone}>{word}</span></h1>
-      <p class="wrap"><Sentence text={grading.summary} /></p>
+      <p class="wrap"><Sentence text={grading.summary.replace(`${word}. `, "")} /></p>
     {:else if grading}
       <h1 class="headline">The tests were not graded</h1>
       <p class="notice bad wrap">{grading.error ?? "The grading was cancelled."}</p>
@@ -101,6 +101,8 @@
         <span class="quiet">Click a result to open its run. If a check has failed, the run opens at that check.</span>
         <a href="{ROOT}/api/grade/{grading.job}/junit.xml" download="junit.xml">JUnit report</a>
       </p>
+    {:else if grading?.verdict}
+      <p class="notice">There is no table, because no scenario has an expectation and only one store was graded.</p>
     {/if}
     <SuiteForm />
   {/if}
