@@ -33,6 +33,7 @@ nav:
       - docs/tutorials/first-ten-minutes.md
       - docs/tutorials/from-the-template.md
       - docs/tutorials/your-own-mp2.md
+      - docs/tutorials/write-a-test.md
       - docs/tutorials/break-a-guarantee.md
       - docs/tutorials/failure-detector.md
       - docs/tutorials/store.md
@@ -66,6 +67,7 @@ nav:
       - docs/notebooks/swim.md
   - Reference:
       - docs/reference/scenarios.md
+      - docs/reference/expectations.md
       - docs/reference/faults.md
       - docs/reference/properties.md
       - docs/reference/fault-tolerance.md

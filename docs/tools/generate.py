@@ -52,6 +52,9 @@ from ringscope.simulation import scenario
 from ringscope.simulation.faults.palette import FaultForm, palette
 from ringscope.simulation.faults.registry import VERBS
 from ringscope.simulation.faults.steps import StepCrash
+from ringscope.simulation.scenario.conditions import CONDITION_FORMS
+from ringscope.simulation.scenario.expectations import ANSWER_FORMS
+from ringscope.support.testcases import SUITE_DIR, list_tests
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.shipped import WORKLOADS
 
@@ -333,6 +336,28 @@ def operations() -> str:
     return table("line", "operation", "it fails if the key", rows=rows)
 
 
+def answers() -> str:
+    """Return a table of the answers that `EXPECT` can require."""
+    rows = ((f"`EXPECT {form.example}`", form.meaning) for form in ANSWER_FORMS)
+    return table("expectation", "meaning", rows=rows)
+
+
+def conditions() -> str:
+    """Return a table of the conditions of expectations and lessons."""
+    rows = ((f"`{form.example}`", form.meaning) for form in CONDITION_FORMS)
+    return table("condition", "meaning", rows=rows)
+
+
+def suite() -> str:
+    """Return a table of the shipped tests, each with its first comment."""
+    rows = []
+    for path in list_tests(SUITE_DIR):
+        test = scenario.load_scenario(path)
+        link = f"[{test.name}](../../testcases/suite/{path.name})"
+        rows.append((link, str(test.points), test.text.splitlines()[0].removeprefix("# ")))
+    return table("test", "points", "what it checks", rows=rows)
+
+
 def properties() -> str:
     """Return a table of the properties."""
     rows = (
@@ -410,7 +435,9 @@ def workloads() -> str:
 
 
 PARTS: Mapping[str, Callable[..., str]] = {
+    "answers": answers,
     "commands": commands,
+    "conditions": conditions,
     "errors": errors,
     "faults": faults,
     "limits": limits,
@@ -422,6 +449,7 @@ PARTS: Mapping[str, Callable[..., str]] = {
     "request-groups": request_groups,
     "sockets": sockets,
     "strict": strict_rules,
+    "suite": suite,
     "types": types,
     "workloads": workloads,
 }

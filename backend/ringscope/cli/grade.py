@@ -135,7 +135,7 @@ def grade(
     jobs: int | None,
     dask: str | None,
 ) -> None:
-    """Grade scenarios by their EXPECT lines, or by the course's official rules.
+    """Grade scenarios by their EXPECT lines or the course's rules.
 
     CONF may be a folder of tests, and the word `suite` stands for the tests that come with
     Ringscope. The result is then a table of tests by stores, with points.

@@ -33,7 +33,7 @@ COMMANDS = {
     "compile": ("compile", "Compile the simulation now, to save time later."),
     "debug": ("debug", "Debug your C++ in gdb or lldb, at any moment of a run."),
     "export": ("why_export", "Export a run in the format of another tool."),
-    "grade": ("grade", "Grade scenarios by the course's official rules."),
+    "grade": ("grade", "Grade scenarios by their EXPECT lines or the course's rules."),
     "grade-log": ("grade_log", "Grade log files from any program."),
     "grade-program": ("grade_program", "Build and run submissions, and write a grade book."),
     "hunt": ("hunt", "Find a run that violates a guarantee, and simplify that run."),
