@@ -69,7 +69,8 @@ def _as_shell(block: re.Match[str]) -> str:
     """Return what the reader does with a block in the shell."""
     if block["note"] in ("file", "append"):
         into = ">" if block["note"] == "file" else ">>"
-        return f"printf %s {shlex.quote(block['code'])} {into} {block['words']}\n"
+        folder = f"mkdir -p {Path(block['words']).parent}"
+        return f"{folder} && printf %s {shlex.quote(block['code'])} {into} {block['words']}\n"
     if block["note"] == "folder":
         name, *parts = block["words"].split()
         paths = (Path(__file__).parents[2] / part for part in parts)

@@ -10,6 +10,7 @@ import pytest
 from tests.peers.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
 
 import ringscope as rs
+from ringscope.simulation.inputs import RunInputs
 from ringscope.support.testcases import NODES_DIR
 
 HEAD = "MAX_NNB: 10\nTICKS: 220\nAT 100 CREATE tea green EXPECT success\n"
@@ -58,7 +59,7 @@ def test_the_table_has_a_row_for_each_test_and_a_column_for_each_store(invoke):
     assert rows_of(result.stdout) == [
         ["test", "points", "built-in", "hasty.py", "lazy.py"],
         ["t1-new-value", "10", "10 passed", "10 passed", "10 passed"],
-        ["t2-must-fail", "20", "20 passed", "0 failed", "20 passed"],
+        ["t2-must-fail", "20", "20 passed", "0 failed", "20 failed (bug)"],
         ["t10-repair", "30", "30 passed", "30 passed", "0 failed"],
         ["total", "60", "60 of 60", "40 of 60", "30 of 60"],
     ]
@@ -113,9 +114,8 @@ def test_junit_also_works_for_the_courses_tests(invoke):
 
 def test_a_test_has_to_pass_with_every_seed(invoke):
     Path("luck.conf").write_text("MAX_NNB: 2\nTICKS: 30\nAT 10 FAIL RANDOM\nEXPECT peer 1 is up\n")
-    lucky = [
-        bool(rs.run("luck.conf", seed=seed).at(30).peers[0].state != "failed") for seed in range(8)
-    ]
+    scenario = rs.load("luck.conf")
+    lucky = [RunInputs.of(scenario, seed).run().state_of(1) != "failed" for seed in range(8)]
     [cell] = json.loads(invoke("grade", "luck.conf", "--seeds", "0-7", "--json").stdout)["cells"]
     assert (cell["seeds"], cell["passed_seeds"], cell["points"]) == (8, sum(lucky), 0)
     assert not lucky[cell["seed"]]

@@ -93,7 +93,8 @@ def test_random_expectations_agree_with_the_raw_events(node, seed):
     draw = random.Random(seed)
     text = TEA + (
         f"SEED: {seed}\nAT {draw.randint(70, 90)} FAIL 3\nAT 95 FAIL REPLICAS 2 tea\n"
-        "AT 96 READ tea\nAT 100 DROP 0.1 UNTIL 150\nAT 150 DUPLICATE 0.3 UNTIL 170\nAT 160 READ tea\n"
+        "AT 96 READ tea\nAT 100 DROP 0.1 UNTIL 150\n"
+        "AT 150 DUPLICATE 0.3 UNTIL 170\nAT 160 READ tea\n"
     )
     raw = RawRun(rs.load(text, node=node))
     lines = []
@@ -180,7 +181,8 @@ def test_a_bug_fails_a_test_whose_expectations_hold_but_the_points_stay(tmp_path
 
 def test_nothing_passes_after_the_code_has_crashed(tmp_path):
     node = edited_store(tmp_path, "= self.store[key]", "= {}[key]")
-    lines = "AT 70 EXPECT members 10\nAT 100 READ tea EXPECT no success\nEXPECT at most 99 store messages"
+    lines = "AT 70 EXPECT members 10\nAT 100 READ tea EXPECT no success\n"
+    lines += "EXPECT at most 99 store messages"
     report = grade(TEA + lines, node)
     assert [passed for passed, _ in results(report)] == [True, None, None]
     assert outcome(report) == ("failed", "code", 0)
@@ -252,7 +254,8 @@ def test_a_program_with_sockets_takes_expectations(tmp_path):
     (tmp_path / "heartbeat.py").write_text(PROGRAM)
     text = (
         "MAX_NNB: 5\nTICKS: 250\nAT 90 EXPECT all list each other\nAT 100 FAIL 4\n"
-        "AT 100 EXPECT peer 4 removed by all WITHIN 1\nAT 100 EXPECT peer 4 removed by all WITHIN 140\n"
+        "AT 100 EXPECT peer 4 removed by all WITHIN 1\n"
+        "AT 100 EXPECT peer 4 removed by all WITHIN 140\n"
     )
     report = grade(text, tmp_path / "heartbeat.py")
     assert [passed for passed, _ in results(report)] == [True, False, True]

@@ -96,7 +96,7 @@ def test_a_key_or_a_value_can_be_the_word_expect(line, key, value, expectations)
         ("AT 140 DELETE tea EXPECT value black", "DELETE returns no value"),
         ("AT 140 CREATE milk EXPECT success", "CREATE needs"),
         ("AT 140 EXPECT success", "only an operation has an answer"),
-        ("EXPECT", "EXPECT needs a condition"),
+        ("AT 140 EXPECT", "EXPECT needs a condition"),
         ("EXPECT accuracy", "write property accuracy holds"),
         ("EXPECT property acuracy holds", "did you mean accuracy?"),
         ("EXPECT members 10 WITHIN 5", "WITHIN needs a tick to start from"),

@@ -225,7 +225,9 @@ def explain_pass_of_run(report: Report, facts: RunFacts) -> Result:
     """Return the result of one run of a `report` that has passed."""
     ending = facts.ending
     if facts.score:
-        return Result("passed", "expected", report, None, facts, next(iter(ending.harms), None))
+        # The expectations cover the answers that matter, so we do not report a timeout.
+        damage = next((harm for harm in ending.harms if harm.kind != "timeout"), None)
+        return Result("passed", "expected", report, None, facts, damage)
     if facts.is_course_test:
         harms = (harm for harm in ending.harms if harm.is_bug or harm.kind in _FAILING_HARM)
         harm = next(harms, None)

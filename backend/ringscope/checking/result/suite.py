@@ -202,6 +202,9 @@ def _new_cell(store: str, graded: Sequence[tuple[RunInputs, Report]]) -> SuiteCe
 
 def _describe_cell(cell: SuiteCell, width: int) -> str:
     text = f"{cell.points if cell.max else '-':>{width}} {WORDS[cell.outcome].lower()}"
+    if cell.check and cell.check.passed is False and 0 < cell.points == cell.max:
+        # Otherwise a failure with all points would look like a mistake in the table.
+        text += " (crash)" if cell.check.kind == "code" else " (bug)"
     if 0 < cell.passed_seeds < cell.seeds:
         text += f" ({cell.passed_seeds:,} of {cell.seeds:,} seeds pass)"
     return text
