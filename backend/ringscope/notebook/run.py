@@ -534,7 +534,8 @@ class Run:
             violated: The name of a property, such as "invariant". Explains its first violation.
             listed: A peer. Explains why it is or is not in the member list of peer `by`.
             key: A key. Explains why some peers have its newest copy and others do not.
-            check: The id of one of the course's checks, such as "read.2". Explains its result.
+            check: The id of one of the course's checks, such as "read.2", or "line-7" for the
+                `EXPECT` in line 7. Explains its result.
 
         Returns:
             The explanation. Print it to read it, or use its `steps` in code.

@@ -60,6 +60,14 @@ export class RunWhy {
     this.cursor.goToMark(this.opened.tick);
   }
 
+  /** Move the cursor to the `tick` of an explanation that has no steps, unless it is already placed. */
+  showTick(tick: number | null): void {
+    if (tick === null || this.isMomentShown) return;
+    this.isMomentShown = true;
+    this.opened = { index: 0, tick };
+    this.cursor.goToMark(tick);
+  }
+
   /** Show or hide the details. The open step stays open if it is still visible, although its index changes. */
   toggleDetails(): void {
     const stepsBefore = this.explanation?.steps ?? [];

@@ -58,8 +58,10 @@
 
   // When an answer arrives, go to its deciding tick, unless the user came through a link that names a tick.
   $effect(() => {
-    if (!query.answer?.steps.length) return;
+    if (!query.answer) return;
+    const { steps, tick } = query.answer;
     untrack(() => {
+      if (!steps.length) return run.why.showTick(tick ?? null);
       const moment = decidingMoment(run.why.explanation!, message ? [] : run.allOperations);
       if (!run.why.isMomentShown) run.why.openStep(moment.step, moment.tick);
     });
@@ -179,7 +181,7 @@
     {:else}
       <MessageFaults {run} explanation={query.answer} />
       {#if message}<DebugHere {run} options="--message {message}" label="Debug this message" />{/if}
-      {#if isStage}
+      {#if isStage && steps.length}
         <button
           class="link fold"
           aria-expanded={hasSteps}

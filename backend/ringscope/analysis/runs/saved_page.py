@@ -54,6 +54,8 @@ MAX_SAVED_KEYS = 1_000
 MAX_SAVED_MESSAGES = 50_000
 #: The maximum number of explained operations. Wrong answers come first, then unsuccessful ones.
 MAX_EXPLAINED = 300
+#: The maximum number of explained expectations. Those that have not passed come first.
+MAX_EXPLAINED_EXPECTATIONS = 30
 #: The maximum number of saved "what if" runs, each of which omits the causes in an explanation.
 #: Those for violated properties come first, then those for the worst operations.
 MAX_OTHER_RUNS = 4
@@ -128,12 +130,26 @@ def save_run(
         from ringscope.analysis.why.violation import WhyProperty  # Most runs need not import this.
 
         why[f"violated={name}"] = with_output(WhyProperty(name).answer(rerun), rerun)
+    why = _explain_expectations(recorder.grades[-1], rerun) | why
     why, other_runs = _with_other_runs(why, inputs, history, yield_now)
     return SavedRun(
         info, history, recorder.pictures, recorder.grades, keys, story, recorder.messages,
         {name: draw(history) for name, draw in PLOTS.items()},
         why, other_runs,
     )  # fmt: skip
+
+
+def _explain_expectations(grade: RunGrade, rerun: Rerun) -> dict[str, Explanation]:
+    """Explain the expectations that have a result, and return the answers by their queries."""
+    decided = [check for check in grade.expectations.checks if check.result_at is not None]
+    decided.sort(key=lambda check: check.passed is True)
+    why = {}
+    for check in decided[:MAX_EXPLAINED_EXPECTATIONS]:
+        from ringscope.analysis.why.expectation import explain_expectation
+
+        assert check.expectation is not None
+        why[f"check=line-{check.expectation.line}"] = explain_expectation(check, rerun)
+    return why
 
 
 def _with_other_runs(

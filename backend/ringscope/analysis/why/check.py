@@ -1,7 +1,8 @@
 """Explain why one of the course's grading checks passed or failed.
 
 For a failed check, we search for the actions without which it passes. The explanation then follows
-the client operation or the member list that the check is about.
+the client operation or the member list that the check is about. A check of the scenario's own
+`EXPECT` lines is passed on to `expectation`.
 """
 
 from collections.abc import Callable, Container, Iterator, Sequence
@@ -62,6 +63,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.simulation.scenario.course_driver import INVALID_KEY
+from ringscope.support.phrasing import join_words
 
 #: Takes a run and a check id, and returns the defects in the peers' code that fail that check.
 type Advise = Callable[[RunInputs, str], Sequence[Cause]]
@@ -71,6 +73,8 @@ _MAX_ACTIONS = 40
 #: The most log lines or crashes, and the most defects, that an explanation lists.
 _MAX_LISTED = 4
 _MAX_DEFECTS = 2
+#: The most expectations that an error message names.
+_MAX_NAMED_LINES = 20
 #: The properties that state that the member lists are correct.
 _LIST_PROPERTIES = ("completeness", "accuracy")
 
@@ -157,6 +161,7 @@ def explain_check(
     Actions that the user injected are tried as causes before the scenario's own lines.
 
     Args:
+        check_id: Such as `read.2`. An expectation is `NAME.line-7`, or just `line-7`.
         is_final: Grade the run as if it ended after `until` ticks.
         yield_now: Called between batches of ticks, so that a server can handle other requests.
         advise: Returns defects in the user's code. Called if no action is found to be the cause.
@@ -164,10 +169,19 @@ def explain_check(
     Raises:
         QueryError: If the run has no check with this id.
     """
-    run = _GradedRun(inputs.rerun(until, yield_now or (lambda: None)), is_final)
+    rerun = inputs.rerun(until, yield_now or (lambda: None))
+    lines = [f"line-{expectation.line}" for expectation in inputs.scenario.expectations]
+    if (line := check_id.removeprefix(f"{inputs.name}.")) in lines:
+        from ringscope.analysis.why.expectation import evaluate_expectations, explain_expectation
+
+        return explain_expectation(evaluate_expectations(inputs, rerun)[lines.index(line)], rerun)
+    run = _GradedRun(rerun, is_final)
     check = run.checks.get(check_id)
     if check is None:
-        known = f"its checks are {', '.join(run.checks)}" if run.checks else "it has no checks"
+        names = [*run.checks]
+        if lines:
+            names.append(join_words(lines, _MAX_NAMED_LINES))
+        known = f"its checks are {', '.join(names)}" if names else "it has no checks"
         raise QueryError(f"this run has no check {check_id[:40]!r}; {known}")
     if check.passed is None:
         check = run.with_provisional_result(check)

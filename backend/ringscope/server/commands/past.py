@@ -260,10 +260,10 @@ def why(
     check: Annotated[
         str,
         Meta(
-            max_length=40,
+            max_length=300,
             description=(
-                "id of a check, such as read.2; if you also pass `tick`, the run is treated as if "
-                "it ended at that tick"
+                "id of a check, such as read.2, or line-7 for the EXPECT in line 7; if you also "
+                "pass `tick`, the run is treated as if it ended at that tick"
             ),
         ),
     ]

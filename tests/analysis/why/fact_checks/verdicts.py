@@ -1,6 +1,6 @@
 """Checks of the facts about verdicts on properties and grading checks."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 
 from tests.analysis.why.fact_checks.common import check, of
 
@@ -20,6 +20,19 @@ def _(fact, run, refs=()):
     checked = run.checks[fact.check]
     assert fact.reason == checked.reason
     assert fact.lost in (0, checked.max - checked.points)
+
+
+@of(verdicts.ExpectationJudged)
+def _(fact, run, refs=()):
+    [stated] = (found for found in run.scenario.expectations if found.line == fact.line)
+    assert not fact.seen or stated.first <= fact.tick <= stated.last
+
+
+@of(verdicts.MessagesByKind)
+def _(fact, run, refs=()):
+    sent = (message for message in run.messages.values() if not message.is_copy)
+    in_time = (message for message in sent if message.tick <= fact.tick)
+    assert fact.counts == Counter(found.kind for found in in_time if found.layer == fact.layer)
 
 
 @of(verdicts.OperationBehind)

@@ -113,4 +113,6 @@ AnyFact = (
     | verdicts.LogLine
     | verdicts.CheckOutgrown
     | verdicts.DefectFound
+    | verdicts.ExpectationJudged
+    | verdicts.MessagesByKind
 )

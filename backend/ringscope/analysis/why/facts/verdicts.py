@@ -1,6 +1,6 @@
 """Facts about verdicts on properties and grading checks. They mostly quote the checker's text."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Literal
 
 from ringscope.analysis.why.facts.clients import CoordinatorLost, WrongResult
@@ -156,3 +156,39 @@ class DefectFound(Fact, frozen=True):
     @property
     def text(self) -> str:
         return f"{self.title}: {self.advice}" if self.advice else f"What to fix: {self.title}."
+
+
+class ExpectationJudged(Fact, frozen=True):
+    """What the `EXPECT` in this `line` of the scenario expects, and what was seen in this tick.
+
+    Attributes:
+        passed: Whether the expectation has held, or None if it is not decided.
+        seen: Sentences on what was measured. It is empty while the expectation has no result.
+    """
+
+    line: int
+    passed: bool | None
+    expected: str
+    seen: str
+
+    @property
+    def text(self) -> str:
+        expected = f"Expected: {self.expected}."
+        if not self.seen:
+            return f"{expected} There is no result after tick {self.tick} yet."
+        return f"{expected} Seen at tick {self.tick}: {self.seen}"
+
+
+class MessagesByKind(Fact, frozen=True):
+    """How many messages of each kind the peers have sent in one `layer`, up to this tick.
+
+    `counts` begins with the most frequent kind.
+    """
+
+    layer: str
+    counts: Mapping[str, int]
+
+    @property
+    def text(self) -> str:
+        kinds = join_words(f"{count:,} {kind}" for kind, count in self.counts.items())
+        return f"The {self.layer} messages by kind: {kinds}."
