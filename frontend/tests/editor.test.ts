@@ -1,10 +1,11 @@
 import { StringStream } from "@codemirror/language";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Checker } from "../src/editor/checker.svelte";
-import { conf, wordKindAt } from "../src/editor/codeEditor";
+import { conf } from "../src/editor/codeEditor";
+import { findOffer, wordKindAt } from "../src/editor/confCompletion";
 import { Draft, draftOf, saveEdits, loadEdits } from "../src/editor/draft.svelte";
 import { diffLines, changedLineCount, nextDueLine, findDivergence, tickOf } from "../src/editor/confLines";
-import type { CheckedConf } from "../src/wire";
+import type { CheckedConf, ConfWord } from "../src/wire";
 import { info } from "./fixtures";
 
 const stored = new Map<string, string>();
@@ -55,6 +56,25 @@ describe("the tokens of a .conf", () => {
       ["keyword AT", "meta 1", "keyword CREATE", 'string "my # key"', "string v", "operatorKeyword VIA", "number 4"],
     ],
     ["AT 1 PARTITION 1,2|3", ["keyword AT", "meta 1", "keyword PARTITION", "number 1,2", "punctuation |", "number 3"]],
+    [
+      "AT 1 READ k EXPECT value 7 or timeout",
+      [
+        "keyword AT",
+        "meta 1",
+        "keyword READ",
+        "string k",
+        "keyword EXPECT",
+        "atom value",
+        "number 7",
+        "operatorKeyword or",
+        "atom timeout",
+      ],
+    ],
+    [
+      "AT 1 EXPECT all WITHIN 4",
+      ["keyword AT", "meta 1", "keyword EXPECT", "atom all", "operatorKeyword WITHIN", "number 4"],
+    ],
+    ["EXPECT members 3 # why", ["keyword EXPECT", "atom members", "number 3", "comment # why"]],
   ])("%s", (line, words) => {
     expect(tokens(line)).toEqual(words);
   });
@@ -63,6 +83,43 @@ describe("the tokens of a .conf", () => {
     for (const line of ["AT", "AT x", 'AT 1 READ "open', ": :", '"', "AT 1 PARTITION |||", "a#b", "\t#"])
       expect(() => tokens(line)).not.toThrow();
   });
+});
+
+describe("the completion of expectations", () => {
+  const wordsOf = (kind: ConfWord["kind"], ...words: string[]): ConfWord[] =>
+    words.map((word) => ({ word, kind, example: word, meaning: "" }));
+  const WORDS = [
+    ...wordsOf("key", "POINTS"),
+    ...wordsOf("verb", "READ"),
+    ...wordsOf("keyword", "UNTIL", "EXPECT", "WITHIN"),
+    ...wordsOf("answer", "success", "no success", "timeout"),
+    ...wordsOf("condition", "peer 3 is up", "key tea has 3 copies"),
+  ];
+
+  it.each([
+    ["EX", "EX", ["POINTS", "EXPECT", "AT"]],
+    ["AT 5 ", "", ["READ", "EXPECT"]],
+    ["AT 5 READ k E", "E", ["UNTIL", "EXPECT"]],
+    ['AT 5 READ "a EXPECT b" E', "E", ["UNTIL", "EXPECT"]],
+    ["AT 5 READ k EXPECT ", "", ["success", "no success", "timeout"]],
+    ["AT 5 READ k EXPECT no s", "no s", ["no success"]],
+    ["AT 5 READ k EXPECT success or t", "t", ["timeout"]],
+    ["EXPECT ", "", ["peer 3 is up", "key tea has 3 copies"]],
+    ["AT 5 EXPECT members 3 and not key t", "key t", ["key tea has 3 copies"]],
+    ["AT 5 EXPECT members 3 W", "W", ["WITHIN"]],
+  ])("after %j replaces %j", (before, typed, labels) => {
+    const offer = findOffer(before, WORDS, false)!;
+    expect([offer.typed, offer.options.map(({ label }) => label)]).toEqual([typed, labels]);
+  });
+
+  it.each([
+    "AT 5 READ k EXPECT success",
+    "EXPECT key milk has 3 copies",
+    "EXPECT members 3 W",
+    "AT 5 EXPECT peer 4 is u",
+  ])("offers nothing after %j, so that Enter changes no word", (before) =>
+    expect(findOffer(before, WORDS, false)).toBeNull(),
+  );
 });
 
 describe("the lines of a .conf", () => {
@@ -103,6 +160,12 @@ describe("an edited scenario diverges from its run", () => {
     ["at a removed line", "MAX_NNB: 3\nAT 50 HEAL\n", { tick: 20, what: "without FAIL 1" }],
     ["at a changed line", own.replace("50", "40"), { tick: 40, what: "HEAL" }],
     ["nowhere, if only comments differ", `# why\n${own}\n`, null],
+    ["nowhere, if only expectations differ", `${own}AT 30 EXPECT members 2\nEXPECT members 2\nPOINTS: 5\n`, null],
+    [
+      "at an operation, whatever it expects",
+      `${own}AT 9 EXPECT members 3\nAT 30 READ k EXPECT failure`,
+      { tick: 30, what: "READ k" },
+    ],
     ["nowhere, if a setting differs", own.replace("3", "5"), null],
   ])("%s", (_, text, found) => {
     expect(findDivergence(own, text)).toEqual(found);

@@ -1,13 +1,9 @@
 /** The CodeMirror editor and its support for `.conf` files. This module is loaded only when an editor opens. */
 import type { ConfProblem, ConfWord } from "../wire";
+import { completeFrom } from "./confCompletion";
 import { nextDueLine, tickOf } from "./confLines";
 import { type LineNote, setNotes } from "./lineNotes";
-import {
-  autocompletion,
-  type Completion,
-  type CompletionContext,
-  type CompletionResult,
-} from "@codemirror/autocomplete";
+import { autocompletion } from "@codemirror/autocomplete";
 import { defaultKeymap, history, historyField, historyKeymap } from "@codemirror/commands";
 import {
   bracketMatching,
@@ -254,51 +250,18 @@ function minimalChange(before: string, after: string): { from: number; to: numbe
   return { from, to: before.length - end, insert: after.slice(from, after.length - end) };
 }
 
-// --- completion of settings, verbs and keywords ---
-
-/** Return the kind of word to complete, given the line's text `before` the caret, or null if none applies. */
-export function wordKindAt(before: string): ConfWord["kind"] | null {
-  if (/(^|\s)#/.test(before)) return null;
-  if (/^\s*AT\s+\d+\s+\S*$/i.test(before)) return "verb";
-  if (/^\s*AT\s+\d+\s+\S+\s/i.test(before)) return "keyword";
-  if (/^\s*AT\s/i.test(before)) return null;
-  return /(^|\s)[A-Z_]*$/i.test(before) ? "key" : null;
-}
-
-/** Return a CodeMirror completion source that offers those `words` that are valid at the caret. */
-const completeFrom =
-  (words: () => readonly ConfWord[]) =>
-  (context: CompletionContext): CompletionResult | null => {
-    const line = context.state.doc.lineAt(context.pos);
-    const before = line.text.slice(0, context.pos - line.from);
-    const word = /\S*$/.exec(before)![0];
-    const kind = wordKindAt(before);
-    if (!kind || (!word && !context.explicit && kind !== "verb")) return null;
-    const options = words()
-      .filter((entry) => entry.kind === kind)
-      .map((entry) => optionOf(entry));
-    if (kind === "key" && before.trim() === word) options.push({ ...AT, apply: "AT " });
-    return { from: context.pos - word.length, options, validFor: /^\w*$/ };
-  };
-
-const AT: Completion = { label: "AT", detail: "AT 120 FAIL 3", info: "An action at a tick of the run.", boost: -1 };
-
-const optionOf = ({ word, kind, example, meaning }: ConfWord): Completion => ({
-  label: word,
-  detail: example,
-  info: meaning,
-  apply: kind === "key" ? `${word}: ` : `${word} `,
-});
-
 // --- syntax highlighting (only a tokenizer, because the server does the parsing) ---
 
 interface TokenizerState {
-  /** What comes next: `NAME: value` settings ("pairs"), or the tick, verb or other words of an `AT` line. */
-  at: "pairs" | "tick" | "verb" | "words";
+  /** What comes next: `NAME: value` settings ("pairs"), the tick, verb or other words of an `AT` line, or what is expected. */
+  at: "pairs" | "tick" | "verb" | "words" | "expected";
 }
 
 const KEYWORDS =
   /^(UNTIL|VIA|FROM|TO|BETWEEN|AND|ALL|OTHERS|EVERY|DOWN|UP|KEEP|RANDOM|HALF|REPLICAS|BYSTANDER|HALVES|MAJORITY|BRIDGE|RING)$/i;
+
+const EXPECT = /^EXPECT(?=\s|$)/i;
+const EXPECTATION_KEYWORDS = /^(WITHIN|UNTIL|AND|OR|NOT)$/i;
 
 function settingToken(stream: StringStream): string | null {
   if (stream.match(/^[A-Z_]+(?=\s*:)/)) return "propertyName";
@@ -313,6 +276,10 @@ function timelineToken(stream: StringStream, state: TokenizerState): string | nu
     state.at = "verb";
     return stream.match(/^\S+/) && /^\d+$/.test(stream.current()) ? "meta" : null;
   }
+  if (state.at !== "expected" && stream.match(EXPECT)) {
+    state.at = "expected";
+    return "keyword";
+  }
   if (state.at === "verb") {
     state.at = "words";
     stream.match(/^\S+/);
@@ -323,6 +290,7 @@ function timelineToken(stream: StringStream, state: TokenizerState): string | nu
   stream.match(/^[^\s|]+/);
   const word = stream.current();
   if (/^[\d.][\d.,-]*$/.test(word)) return "number";
+  if (state.at === "expected") return EXPECTATION_KEYWORDS.test(word) ? "operatorKeyword" : "atom";
   return KEYWORDS.test(word) ? "operatorKeyword" : "string";
 }
 
@@ -340,8 +308,13 @@ export const conf: StreamParser<TokenizerState> = {
       return "comment";
     }
     if (state.at !== "pairs") return timelineToken(stream, state);
-    if (!stream.string.slice(0, stream.pos).trim() && stream.match(/^AT(?=\s|$)/i)) {
+    const startsLine = !stream.string.slice(0, stream.pos).trim();
+    if (startsLine && stream.match(/^AT(?=\s|$)/i)) {
       state.at = "tick";
+      return "keyword";
+    }
+    if (startsLine && stream.match(EXPECT)) {
+      state.at = "expected";
       return "keyword";
     }
     return settingToken(stream);

@@ -6,6 +6,10 @@ export function tickOf(line: string): number | null {
   return match ? Number(match[1]) : null;
 }
 
+/** Replace each quoted word, so that an `EXPECT` or `and` in it is not taken for a keyword. The length stays. */
+export const maskQuotes = (text: string): string =>
+  text.replace(/"(?:[^"\\]|\\.)*"?/g, (word) => "_".repeat(word.length));
+
 /** Return the number (from 1) of the `AT` line with the earliest tick at or after `tick`, or null if there is none. */
 export function nextDueLine(text: string, tick: number): number | null {
   let next: number | null = null;
@@ -75,9 +79,9 @@ export interface Divergence {
 }
 
 /**
- * Return the earliest action that was added to or removed from a scenario. Comment lines and empty lines are ignored.
+ * Return the earliest action that was added to or removed from a scenario. Comments and expectations are ignored.
  *
- * Returns null if nothing changed, or if a setting changed, in which case the runs differ from the start.
+ * Returns null if no action changed, or if a setting changed, in which case the runs differ from the start.
  */
 export function findDivergence(before: string, after: string): Divergence | null {
   const [removedLines, addedLines] = [findAddedLines(after, before), findAddedLines(before, after)];
@@ -89,12 +93,16 @@ export function findDivergence(before: string, after: string): Divergence | null
   return divergences.sort((a, b) => a.tick - b.tick)[0] ?? null;
 }
 
-/** Return the lines that were added in `after`, except for comments and empty lines. */
+/** Return the settings and actions that were added in `after`. */
 function findAddedLines(before: string, after: string): string[] {
-  const lines = after.split("\n");
-  return diffLines(before, after)
-    .added.map((line) => lines[line - 1]!)
-    .filter((line) => !/^\s*(#|$)/.test(line));
+  const lines = linesOfRun(after);
+  return diffLines(linesOfRun(before).join("\n"), lines.join("\n")).added.flatMap((line) => lines[line - 1] || []);
+}
+
+/** Return the lines of a scenario that define its run, without the parts that only state what is expected. */
+function linesOfRun(text: string): string[] {
+  const lines = text.split("\n").map((line) => line.slice(0, /(^|\s+)EXPECT\s/i.exec(maskQuotes(line))?.index));
+  return lines.filter((line) => !/^\s*(#|$|AT\s+\d+\s*$|POINTS\s*:\s*\d+\s*(#|$))/i.test(line));
 }
 
 const actionOf = (line: string): string => line.trim().replace(/^AT\s+\d+\s*/i, "");

@@ -12,7 +12,7 @@ from ringscope.simulation.scenario.settings import SETTINGS
 
 WORDS = conf_words()
 DOCS = Path(__file__).parents[3] / "docs/reference"
-DOCUMENT = "".join((DOCS / name).read_text("utf-8") for name in ("scenarios.md", "faults.md"))
+PAGES = "scenarios.md", "faults.md", "expectations.md"
 
 
 def words(kind: str) -> list[ConfWord]:
@@ -38,10 +38,20 @@ def test_the_example_of_a_keyword_contains_the_keyword_and_parses(word: ConfWord
     # Only a class crashes within a step.
     node = "NODE: raft\n" if word.word in ("SENDING", "BEFORE", "REPLY") else ""
     text = f"MAX_NNB: 10\nSINGLE_FAILURE: 1\n{node}{line}\n"
-    assert len(parse_scenario(text, "one").timeline) == 1
+    scenario = parse_scenario(text, "one")
+    assert len(scenario.timeline or scenario.expectations) == 1
+
+
+@pytest.mark.parametrize("word", words("answer") + words("condition"), ids=lambda word: word.word)
+def test_each_offered_answer_and_condition_can_follow_expect(word: ConfWord) -> None:
+    reads = "AT 20 READ coffee\nAT 30 READ coffee\nAT 40 READ coffee"
+    separator = " " if word.kind == "answer" else "\n"
+    text = f"MAX_NNB: 10\n{reads}{separator}EXPECT {word.word}\n"
+    assert len(parse_scenario(text, "one").expectations) == 1
 
 
 @pytest.mark.parametrize("word", WORDS, ids=lambda word: word.word)
 def test_each_conf_word_appears_in_the_reference_documentation(word: ConfWord) -> None:
-    assert word.word in DOCUMENT
+    is_example = word.kind in ("answer", "condition")  # The manual may use another key or number.
+    assert is_example or any(word.word in (DOCS / page).read_text("utf-8") for page in PAGES)
     assert word.meaning.endswith(".")

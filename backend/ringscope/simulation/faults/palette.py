@@ -102,10 +102,13 @@ def _docstring_as_line(action: type[Action]) -> str:
 
 
 class ConfWord(msgspec.Struct, frozen=True):
-    """A setting, verb or keyword of a scenario file, for completion and help in an editor."""
+    """A word of a scenario file, for completion and help in an editor.
+
+    The `word` of an answer or a condition is a whole phrase, which can follow `EXPECT`.
+    """
 
     word: str
-    kind: Literal["key", "verb", "keyword"]
+    kind: Literal["key", "verb", "keyword", "answer", "condition"]
     example: str
     meaning: str
 
@@ -114,7 +117,14 @@ def timeline_words() -> list[ConfWord]:
     """Return the verbs and keywords of a scenario's `AT` lines, with examples and meanings."""
     verbs: dict[str, ConfWord] = {}
     at = "Something happens at this tick, before any peer takes its turn."
-    keywords = {"AT": ConfWord("AT", "keyword", "AT 120 FAIL 3", at)}
+    until = (
+        "The first tick without the fault. By default, the fault lasts to the end of the run. "
+        "After EXPECT, the condition must be true in each tick before this one."
+    )
+    keywords = {
+        "AT": ConfWord("AT", "keyword", "AT 120 FAIL 3", at),
+        "UNTIL": ConfWord("UNTIL", "keyword", "PAUSE 3 UNTIL 180", until),
+    }
     for action in VERBS.values():
         meaning = re.split(r"(?<=\.) ", _docstring_as_line(action))[0]
         verb, *rest = action.verb().split()
@@ -128,3 +138,21 @@ def timeline_words() -> list[ConfWord]:
                 example = next((line for line in lines if word in line.split()), lines[0])
                 keywords.setdefault(word, ConfWord(word, "keyword", example, means))
     return [*verbs.values(), *(entry for word, entry in keywords.items() if word not in verbs)]
+
+
+def expectation_words() -> list[ConfWord]:
+    """Return the keywords, answers and conditions of `EXPECT` lines."""
+    from ringscope.simulation.scenario.conditions import CONDITION_FORMS
+    from ringscope.simulation.scenario.expectations import ANSWER_FORMS
+
+    expect = "States what is right: the answer to the operation before it, or else a condition."
+    within = "The condition must become true within this many ticks."
+    words = [
+        ConfWord("EXPECT", "keyword", "READ tea EXPECT value black", expect),
+        ConfWord("WITHIN", "keyword", "EXPECT all list each other WITHIN 40", within),
+    ]
+    words += [ConfWord(form.example, "answer", form.example, form.meaning) for form in ANSWER_FORMS]
+    for form in CONDITION_FORMS:
+        without_alternatives = re.sub(r" \(.*?\)", "", form.example)
+        words.append(ConfWord(without_alternatives, "condition", form.example, form.meaning))
+    return words

@@ -579,11 +579,12 @@ def find_errors(text: str, name: str) -> list[ScenarioError]:
 
 
 def conf_words() -> list[ConfWord]:
-    """Return the built-in settings, verbs and keywords of a `.conf`, each with an explanation."""
-    from ringscope.simulation.faults.palette import ConfWord, timeline_words
+    """Return the built-in settings and other words of a `.conf`, each with an explanation."""
+    from ringscope.simulation.faults.palette import ConfWord, expectation_words, timeline_words
 
     keys = [ConfWord(k.name, "key", f"{k.name}: {k.example}", k.meaning) for k in SETTINGS.values()]
-    return [*keys, *(word for word in timeline_words() if word.word not in SETTINGS)]
+    timeline = [word for word in timeline_words() if word.word not in SETTINGS]
+    return [*keys, *timeline, *expectation_words()]
 
 
 def load_scenario(path: Path | str) -> Scenario:
