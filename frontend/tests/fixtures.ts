@@ -206,6 +206,7 @@ export const check = (id: string, over: Partial<Check> = {}): Check => ({
   kind: "",
   guarantee: "",
   owner: "",
+  expectation: null,
   ...over,
 });
 

@@ -23,6 +23,7 @@ const grade = (tick: number, total: number) => {
     note: "",
     mp1: own,
     mp2: own,
+    expectations: { total: 0, max: 0, checks: [] },
   };
 };
 const saved: SavedRun = {

@@ -240,7 +240,7 @@ describe("a paused run in which the user crashes a peer at tick 50", () => {
   function failedGrade(snapshot: number): RunGrade {
     const mp2 = section([check("read", { passed: false, points: 0, tick: 54 })]);
     const unused = { note: "", lacking_evidence: [], verdict: null, tolerance: null, audit_progress: null };
-    return { run: "r", tick: snapshot, final: false, mp1: section([]), mp2, ...unused };
+    return { run: "r", tick: snapshot, final: false, mp1: section([]), mp2, expectations: section([]), ...unused };
   }
 
   async function openAndCrash() {

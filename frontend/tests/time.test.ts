@@ -86,6 +86,7 @@ describe("marks", () => {
       note: "",
       mp1: section(lost),
       mp2: section([]),
+      expectations: section([]),
     };
     const of = (kind: MarkKind) => ticksOf(kind, [...all, ...broken], grade);
     expect(of("failure")).toEqual([1, 2]);
@@ -118,6 +119,7 @@ describe("marks", () => {
       note: "",
       mp1: section,
       mp2: { ...section, checks: [] },
+      expectations: { ...section, checks: [] },
     };
     expect(lostPoints(grade)).toEqual([{ tick: 9, text: "t: r", lane: "lost" }]);
   });

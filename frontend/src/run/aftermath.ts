@@ -1,5 +1,6 @@
 /** Decides when the effects of a user's action are over, so that a run that was paused can pause again. */
 import type { ActionInfo, PropertyChange, RunGrade } from "../wire";
+import { expectationsWith } from "./expectations";
 import { propertiesAt } from "./history";
 import type { RunModel } from "./runModel";
 import { checksOf, scoreOf, stateOf } from "./score";
@@ -56,7 +57,8 @@ export function failureSince(since: number, grade: RunGrade | null): number | nu
     return isHarmed && stateOf(check) === "inapplicable" ? Math.max(tick, report.tick ?? tick) : [];
   });
   const broken = report?.result === "broken" && report.tick !== null ? [report.tick] : [];
-  const ticks = [...lost, ...broken].filter((tick) => tick >= since);
+  const unmet = expectationsWith(grade, false).flatMap(({ result_at }) => result_at ?? []);
+  const ticks = [...lost, ...unmet, ...broken].filter((tick) => tick >= since);
   return ticks.length ? Math.min(...ticks) : null;
 }
 

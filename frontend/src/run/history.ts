@@ -11,6 +11,7 @@ import {
   type RunGrade,
 } from "../wire";
 import { meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
+import { expectationsWith } from "./expectations";
 import { checksOf, stateOf } from "./score";
 import { neededReplies, peersWith, repliesOf, type Vote } from "./replies";
 
@@ -38,7 +39,7 @@ export function previousSnapshot(ticks: readonly number[], shown: number): numbe
 
 /** Return a timeline mark for each failed check that has a tick. */
 export function lostPoints(grade: RunGrade | null): { tick: number; text: string; lane: "lost" }[] {
-  return checksOf(grade).flatMap((check) => {
+  return [...checksOf(grade), ...expectationsWith(grade, false)].flatMap((check) => {
     const tick = check.result_at ?? check.tick;
     return stateOf(check) === "failed" && tick !== null
       ? [{ tick, text: `${check.title}: ${check.reason}`, lane: "lost" }]

@@ -109,5 +109,6 @@ function findLinks(
     if (hasEvidence) return links;
   }
   if (!check) return {};
-  return check.max ? linksToCheck(check) : linksToEvidence({ ...check, key: null, transaction: null }, rows, lines);
+  if (check.max || check.expectation) return linksToCheck(check);
+  return linksToEvidence({ ...check, key: null, transaction: null }, rows, lines);
 }

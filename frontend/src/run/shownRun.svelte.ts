@@ -22,8 +22,10 @@ import type {
 import { readOnlyReason } from "./peerActions";
 import { groupBy, isRole, defaultRingAttributes, type Track, tracksOf } from "./attributes";
 import { type Challenge, challengeOf } from "./challenge";
+import { statesExpectations } from "./confSettings";
 import { Cursor } from "./cursor.svelte";
 import { createDamageCache, type Damage, findKeyToFollow } from "./damage";
+import { expectationsOf, expectationsWith, isDamageAllowed } from "./expectations";
 import { defaultFollowedKey } from "./followedKey";
 import { type Headline, headlines, isTrouble } from "./headline";
 import { type MarkKind, operationsAt, propertiesAt, type PropertyRow, ticksOf } from "./history";
@@ -143,13 +145,27 @@ export abstract class ShownRun extends Cursor {
   /** The progress from 0 to 1 while the server checks the keys in a copy of the run, and else null. */
   readonly auditProgress = $derived(this.grade?.audit_progress ?? null);
   // A string compares by value, so a new grade with the same names does not update the dependents of `exempt`.
-  private readonly exemptNames = $derived(exemptIn(this.grade).join(" "));
+  private readonly exemptNames = $derived.by(() => {
+    // No fault excuses a guarantee that an expectation requires.
+    const required = expectationsWith(this.grade, false).map(({ expectation }) => expectation!.guarantee);
+    return exemptIn(this.grade)
+      .filter((name) => !required.includes(name))
+      .join(" ");
+  });
+  /** Whether damage and violated guarantees are amber instead of red, because only the expectations decide. */
+  readonly isDamageAllowed = $derived(isDamageAllowed(this.grade));
   /** The names of the properties that are violated at the cursor, but for which the peers are not to blame. */
   readonly exempt: ReadonlySet<string> = $derived(new Set(this.exemptNames.match(/\S+/g)));
   /** Whether the grade has any checks. The scenarios of lessons and of users' nodes rarely have any. */
   readonly isGraded = $derived(scoreOf(this.grade) !== null);
-  /** Whether the run is a test of the course. It then has a grade, or a note that explains why it has none. */
-  readonly hasTest = $derived(this.isReplay || this.isGraded || HAS_TEST.test(this.info?.scenario ?? ""));
+  /** Whether the scenario has `EXPECT` lines. Until the first grade arrives, its text decides, to lay out the page. */
+  readonly hasExpectations = $derived(
+    this.model.grade ? expectationsOf(this.model.grade).length > 0 : statesExpectations(this.info?.scenario ?? ""),
+  );
+  /** Whether the run is a test. It then has a grade, or a note that explains why it has none. */
+  readonly hasTest = $derived(
+    this.isReplay || this.isGraded || this.hasExpectations || HAS_TEST.test(this.info?.scenario ?? ""),
+  );
   /** Whether the course grades only the member lists of this run, even if the scenario also has a `CRUD_TEST`. */
   readonly isMembershipTest = $derived(
     Boolean(this.model.grade?.mp1.checks.length) || HAS_MEMBERSHIP_TEST.test(this.info?.scenario ?? ""),
@@ -167,7 +183,7 @@ export abstract class ShownRun extends Cursor {
   readonly allOperations = $derived(this.model.operations);
   /** The newest grade of the run, wherever the cursor is. */
   readonly lastGrade = $derived(this.model.grade);
-  /** The transaction numbers of the operations that failed as the course's test requires. */
+  /** The transaction numbers of the operations that failed as a test requires. */
   readonly expected = $derived(expectedFailures(this.allOperations, this.lastGrade));
   /** The transaction numbers of the operations whose answers violate consistency. */
   readonly wrong: ReadonlySet<number> = $derived.by(
@@ -209,6 +225,8 @@ export abstract class ShownRun extends Cursor {
   /** The server's result if the cursor is at the end of the run, and otherwise null. A replayed log has none. */
   readonly result: RunResult | null = $derived.by(() => {
     const result = this.hasEnded ? findResult(this.grade, this.verdicts, this.headlines) : null;
+    // The advice after a failed expectation is to ask *Why?*, which the banner offers.
+    if (result && this.grade!.verdict!.cause === "expectation") return withAdviceAside(result);
     if (result?.outcome !== "passed") return result;
     // The advice after a survival is to try another fault, which "Now make it fail" offers.
     const cause = this.grade!.verdict!.cause;

@@ -7,14 +7,17 @@
  * 2. A bug that was found before the user's newest fault, which has an answer of its own (survival.ts).
  * 3. The checks that have failed (results.ts).
  * 4. A problem (headline.ts).
- * 5. The course's current test (testHeadline.ts), or the total after its last test (results.ts).
+ * 5. The course's current test (testHeadline.ts), or the total after its last test (results.ts). Without such a
+ *    test, the number of expectations that have held (expectations.ts).
  */
 import type { OperationView, RunGrade, Snapshot } from "../wire";
 import { type Damage, damageHeadlines } from "./damage";
+import { describeExpectations, isDamageAllowed } from "./expectations";
 import { type Headline, isError, isTrouble } from "./headline";
 import type { PropertyRow } from "./history";
 import { describeEndWithoutResult, describeTotal, failedChecks, withVerdict } from "./results";
 import type { RunResult } from "./runResult";
+import { checksOf } from "./score";
 import { describeSurvival, reportIn } from "./survival";
 import { areTestsLongOver, describeCurrentTest } from "./testHeadline";
 
@@ -33,8 +36,18 @@ export interface StatusInput {
   readonly subject: string;
 }
 
+const soften = (line: Headline): Headline =>
+  line.tone === "bad" && !isError(line) ? { ...line, tone: "doubtful" } : line;
+
 /** Return the status lines, with the leading line first. */
 export function statusLines(input: StatusInput): readonly Headline[] {
+  if (!isDamageAllowed(input.grade)) return listLines(input);
+  const lines = listLines({ ...input, headlines: input.headlines.map(soften) });
+  // A failed expectation decides the result, so it comes before damage that fails nothing.
+  return input.result ? lines : withVerdict(failedChecks(input.grade), lines);
+}
+
+function listLines(input: StatusInput): readonly Headline[] {
   if (input.result) {
     const problems = input.headlines.filter(({ isFallback }) => !isFallback);
     return [input.result, ...describeDamagedKeys(problems, input), ...problems];
@@ -43,12 +56,17 @@ export function statusLines(input: StatusInput): readonly Headline[] {
 }
 
 /** Return the lines on the run itself, including the one that tells how far the course's test is. */
-function tellStory({ shown, operations, headlines, grade, subject, hasEnded }: StatusInput): readonly Headline[] {
+function tellStory(input: StatusInput): readonly Headline[] {
+  const { headlines, grade, subject, hasEnded } = input;
   if (hasEnded) return withVerdict({ ...describeEndWithoutResult(grade, subject), isTest: true }, headlines);
+  return withVerdict(failedChecks(grade), afterTrouble(describeTest(input), headlines));
+}
+
+function describeTest({ shown, operations, grade, subject }: StatusInput): Headline | null {
+  if (!checksOf(grade).length) return describeExpectations(grade);
   // The grade of a replayed log belongs to the end of the log.
-  const hasTotal = grade && grade.tick <= shown.tick && areTestsLongOver(grade, shown.tick);
-  const test = hasTotal ? describeTotal(grade, subject) : describeCurrentTest(grade, shown, operations);
-  return withVerdict(failedChecks(grade), afterTrouble(test, headlines));
+  const hasTotal = grade!.tick <= shown.tick && areTestsLongOver(grade!, shown.tick);
+  return hasTotal ? describeTotal(grade, subject) : describeCurrentTest(grade, shown, operations);
 }
 
 /** Return `lines`, with the line on the `test` after the problems. */

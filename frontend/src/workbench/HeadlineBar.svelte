@@ -82,9 +82,10 @@
 
   const suggestion = $derived(run.disabledReason ? undefined : run.focus.suggestions[0]);
   // Fixes for a blocked store take priority over a suggestion. Fixes for a write that exists only on a disk do not.
-  const cures = $derived(
-    lines.find((headline) => headline.cures && !(suggestion && headline.covers?.includes("durability")))?.cures,
-  );
+  const cures = $derived.by(() => {
+    if (run.hasExpectations && result?.outcome === "passed") return undefined; // The test has wanted this damage.
+    return lines.find((headline) => headline.cures && !(suggestion && headline.covers?.includes("durability")))?.cures;
+  });
 
   let bar: HTMLElement | undefined = $state();
   let width = $state(0);

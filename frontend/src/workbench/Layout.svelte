@@ -76,6 +76,7 @@
       hasExercise: card !== undefined,
       isLeftCovered: panel !== null && run.focus.panel === "scenario",
       hasTest: run.hasTest,
+      hasExpectations: run.hasExpectations,
       needsWideRing,
       hasLists: run.has.lists,
       hasClients: run.has.clients,

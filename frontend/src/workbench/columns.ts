@@ -7,7 +7,7 @@
 export type PartName = "grade" | "selected" | "faults" | "events" | "output" | "members";
 
 export interface Columns {
-  /** Empty if all panels share one column. */
+  /** Empty if all panels share one column. On a phone, these panels are above the main view. */
   readonly left: readonly PartName[];
   readonly right: readonly PartName[];
 }
@@ -22,6 +22,7 @@ export interface PageFacts {
   /** Whether the scenario is open, which covers the left column. */
   readonly isLeftCovered: boolean;
   readonly hasTest: boolean;
+  readonly hasExpectations: boolean;
   /** Whether the picture is much wider than high, so that it needs the space of a column. */
   readonly needsWideRing: boolean;
   readonly hasLists: boolean;
@@ -34,6 +35,8 @@ const WIDE_REM = 68;
 const MIN_THREE_COLUMNS_REM = 55;
 
 export function arrangeColumns(page: PageFacts): Columns {
+  if (page.isPhone && page.hasExpectations && !page.hasExercise)
+    return { left: ["grade"], right: ["selected", "output", "events", "faults", "members"] };
   const minWidthRem = page.isLow && !page.needsWideRing ? MIN_THREE_COLUMNS_REM : WIDE_REM;
   if (page.hasExercise || page.widthRem < minWidthRem) {
     const isGradeFirst = page.hasTest && !page.isPhone && !page.hasExercise;

@@ -270,6 +270,19 @@ def test_a_slow_viewer_gets_a_full_frame_only_after_missing_one(
     assert [frame.complete for frame in setup.sender.frames("ann")] == [True] * has_missed
 
 
+def test_a_grade_is_sent_if_only_an_expectation_has_changed(time: VirtualTime) -> None:
+    setup = Setup(time, "MAX_NNB: 4\nAT 51 EXPECT members 4\nAT 90 EXPECT members 4\n")
+    setup.session.step(50)
+    setup.broadcast.watch("ann", "run")
+    for _ in range(4):
+        setup.broadcast.send_frame("run")
+        setup.session.step()
+        setup.broadcast.run_changed(setup.session)
+    sent = setup.sender.grades("ann")
+    results = [(grade.tick, grade.expectations.checks[0].passed) for grade in sent]
+    assert results == [(50, None), (52, True)]
+
+
 def test_a_new_viewer_gets_the_unchanged_grade_at_once(setup: Setup) -> None:
     for client in ("ann", "bob"):
         setup.broadcast.watch(client, "run")

@@ -64,6 +64,17 @@ def test_listing_runs_yields_to_other_requests(open_runs: Open, time: VirtualTim
     assert time.sleeps == [0, 0, 0]
 
 
+def test_after_a_restart_a_finished_run_has_its_expectations(open_runs: Open) -> None:
+    text = "MAX_NNB: 4\nTICKS: 30\nAT 20 EXPECT members 4\nEXPECT members 3\n"
+    session = start(open_runs(), "test", text, paused=True)
+    session.step(30)
+
+    restarted = open_runs()
+    for tick, results in (None, [True, False]), (25, [True, None]):
+        checks = restarted.grade(session.id, tick).expectations.checks
+        assert [check.passed for check in checks] == results
+
+
 def test_after_a_restart_a_run_is_at_the_tick_it_had_reached(open_runs: Open) -> None:
     runs = open_runs()
     session = start(runs, "small", SMALL, paused=True)

@@ -60,7 +60,11 @@ const STAGES: Partial<Record<MarkKind, Stage>> = {
 };
 
 /** What is known about the run. Without `node` and `isReplay`, its peers run the built-in store. */
-type RunFacts = Judged & { readonly node?: NodeInfo | null; readonly isReplay?: boolean };
+type RunFacts = Judged & {
+  readonly node?: NodeInfo | null;
+  readonly isReplay?: boolean;
+  readonly isDamageAllowed?: boolean;
+};
 
 /** The user's actions, by their tick. */
 type OwnActions = ReadonlyMap<number, readonly ActionInfo[]>;
@@ -263,7 +267,11 @@ export function feedEvents(
     ...markEvents.filter(({ stage }) => stage === "guarantee"),
     ...joinEvents(properties),
   ];
-  return events.sort((a, b) => a.tick - b.tick);
+  events.sort((a, b) => a.tick - b.tick);
+  if (!judged.isDamageAllowed) return events;
+  const errorTicks = new Set(marks.flatMap(({ lane, tick }) => (lane === "error" ? tick : [])));
+  const isDamage = ({ tone, tick }: FeedEvent) => tone === "bad" && !errorTicks.has(tick);
+  return events.map((event) => (isDamage(event) ? { ...event, tone: "doubtful" } : event));
 }
 
 /**

@@ -1,9 +1,10 @@
 <script lang="ts">
   /** Shows the run's points, checks, keys and guarantees as of the cursor. A click on a check goes to its test. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
+  import { expectationsOf, isOpen } from "../../run/expectations";
   import { whyCheck } from "../../run/results";
   import { OUTCOMES } from "../../run/runResult";
-  import { checksIn, checksOf, scoreOf, shortTitleOf, stateOf } from "../../run/score";
+  import { checksIn, checksOf, hasFailedCheck, scoreOf, shortTitleOf, stateOf } from "../../run/score";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import Prose from "../../ui/Prose.svelte";
@@ -11,6 +12,7 @@
   import WhyButton from "../../why/WhyButton.svelte";
   import type { Check } from "../../wire";
   import { destinationOf, detailsOf, isRunning, STATE_WORDS } from "./checkRows";
+  import Expectations from "./Expectations.svelte";
   import Properties from "./Properties.svelte";
   import ResultRows from "./ResultRows.svelte";
 
@@ -32,16 +34,25 @@
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
     return grade?.final ? "Final" : "So far";
   });
-  const isUndecided = $derived(checksOf(grade).every((check) => stateOf(check) === "pending"));
+  const expectations = $derived(expectationsOf(grade));
+  /** Whether no points are won or lost yet. The expectations earn theirs together. */
+  const isUndecided = $derived(
+    checksOf(grade).every((check) => stateOf(check) === "pending") &&
+      (expectations.every(isOpen) || score!.open === score!.max),
+  );
+  const hasFailed = $derived(hasFailedCheck(grade));
   const next = $derived(checksIn(grade, "pending")[0]);
   const failed = $derived(checksIn(grade, "failed"));
   const lost = $derived(score ? score.max - score.won - score.open : 0);
   /** The run's result if it has not passed although no check has failed, for example because keys are lost. */
   const otherResult = $derived.by(() => {
     const outcome = run.result?.outcome;
-    return outcome && outcome !== "passed" && !failed.length ? OUTCOMES[outcome] : null;
+    return outcome && outcome !== "passed" && !hasFailed ? OUTCOMES[outcome] : null;
   });
-  const isAllGood = $derived(!lost && !otherResult && !run.damage.keys.size);
+  /** The author of expectations has said what is right, so damage alone takes nothing from their points. */
+  const isDamaged = $derived(run.damage.keys.size > 0 && !expectations.length);
+  const isAllGood = $derived(!lost && !otherResult && !isDamaged);
+  const pointsWord = $derived(score?.max === 1 ? "point" : "points");
   const listsGuarantees = $derived(!(compact && score && run.has.clients));
 
   /** Return whether a collapsed row has a *Why?* button. The compact panel has space for only one. */
@@ -78,34 +89,39 @@
       <p class="total" data-total>
         {#if otherResult}
           <b class="word {otherResult.tone}">{otherResult.word}</b>
-          with {score.won} of {score.max} points
+          with {score.won} of {score.max}
+          {pointsWord}
         {:else if isUndecided}
-          <b class="quiet">{score.max}</b> points possible
+          <b class="quiet">{score.max}</b> {pointsWord} possible
         {:else if score.open}
-          <b>{score.won}</b> points so far{#if lost}, <span class={{ bad: failed.length }}>{lost} lost</span>{/if}
+          <b>{score.won}</b> points so far{#if lost}, <span class={{ bad: hasFailed }}>{lost} lost</span>{/if}
         {:else}
-          <b class={{ bad: failed.length, good: isAllGood }}>{score.won}</b> of {score.max} points
+          <b class={{ bad: hasFailed, good: isAllGood }}>{score.won}</b> of {score.max} {pointsWord}
         {/if}
       </p>
-      {#if !otherResult}
+      {#if !otherResult && sections.length}
         <span class="columns small quiet" aria-hidden="true">
           <span>{run.isReplay ? "tick" : "starts"}</span><span class="points">points</span>
         </span>
       {/if}
     </div>
-    <div class={["share", { muted: otherResult || run.damage.keys.size }]} aria-hidden="true">
-      {#each Object.entries( { won: score.won, [failed.length ? "lost" : "unearned"]: lost, open: score.open } ) as [name, points] (name)}
+    <div class={["share", { muted: otherResult || isDamaged }]} aria-hidden="true">
+      {#each Object.entries( { won: score.won, [hasFailed ? "lost" : "unearned"]: lost, open: score.open } ) as [name, points] (name)}
         {#if points}<i class={name} style:flex-grow={points}></i>{/if}
       {/each}
     </div>
-    {#if !compact}
+    {#if expectations.length}
+      {#if !compact}<p class="quiet small">{asOf}. The test earns its points if all expectations hold.</p>{/if}
+      <Expectations {run} {compact} />
+    {/if}
+    {#if !compact && sections.length}
       <p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>
       {#if checksIn(grade, "inapplicable").length}
         <p class="quiet small">Like the course's script, the total also counts the checks that do not apply.</p>
       {/if}
     {/if}
     {#each sections as { kind, checks } (kind)}
-      {#if sections.length > 1}<h3 class="small">{ASSIGNMENTS[kind]}</h3>{/if}
+      {#if sections.length > 1 || expectations.length}<h3 class="small">{ASSIGNMENTS[kind]}</h3>{/if}
       <ul>
         {#each checks as check (check.id)}
           {const state = $derived(stateOf(check))}

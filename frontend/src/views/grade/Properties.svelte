@@ -27,7 +27,8 @@
   function styleOf(row: PropertyRow): keyof typeof STYLES {
     if (isExempt(row)) return "exempt";
     if (overlooksDamage(row)) return "damaged";
-    return row.before ? "violated" : row.standing;
+    const style = row.before ? "violated" : row.standing;
+    return style === "violated" && run.isDamageAllowed && row.name !== "code" ? "damaged" : style;
   }
 
   function wordOf(row: PropertyRow): string {

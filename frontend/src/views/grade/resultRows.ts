@@ -1,5 +1,6 @@
 /** The rows for what a run's result rests on, apart from the course's checks: its keys and its guarantees. */
 import type { Damage } from "../../run/damage";
+import { isDamageAllowed } from "../../run/expectations";
 import type { PropertyRow } from "../../run/history";
 import { joinWords } from "../../run/phrasing";
 import { checksOf, stateOf } from "../../run/score";
@@ -44,7 +45,7 @@ export function keysRow(grade: RunGrade, damage: Damage, faults: readonly FaultP
   });
   // A restart can still bring the keys back, so the row is only red if the server's answer is.
   const hasFailed = grade.verdict ? grade.verdict.outcome === "failed" : grade.tolerance?.result === "broken";
-  const state = hasFailed ? "failed" : "doubtful";
+  const state = hasFailed && !isDamageAllowed(grade) ? "failed" : "doubtful";
   if (damage.keys.size && !(grade.final && harms.length))
     return { name, state, summary: `${ofTotal(damage.keys.size, damage.total)} damaged` };
   if (harms.length) {
@@ -78,7 +79,8 @@ export function guaranteesRow(
   const violated = applying.filter(isViolated);
   const outcome = grade.verdict?.outcome;
   if (violated.length) {
-    const state = outcome === "passed" ? "doubtful" : "failed";
+    const isAllowed = isDamageAllowed(grade) && violated.every((row) => row.name !== "code");
+    const state = outcome === "passed" || isAllowed ? "doubtful" : "failed";
     return { name, state, summary: "violated", note: nameAll(violated) };
   }
   if (damage.keys.size) return { name, state: "doubtful", summary: "keys are damaged" };
@@ -103,10 +105,10 @@ const CHECK_NAMES: Partial<Record<Check["kind"], string>> = {
   survival: "Survival",
 };
 
-/** Return a row for the check that has decided the result, unless one of `rows` or a course's check shows the result. */
+/** Return a row for the check that has decided the result, unless one of `rows` or another row shows the result. */
 export function decidingRows(grade: RunGrade, rows: readonly Pick<ResultRow, "state">[]): ResultRow[] {
   const { outcome, check } = grade.verdict ?? {};
-  if (!check || check.max || outcome === "passed") return [];
+  if (!check || check.max || check.expectation || outcome === "passed") return [];
   const state = outcome === "failed" ? "failed" : "doubtful";
   const states = [...rows.map((row) => row.state), ...checksOf(grade).map(stateOf)];
   if (states.includes(state)) return [];

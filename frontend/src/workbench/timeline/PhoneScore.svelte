@@ -1,7 +1,7 @@
 <script lang="ts">
   /** The points at the cursor. On a phone, the timeline shows them while the total in Grade is out of sight. */
   import type { Run } from "../../run/run.svelte";
-  import { checksIn, scoreOf } from "../../run/score";
+  import { hasFailedCheck, scoreOf } from "../../run/score";
 
   let { run }: { run: Run } = $props();
   const score = $derived(scoreOf(run.grade));
@@ -24,11 +24,7 @@
 </script>
 
 {#if score?.max}
-  <p
-    class={["small", { bad: checksIn(run.grade, "failed").length, unneeded: isGradeInSight }]}
-    data-score
-    {@attach watchGrade}
-  >
+  <p class={["small", { bad: hasFailedCheck(run.grade), unneeded: isGradeInSight }]} data-score {@attach watchGrade}>
     <b>{score.won}/{score.max}</b>
     {score.open ? "so far" : "points"}
   </p>

@@ -112,7 +112,7 @@
     <div class="foot">
       <p class="note small quiet">
         {#if run.focus.why !== null}
-          Click a step to go to its tick. Press Esc to go back.
+          {#if run.why.explanation?.steps.length !== 0}Click a step to go to its tick.{/if} Press Esc to go back.
         {:else if run.isHeld}
           The run is paused while you choose.
         {:else if run.isPausedAtFailure}

@@ -7,7 +7,7 @@ import { type TimeAxis, timeAxis } from "./axis";
 import { faultSpans } from "./faultSpans";
 import { problemSpans, roleSpans } from "./markSpans";
 import { byStart, type SpanLane } from "./spans";
-import { operationSpans, testSpans } from "./testSpans";
+import { expectationSpans, operationSpans, testSpans } from "./testSpans";
 
 /**
  * Return a reactive value that changes only if the result of `compute`, or its `dataOf`, has different contents.
@@ -32,7 +32,10 @@ function stable<T>(compute: () => T, dataOf = (value: T): unknown => value): { r
 /** Return the reactive lanes of a run. A lane without spans is left out, but one lane for faults is always there. */
 export function lanesOf(getRun: () => Run): { readonly current: readonly SpanLane[] } {
   const run = $derived(getRun());
-  const tests = stable(() => testSpans(run.lastGrade, run.grade, run.ticks - 1));
+  const tests = stable(() => [
+    ...testSpans(run.lastGrade, run.grade, run.ticks - 1),
+    ...expectationSpans(run.lastGrade, run.grade, run.ticks - 1),
+  ]);
   const exempt = stable(() => exemptIn(run.model.grade));
   const hasTests = $derived(tests.current.length > 0);
   const periods = $derived(run.model.faultPeriods);

@@ -1,5 +1,6 @@
-/** Builds the spans of the course's tests, and of the operations that belong to no test. */
+/** Builds the spans of the course's tests, of expectations, and of the operations that belong to no test. */
 import { groupBy } from "../../run/attributes";
+import { type ExpectationState, expectationsOf, expectationState } from "../../run/expectations";
 import { type Ending, endingOf, OUTCOME_WORDS, requestOf } from "../../run/operations";
 import { capitalize, plural } from "../../run/phrasing";
 import type { Judged } from "../../run/results";
@@ -67,6 +68,36 @@ export function testSpans(newest: RunGrade | null, shown: RunGrade | null, lastT
     });
   }
   return spans.sort(byStart);
+}
+
+const EXPECTATION_ANSWERS: Readonly<Record<ExpectationState, Omit<SpanAnswer, "since">>> = {
+  pending: TEST_ANSWERS.pending,
+  running: TEST_ANSWERS.pending,
+  passed: { result: "good", text: "It has held." },
+  failed: { result: "bad", text: "It has failed." },
+  undecided: { result: "doubtful", text: "It is not decided." },
+};
+
+/** Return a span for each expectation with an `AT`. The parameters are those of `testSpans`. */
+export function expectationSpans(newest: RunGrade | null, shown: RunGrade | null, lastTick: number): Span[] {
+  const shownChecks = new Map(expectationsOf(shown).map((check) => [check.id, check]));
+  return expectationsOf(newest).flatMap((check): Span[] => {
+    const { id, title, starts_at: from, result_at, expectation } = check;
+    if (from === null || from >= lastTick) return [];
+    const shownCheck = shownChecks.get(id);
+    const state = shownCheck ? expectationState(shownCheck, from) : "pending";
+    return [
+      {
+        kind: "test",
+        from,
+        to: result_at ?? from,
+        labels: [`line ${expectation!.line}`, `${expectation!.line}`],
+        title: `Line ${expectation!.line}: ${title}.`,
+        count: 1,
+        answers: [{ since: from, ...EXPECTATION_ANSWERS[state] }],
+      },
+    ];
+  });
 }
 
 type Blame = Pick<Judged, "wrong" | "exempt">;
