@@ -27,7 +27,7 @@ PARTS = {
     "support": ("system", "*"),
     "peers": ("*", "python cpp programs"),
     "simulation": ("faults", "scenario", "*"),
-    "checking": ("history properties *", "audit", "course", "result"),
+    "checking": ("history properties *", "audit", "course", "expectations", "result"),
     "analysis": ("*", "exports", "why", "lessons", "stories", "runs", "search"),
     "grading": ("*", "students", "dbg_log", "advice", "submissions", "books", "autograder"),
     "server": (

@@ -21,6 +21,8 @@
   let { route }: { route: ExperimentRoute } = $props();
 
   const DEFAULT_SEEDS = 20;
+  /** An experiment cannot vary these settings. */
+  const FIXED_SETTINGS = ["SEED", "NODE", "POINTS"];
   const initialRoute = untrack(() => route);
   /** The name of the chosen scenario. An empty string stands for the scenario of the run given in the URL. */
   let scenario = $state(initialRoute.scenario || (initialRoute.run ? "" : "msgdropsinglefailure"));
@@ -43,7 +45,7 @@
   );
   const constantOf = (setting: string) => constants.find(({ name }) => name === setting);
   const settings = $derived(
-    words.filter(({ kind, word }) => kind === "key" && word !== "SEED" && word !== "NODE" && !constantOf(word)),
+    words.filter(({ kind, word }) => kind === "key" && !FIXED_SETTINGS.includes(word) && !constantOf(word)),
   );
   const answeredQuestion = $derived(
     READY_QUESTIONS.find(

@@ -196,7 +196,7 @@ def test_nothing_passes_after_the_code_has_crashed(tmp_path):
         ("built-in", "EXPECT property consistency holds", "No client has received an answer"),
         ("built-in", "EXPECT not property invariant is violated", "does not exist for this code"),
         ("built-in", "EXPECT 0 peers have role leader", "No running peer has an attribute"),
-        ("built-in", "AT 50 EXPECT key tea has at most 3 copies UNTIL 90", "Tick 50 could not be"),
+        ("built-in", "AT 50 EXPECT property durability holds UNTIL 90", "Tick 50 could not be"),
         ("built-in", "AT 50 EXPECT every key is on its replicas", "No key was written"),
         ("gossip", "AT 90 READ tea EXPECT no success", "has no handler"),
     ],
@@ -205,6 +205,12 @@ def test_an_expectation_without_evidence_is_not_decided_and_earns_nothing(node, 
     report = grade(TEA + lines, node)
     assert outcome(report) == ("undecided", "unevaluated", 0)
     assert seen in report.properties[0].expectation.seen
+
+
+@pytest.mark.parametrize(("fault", "passed"), [("", True), ("AT 10 PAUSE 6 UNTIL 50", False)])
+def test_a_peer_that_is_still_joining_has_not_been_removed(fault, passed):
+    report = grade(f"{HEAD}AT 0 EXPECT peer 6 removed by nobody UNTIL 220\n{fault}")
+    assert report.properties[0].passed is passed
 
 
 def test_copies_that_ringscope_cannot_see_are_not_counted_as_zero(tmp_path):

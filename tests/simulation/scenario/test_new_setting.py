@@ -64,7 +64,7 @@ def test_a_node_that_uses_no_feature_gets_a_note_for_every_setting_of_a_protocol
 
 
 #: An experiment cannot vary these settings.
-FIXED = {"SEED", "NODE"}
+FIXED = {"SEED", "NODE", "POINTS"}
 WITHOUT_OBVIOUS_VALUES = {
     "CRUD_TEST",
     "TICKS",

@@ -24,7 +24,7 @@ VALUES = {
 }  # fmt: skip
 #: These say which run it is, and never get a note.
 OF_THE_RUN = {
-    "MAX_NNB", "TICKS", "SEED", "RULES", "NODE", "MEMBERSHIP", "STORE", "CRUD_TEST",
+    "MAX_NNB", "TICKS", "SEED", "RULES", "NODE", "MEMBERSHIP", "STORE", "CRUD_TEST", "POINTS",
     "SINGLE_FAILURE", "DROP_MSG",
 }  # fmt: skip
 HEAD = "MAX_NNB: 6\nTICKS: 160\n"

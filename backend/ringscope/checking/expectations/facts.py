@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ringscope.checking.expectations.state import ConditionState
 from ringscope.simulation.scenario.conditions import Condition, Fact, FactKind, unquote
-from ringscope.support.phrasing import capitalize, clip, name_peers, pluralize, verb
+from ringscope.support.phrasing import NAMED, capitalize, clip, name_peers, pluralize, verb
 from ringscope.workloads.answers import answer_text
 
 _MAX_SHOWN_CHARACTERS = 60
@@ -131,8 +131,12 @@ def _observe_peer(state: ConditionState, number: str, wanted: str) -> Observatio
 def _observe_observers(state: ConditionState, number: str, deed: str, by: str) -> Observation:
     peer = int(number)
     others = [member for member in state.members() if member != peer]
-    knowing = state.observers(peer, suspecting=deed == "suspected")
-    observers = set(others).difference(knowing) if deed == "removed" else set(knowing)
+    observers = set(state.observers(peer, suspecting=deed == "suspected"))
+    if deed == "removed":
+        observers = set(others) - observers
+        is_down = peer in state.ever_started and not state.membership.is_up(peer)
+        if not is_down:  # A member that has not heard of the peer yet has not removed it.
+            observers &= state.removers.get(peer, set())
     rest = [other for other in others if other not in observers]
     if by.startswith("peer "):
         examples = [int(by.removeprefix("peer "))]
@@ -144,14 +148,8 @@ def _observe_observers(state: ConditionState, number: str, deed: str, by: str) -
         least = len(others) if by == "all" else int(by.replace("any", "1").split()[0])
         holds = len(observers) >= least and (bool(others) or by != "all")
         examples = sorted(observers) if holds else rest
-    action = "suspect" if deed == "suspected" else "list"
-    seen = (
-        f"Of the {len(others)} other live members, {len(knowing)} "
-        f"{verb(len(knowing), f'{action}s', action)} peer {peer}"
-    )
-    if 0 < len(knowing) < len(others):
-        seen += f": {name_peers(knowing)}"
-    observation = Observation(holds, f"{seen}.", peers=(*examples[:1], peer))
+    seen = _describe_observers(peer, deed, sorted(observers), rest)
+    observation = Observation(holds, seen, peers=(*examples[:1], peer))
     _, entries, _ = state.membership.counts()
     if not others or (len(others) > 1 and not entries):
         return _unknown("No live member lists another peer.", observation)
@@ -160,6 +158,17 @@ def _observe_observers(state: ConditionState, number: str, deed: str, by: str) -
     if deed == "suspected" and is_cpp_list:
         return _unknown("Ringscope cannot see which members C++ suspects.", observation)
     return observation
+
+
+def _describe_observers(peer: int, deed: str, observers: list[int], rest: list[int]) -> str:
+    """Say by how many of the other live members `peer` is listed, suspected or removed."""
+    total = pluralize(len(observers) + len(rest), "other live member")
+    text = f"Peer {peer} is {deed} by {len(observers)} of {total}"
+    if observers and len(observers) <= min(len(rest), NAMED):
+        return f"{text}: {name_peers(observers)}."
+    if observers and 0 < len(rest) <= NAMED:
+        return f"{text}, but not by {name_peers(rest)}."
+    return f"{text}."
 
 
 def _observe_attribute(state: ConditionState, count: str, name: str, value: str) -> Observation:
@@ -192,7 +201,7 @@ def _observe_operation(state: ConditionState, number: str, deed: str) -> Observa
     if ended.outcome == "success" and has_value and ended.value is not None:
         ending = f"returned {_quote(ended.value)}"
     elif ended.logged == "fail":
-        ending = "was logged as failed. That counts as a timeout, because the key allowed it"
+        ending = "was logged as failed, although the key was in the right state. That is a timeout"
     elif ended.logged == "unclear":
         ending = "was logged as failed. It is not known whether that means a refusal or a timeout"
     holds = deed in ("starts", "ends") or ended.outcome == _OUTCOMES[deed]

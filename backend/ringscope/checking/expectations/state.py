@@ -1,5 +1,6 @@
 """The state of a run that conditions can test, built from the run's events."""
 
+from collections import defaultdict
 from collections.abc import Collection
 
 from ringscope.checking.history.copies import CopyTracker
@@ -8,6 +9,7 @@ from ringscope.checking.properties import PropertyMonitor, PropertyStatus
 from ringscope.events import (
     AnyEvent,
     CopyStored,
+    MembersRemoved,
     NodeChanged,
     OperationEnded,
     OperationStarted,
@@ -36,6 +38,7 @@ class ConditionState:
             delete since. It is an ordered set.
         has_copies: Whether any peer has ever stored a copy that Ringscope can see.
         ever_started: The peers that have started at least once.
+        removers: For each peer, the peers that have removed it since they last started.
         attributes: The current attribute values of each peer that runs a user's node.
     """
 
@@ -51,6 +54,7 @@ class ConditionState:
         self.written_keys: dict[str, None] = {}
         self.has_copies = False
         self.ever_started: set[int] = set()
+        self.removers: dict[int, set[int]] = defaultdict(set)
         self.attributes: dict[int, dict[str, object]] = {}
         self.membership = MembershipMatrix()
         self.copies = CopyTracker(self.membership, scenario.placement)
@@ -84,6 +88,11 @@ class ConditionState:
             case PeerStarted(peer=peer):
                 self.ever_started.add(peer)
                 self.attributes[peer] = {}
+                for removers in self.removers.values():
+                    removers.discard(peer)
+            case MembersRemoved(observers=observers, members=members):
+                for observer, member in zip(observers, members, strict=True):
+                    self.removers[int(member)].add(int(observer))
             case NodeChanged(peer=peer, attributes=attributes):
                 self.attributes[peer].update(attributes)
 

@@ -96,7 +96,9 @@ class ExpectationTracker:
             return decision if decision.passed or is_last else None
         if decision.passed is False:
             return decision
-        if decision.passed is None:
+        # Before the group or a key exists, "nobody has removed peer 3" is true but unknown. The
+        # last tick then has to give the evidence.
+        if decision.passed is None and not observation.is_true:
             self._gaps.setdefault(expectation.line, decision)
         if is_last and (gap := self._gaps.get(expectation.line)):
             seen = f"Tick {gap.tick} could not be checked. {gap.observation.seen}"

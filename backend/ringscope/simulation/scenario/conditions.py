@@ -26,7 +26,7 @@ PROPERTY_NAMES = (
 #: A whole number, which may have separators between its digits.
 NUMBER = r"(?>\d++(?:[,._'’]\d++)*)"
 _NEGATIONS = r"(?i)(?:not\s+)*"
-_QUOTED_OR_AND = r'(?<!\S)"(?:[^"\\]|\\.)*+"|(?<=\s)(and|AND)(?=\s)'
+_QUOTED_OR_AND = r'(?<!\S)"(?>(?:[^"\\]|\\.)*)"|(?<=\s)(and|AND)(?=\s)'
 _BOUND = "(at least |at most |)"
 
 
@@ -65,7 +65,7 @@ CONDITION_FORMS: Sequence[ConditionForm] = (
     ConditionForm(
         "observers",
         "peer 3 suspected (listed, removed) by all (any, nobody, 4 peers, peer 7)",
-        "What the other live members know about the peer. A number of peers is a minimum.",
+        "What the other live members know about the peer now. A number of peers is a minimum.",
         r"peer (\d+) (?:is )?(listed|suspected|removed) by (all|any|nobody|\d+ peers?|peer \d+)",
     ),
     ConditionForm(
