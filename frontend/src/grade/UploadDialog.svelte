@@ -43,7 +43,9 @@
         {:else}Upload complete; {phase.name}…{/if}
       </p>
       {#if phase.name === "building"}
-        {#each phase.warnings as warning, index (index)}<p class="notice doubtful wrap" role="status">{warning}</p>{/each}
+        {#each phase.warnings as warning, index (index)}<p class="notice doubtful wrap" role="status">
+            {warning}
+          </p>{/each}
       {/if}
     {/if}
   </Modal>

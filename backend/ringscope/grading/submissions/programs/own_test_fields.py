@@ -154,7 +154,7 @@ def _find_required_ticks(test: OwnTest, scenario: Scenario) -> set[int]:
 
 def _find_unsuccessful_ticks(scenario: Scenario) -> set[int]:
     """Return the ticks of the expectations of `scenario` that fail with one of `_SEEDS`."""
-    failed_lines = set()
+    failed_lines: set[int] = set()
     for seed in _SEEDS:
         results = check_expectations(scenario, seed).expectations
         failed_lines.update(result.line for result in results if not result.passed)
