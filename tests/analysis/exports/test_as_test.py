@@ -93,6 +93,11 @@ def test_a_read_between_two_crashes_keeps_both_answers(replicas: list[int]) -> N
     ]
 
 
+def test_a_read_that_succeeded_by_waiting_for_the_repair_comes_after_the_repair() -> None:
+    test = save(CREATE, "AT 120 FAIL REPLICAS 2 tea", "AT 139 READ tea")
+    assert actions_of(test)[-1] == "AT 170 READ tea EXPECT value black"
+
+
 def test_other_peers_are_bystanders_and_coordinators_are_not_named(replicas: list[int]) -> None:
     other = max(set(range(1, 11)).difference(replicas))
     test = save(CREATE, f"AT 120 FAIL {other}", f"AT 200 READ tea VIA {replicas[0]}")
@@ -202,7 +207,7 @@ def test_an_expectation_that_a_correct_store_misses_in_a_trial_becomes_a_comment
         (f"{GROUP}AT 60 DROP 0.4\n{CREATE}\n", "nothing in this run can be expected.*DROP"),
         (f"MAX_NNB: 51\n{CREATE}\n", "51 peers is too large"),
         (GROUP + "AT 90 READ tea\n" * 200 + CREATE, "201 actions.*ticks before 100"),
-        ("MAX_NNB: 5\nNODE: counter\n", "counter is neither"),
+        ("MAX_NNB: 5\nNODE: counter\n", "counter has its own protocol"),
     ],
     ids=["empty", "luck", "peers", "actions", "workload"],
 )

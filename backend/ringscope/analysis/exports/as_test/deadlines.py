@@ -3,6 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
+from ringscope.actions.param_types import MAX_TICKS
 from ringscope.checking.expectations.facts import observe
 from ringscope.checking.expectations.state import ConditionState
 from ringscope.events import AnyEvent, TickEnded
@@ -26,7 +27,7 @@ def list_missed(
     if not deadlines:
         return []
     watcher = _DeadlineWatcher(inputs.scenario, deadlines)
-    end = max(deadline.last for deadline in deadlines) + 1
+    end = min(max(deadline.last for deadline in deadlines) + 1, MAX_TICKS)
     inputs.lengthened(end).run([watcher], end, yield_now=yield_now)
     return list(watcher.unmet)
 

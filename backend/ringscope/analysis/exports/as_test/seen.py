@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from ringscope.actions.action import Action
 from ringscope.actions.operations import OPERATIONS
+from ringscope.actions.param_types import MAX_TICKS
 from ringscope.events import (
     ActionApplied,
     AnyEvent,
@@ -51,7 +52,7 @@ class SeenAction:
 def watch_run(inputs: RunInputs, until: int, yield_now: Callable[[], object]) -> list[SeenAction]:
     """Compute the run, and return the actions that took effect before tick `until`, in order."""
     watcher = _Watcher(until)
-    end = until + _EXTRA_TICKS
+    end = min(until + _EXTRA_TICKS, MAX_TICKS)
     inputs.lengthened(end).run([watcher], end, yield_now=yield_now)
     watcher.assign_victims()
     watcher.mark_unnoticed()
@@ -134,4 +135,6 @@ class _Watcher:
             return True
         if seen.answer and seen.answer.outcome != "success":
             return False  # The store has not recovered, even if some peers have removed `peer`.
+        if seen.answer:
+            tick = seen.answer.tick  # A late success may be due to the repair.
         return any(crash_tick <= removal <= tick for removal in self._removals[peer])

@@ -68,8 +68,8 @@ def _check_scenario(scenario: Scenario) -> None:
     offered = scenario.capabilities
     if offered.workload or not (offered.has_clients or offered.has_member_lists):
         raise NoTestError(
-            f"only a run of a key-value store or of a membership protocol can be saved as a test, "
-            f"and {offered.name} is neither; export the run as a .conf, and add EXPECT lines to it"
+            "a saved test needs peers with member lists or with the course's operations, and "
+            f"{offered.name} has its own protocol; export the run as a .conf, and add EXPECT lines"
         )
     if scenario.peers > MAX_PEERS:
         raise NoTestError(
