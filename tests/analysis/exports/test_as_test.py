@@ -154,6 +154,11 @@ def test_nothing_is_expected_during_or_after_a_partition() -> None:
     ]
 
 
+def test_a_write_is_left_out_while_messages_are_duplicated() -> None:
+    test = save(CREATE, "AT 110 DUPLICATE 1 UNTIL 130", "AT 120 DELETE tea", "AT 200 READ tea")
+    assert actions_of(test) == [CREATED, "AT 110 DUPLICATE 1 UNTIL 130", "AT 200 READ tea"]
+
+
 def test_another_key_has_no_expectation_while_two_peers_are_down() -> None:
     crash = "AT 120 FAIL REPLICAS 2 tea"
     test = save(CREATE, "AT 100 CREATE milk 1", crash, "AT 120 READ tea", "AT 120 READ milk")

@@ -30,6 +30,7 @@ from ringscope.simulation.scenario.course_driver import INTRODUCER
 _MILD_LOSS = 0.1
 #: A longer delay may make a store remove a live peer.
 _MILD_DELAY_TICKS = 2
+_GARBLING = (Delay, Duplicate, Reorder, Skew)
 _ALL_LISTED = "all list each other"
 
 
@@ -212,6 +213,12 @@ class _Model:
 
     def _operate(self, step: Step, operation: ClientOperation) -> None:
         key = self._keys.setdefault(operation.key, _Key([None] if self._has_new_keys else []))
+        # These faults lose no message, so a write that they garble would count as the store's bug.
+        garbling = [fault for fault in self._faults if isinstance(fault, _GARBLING)]
+        if operation.writes and garbling:
+            step.leave_out(f"during {garbling[0].verb()}, it may damage a store without versions")
+            key.values = []
+            return
         if isinstance(operation, Create):
             if key.is_created:
                 step.leave_out("C++ cannot create a key that may exist")
