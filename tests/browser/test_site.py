@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
-from tests.browser.workbench import expect_check_in_sight, expect_text
+from tests.browser.workbench import expect_text
 
 from ringscope.benchmarks.site import READY, ask_engine, differences, static_host
 from ringscope.checking.course.debug_log import DebugLog
@@ -119,7 +119,7 @@ def test_static_site_grades_dropped_tests(browser: Browser, static_site: Path) -
         drop(page, {"a.conf": test.format("black"), "b.conf": test.format("red")})
         expect(page.locator("[data-total-of]")).to_have_text("1 of 2 Failed")
         page.locator("td[data-outcome=failed]").get_by_role("link").click()
-        expect_check_in_sight(page, "b.line-4", "failed")
+        expect(page.locator("[data-expectation]")).to_have_attribute("data-verdict", "failed")
 
 
 def is_told_why_nothing_starts(browser: Browser, site: Path) -> None:

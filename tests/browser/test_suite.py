@@ -7,8 +7,9 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import Tabs
 from tests.browser.diagnostics import serving
+from tests.browser.test_expectations import row
 from tests.browser.test_logs import drop
-from tests.browser.workbench import expect_check_in_sight, visit
+from tests.browser.workbench import visit
 from tests.server.teachers_suite import TESTS, write_stores, zip_of
 
 pytestmark = pytest.mark.slow
@@ -48,7 +49,8 @@ def test_dropped_tests_give_a_table_whose_failed_cell_opens_its_check(start):
 
     start.locator("td[data-outcome=failed]").get_by_role("link").press("Enter")
     expect(start.locator("[data-code]")).to_contain_text("hasty.py")
-    expect_check_in_sight(start, "t2-must-fail.line-6", "failed")
+    expect(row(start, 6)).to_have_attribute("data-verdict", "failed")
+    expect(row(start, 6)).to_be_in_viewport()
 
     start.go_back()
     start.get_by_role("checkbox", name="hasty.py").uncheck()
@@ -64,7 +66,7 @@ def test_cells_of_a_zip_with_two_tests_of_one_run_open_their_own_checks(start):
     )
     for test, state in ("a", "passed"), ("b", "failed"):
         start.locator(f"[data-test={test}]").first.get_by_role("link").click()
-        expect_check_in_sight(start, f"{test}.line-4", state)
+        expect(row(start, 4)).to_have_attribute("data-verdict", state)
         start.go_back()
 
 
