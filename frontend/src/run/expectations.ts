@@ -1,8 +1,5 @@
-/** The state of each `EXPECT` line of a scenario, and the headlines that sum them up while the run plays. */
+/** The state of each `EXPECT` line of a scenario. */
 import type { Check, RunGrade } from "../wire";
-import type { Headline } from "./headline";
-import { plural } from "./phrasing";
-import { reportIn } from "./survival";
 
 /** An expectation is "undecided" if it could not be evaluated. Unlike a pending one, it will never have a result. */
 export type ExpectationState = "pending" | "running" | "passed" | "failed" | "undecided";
@@ -26,37 +23,6 @@ export const tickOfExpectation = ({ result_at, starts_at }: Check): number => re
 /** The question omits the scenario's name, so it is also valid in a branch, and needs no URL encoding. */
 export const whyExpectation = ({ expectation }: Check): string => `check=line-${expectation!.line}`;
 
-/** Return the expectations whose result is `passed`, the earliest first. Null stands for "not decided". */
-export function expectationsWith(grade: RunGrade | null, passed: boolean | null): Check[] {
-  const found = expectationsOf(grade).filter((check) => !isOpen(check) && check.passed === passed);
-  return found.sort((a, b) => tickOfExpectation(a) - tickOfExpectation(b));
-}
-
-/**
- * Return whether damage must not look like a failure, because the scenario's author has said what is right.
- *
- * That ends only if Ringscope finds a bug, which fails the run whatever it expects.
- */
-export const isDamageAllowed = (grade: RunGrade | null): boolean =>
-  expectationsOf(grade).length > 0 && reportIn(grade)?.result !== "broken";
-
-/** Return a headline about the first failed expectation, or null if none has failed. */
-export function describeFailedExpectation(grade: RunGrade | null): Headline | null {
-  const [first] = expectationsWith(grade, false);
-  if (!first) return null;
-  return {
-    text: `The expectation in line ${first.expectation!.line} has failed.`,
-    detail: first.reason,
-    tone: "bad",
-    tick: tickOfExpectation(first),
-    why: whyExpectation(first),
-  };
-}
-
-/** Return a headline that counts the expectations that have held, or null if the scenario has none. */
-export function describeExpectations(grade: RunGrade | null): Headline | null {
-  const all = expectationsOf(grade);
-  if (!all.length) return null;
-  const text = `The run has met ${expectationsWith(grade, true).length} of ${plural(all.length, "expectation")} so far.`;
-  return { text, tone: "plain", isTest: true, isOver: true };
-}
+/** Return the expectations whose result is `passed`. */
+export const expectationsWith = (grade: RunGrade | null, passed: boolean): Check[] =>
+  expectationsOf(grade).filter((check) => check.passed === passed);

@@ -25,7 +25,7 @@ import { type Challenge, challengeOf } from "./challenge";
 import { statesExpectations } from "./confSettings";
 import { Cursor } from "./cursor.svelte";
 import { createDamageCache, type Damage, findKeyToFollow } from "./damage";
-import { expectationsOf, expectationsWith, isDamageAllowed } from "./expectations";
+import { expectationsOf, expectationsWith } from "./expectations";
 import { defaultFollowedKey } from "./followedKey";
 import { type Headline, headlines, isTrouble } from "./headline";
 import { type MarkKind, operationsAt, propertiesAt, type PropertyRow, ticksOf } from "./history";
@@ -37,7 +37,7 @@ import { expectedFailures, nameOfCode } from "./results";
 import { findResult, type RunResult, withAdviceAside } from "./runResult";
 import { isTestPending, scoreOf } from "./score";
 import { statusLines } from "./status";
-import { exemptIn, findHarmedKey, reportIn } from "./survival";
+import { exemptIn, findHarmedKey, isDamageAllowed, reportIn } from "./survival";
 import { areTestsLongOver } from "./testHeadline";
 import type { RunSource, Topic } from "./source";
 import { emptyModel, type RunModel } from "./runModel";
@@ -219,9 +219,11 @@ export abstract class ShownRun extends Cursor {
     return headlines({ shown, keys, operations, properties, marks, node, role, ...grading });
   });
   /** A fault that would make the run fail from the cursor on, or null if there is none that the user can add. */
-  private readonly lethalFault: Challenge | null = $derived.by(() =>
-    this.isSimulated ? challengeOf(this.info!, this.shown!, this.followedKey) : null,
-  );
+  private readonly lethalFault: Challenge | null = $derived.by(() => {
+    // A lost key fails no test that has expectations, unless one of them is about that key.
+    if (!this.isSimulated || this.hasExpectations) return null;
+    return challengeOf(this.info!, this.shown!, this.followedKey);
+  });
   /** The server's result if the cursor is at the end of the run, and otherwise null. A replayed log has none. */
   readonly result: RunResult | null = $derived.by(() => {
     const result = this.hasEnded ? findResult(this.grade, this.verdicts, this.headlines) : null;

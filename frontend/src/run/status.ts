@@ -8,17 +8,16 @@
  * 3. The checks that have failed (results.ts).
  * 4. A problem (headline.ts).
  * 5. The course's current test (testHeadline.ts), or the total after its last test (results.ts). Without such a
- *    test, the number of expectations that have held (expectations.ts).
+ *    test, the number of expectations that have held.
  */
 import type { OperationView, RunGrade, Snapshot } from "../wire";
 import { type Damage, damageHeadlines } from "./damage";
-import { describeExpectations, isDamageAllowed } from "./expectations";
 import { type Headline, isError, isTrouble } from "./headline";
 import type { PropertyRow } from "./history";
-import { describeEndWithoutResult, describeTotal, failedChecks, withVerdict } from "./results";
+import { describeEndWithoutResult, describeExpectations, describeTotal, failedChecks, withVerdict } from "./results";
 import type { RunResult } from "./runResult";
 import { checksOf } from "./score";
-import { describeSurvival, reportIn } from "./survival";
+import { describeSurvival, isDamageAllowed, reportIn } from "./survival";
 import { areTestsLongOver, describeCurrentTest } from "./testHeadline";
 
 export interface StatusInput {

@@ -4,6 +4,7 @@
  * The server decides the result and writes the words, so that the page and the shell always agree.
  */
 import type { FaultAnswer, OperationView, RunGrade, ToleranceReport } from "../wire";
+import { expectationsOf } from "./expectations";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { capitalize } from "./phrasing";
@@ -23,6 +24,14 @@ const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
 /** Return the answer for the user's faults, or else the answer for the faults of a finished scenario. */
 export const reportIn = (grade: RunGrade | null): ToleranceReport | null =>
   grade?.tolerance ?? grade?.verdict?.tolerance ?? null;
+
+/**
+ * Return whether damage must not look like a failure, because the scenario's author has said what is right.
+ *
+ * That ends only if Ringscope finds a bug, which fails the run whatever it expects.
+ */
+export const isDamageAllowed = (grade: RunGrade | null): boolean =>
+  expectationsOf(grade).length > 0 && reportIn(grade)?.result !== "broken";
 
 /** Return the names of the guarantees that do not apply under the run's faults. */
 export function exemptIn(grade: RunGrade | null): readonly string[] {

@@ -178,7 +178,7 @@ def explain_check(
     run = _GradedRun(rerun, is_final)
     check = run.checks.get(check_id)
     if check is None:
-        names = [*run.checks]
+        names = list(run.checks)
         if lines:
             names.append(join_words(lines, _MAX_NAMED_LINES))
         known = f"its checks are {', '.join(names)}" if names else "it has no checks"

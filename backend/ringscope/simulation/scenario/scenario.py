@@ -580,7 +580,8 @@ def find_errors(text: str, name: str) -> list[ScenarioError]:
 
 def conf_words() -> list[ConfWord]:
     """Return the built-in settings and other words of a `.conf`, each with an explanation."""
-    from ringscope.simulation.faults.palette import ConfWord, expectation_words, timeline_words
+    from ringscope.simulation.faults.palette import ConfWord, timeline_words
+    from ringscope.simulation.scenario.expectation_words import expectation_words
 
     keys = [ConfWord(k.name, "key", f"{k.name}: {k.example}", k.meaning) for k in SETTINGS.values()]
     timeline = [word for word in timeline_words() if word.word not in SETTINGS]

@@ -91,7 +91,7 @@
   .evidence {
     grid-column: 2;
   }
-  /* The button has its place from the start, so that the text does not wrap anew when the result arrives. */
+  /* The button has its place from the start, so that the text does not wrap again when the result arrives. */
   .ask {
     min-width: 3.25rem;
     text-align: right;

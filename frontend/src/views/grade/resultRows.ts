@@ -1,10 +1,9 @@
 /** The rows for what a run's result rests on, apart from the course's checks: its keys and its guarantees. */
 import type { Damage } from "../../run/damage";
-import { isDamageAllowed } from "../../run/expectations";
 import type { PropertyRow } from "../../run/history";
 import { joinWords } from "../../run/phrasing";
 import { checksOf, stateOf } from "../../run/score";
-import { reportIn } from "../../run/survival";
+import { isDamageAllowed, reportIn } from "../../run/survival";
 import type { VerdictState } from "../../ui/Verdict.svelte";
 import type { Check, FaultPeriod, KeyCounts, RunGrade } from "../../wire";
 
