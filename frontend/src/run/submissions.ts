@@ -156,6 +156,7 @@ export function gradeOfReplay(sets: readonly LogSetGrade[], run: string, tick: n
       final: true,
       mp1,
       mp2,
+      expectations: none,
       note: "",
       lacking_evidence: [],
       verdict: null,
