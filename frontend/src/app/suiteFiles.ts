@@ -16,6 +16,13 @@ export const listTestFiles = (files: readonly FileWithPath[]): File[] =>
     .toSorted((a, b) => a.path.localeCompare(b.path, "en", { numeric: true }))
     .map(({ file }) => file);
 
+function hasStudentWork(files: readonly FileWithPath[]): boolean {
+  const paths = files.map(({ path }) => path);
+  // A node may lie beside its tests, but Python in several folders is more likely the work of a class.
+  const pythonFolders = new Set(paths.filter((path) => /\.py$/i.test(path)).map((path) => path.replace(/[^/]*$/, "")));
+  return pythonFolders.size > 1 || paths.some((path) => STUDENT_WORK.test(path));
+}
+
 /**
  * Return whether the files are several scenarios, a folder of them or an archive, with at least one expectation.
  *
@@ -23,7 +30,7 @@ export const listTestFiles = (files: readonly FileWithPath[]): File[] =>
  */
 export async function isSuite(dropped: readonly FileWithPath[]): Promise<boolean> {
   const files = withoutHidden(dropped);
-  if (files.some(({ path }) => STUDENT_WORK.test(path))) return false;
+  if (hasStudentWork(files)) return false;
   const tests = listTestFiles(files);
   const archive = tests.find(({ name }) => ARCHIVE.test(name));
   if (archive) {
