@@ -123,12 +123,15 @@ def _print_details(table: SuiteTable, names: Sequence[RunName], *, shows_checks:
 def _describe_cell(cell: SuiteCell, name: RunName, *, shows_all: bool) -> Iterator[str]:
     """Yield the lines for the checks of `cell`, and the command that explains the deciding one."""
     checks = list(cell.checks)
+    more = 0
     if not shows_all:
-        checks = [check for check in checks if not check.passed]
-        checks.sort(key=lambda check: check != cell.check)
-    for check in checks if shows_all else checks[:_MAX_SHOWN_CHECKS]:
+        lost = [check for check in checks if not check.passed]
+        lost.sort(key=lambda check: check != cell.check)
+        checks = lost[:_MAX_SHOWN_CHECKS]
+        more = len(lost) - len(checks)
+    for check in checks:
         yield from _describe_check(check)
-    if not shows_all and (more := len(checks[_MAX_SHOWN_CHECKS:])):
+    if more:
         yield f"{pluralize(more, 'more check')} {verb(more, 'has', 'have')} not passed."
     if cell.outcome == "passed":
         return

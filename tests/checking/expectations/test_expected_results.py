@@ -213,6 +213,13 @@ def test_a_peer_that_is_still_joining_has_not_been_removed(fault, passed):
     assert report.properties[0].passed is passed
 
 
+@pytest.mark.parametrize("node", STORES)
+def test_copies_of_a_value_that_was_written_twice_are_all_counted(node):
+    lines = "AT 110 UPDATE tea green\nAT 120 FAIL REPLICAS 1 tea\nAT 120 UPDATE tea green\n"
+    report = grade(TEA + lines + "EXPECT key tea has 3 copies", node)
+    assert results(report) == [(True, 219)]
+
+
 def test_copies_that_ringscope_cannot_see_are_not_counted_as_zero(tmp_path):
     node = edited_store(tmp_path, "self.store", "self.table")
     node.write_text(

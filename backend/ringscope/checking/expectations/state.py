@@ -36,7 +36,6 @@ class ConditionState:
         keys: The keys of those operations.
         written_keys: The keys that were written successfully, and that no client has tried to
             delete since. It is an ordered set.
-        has_copies: Whether any peer has ever stored a copy that Ringscope can see.
         ever_started: The peers that have started at least once.
         removers: For each peer, the peers that have removed it since they last started.
         attributes: The current attribute values of each peer that runs a user's node.
@@ -52,7 +51,7 @@ class ConditionState:
         self.ended: dict[int, OperationEnded] = {}
         self.keys: set[str] = set()
         self.written_keys: dict[str, None] = {}
-        self.has_copies = False
+        self._values: dict[tuple[str, int], str | None] = {}  # By key and peer.
         self.ever_started: set[int] = set()
         self.removers: dict[int, set[int]] = defaultdict(set)
         self.attributes: dict[int, dict[str, object]] = {}
@@ -74,8 +73,8 @@ class ConditionState:
                 self.messages += sent + lost
             case _StoreMessagesCounted(count=count):
                 self.store_messages += count
-            case CopyStored():
-                self.has_copies = True
+            case CopyStored(key=key, peer=peer, value=value):
+                self._values[key, peer] = value
             case OperationStarted(transaction=number, key=key, kind=kind):
                 self.started.add(number)
                 self.keys.add(key)
@@ -95,6 +94,11 @@ class ConditionState:
                     self.removers[int(member)].add(int(observer))
             case NodeChanged(peer=peer, attributes=attributes):
                 self.attributes[peer].update(attributes)
+
+    @property
+    def has_copies(self) -> bool:
+        """Whether any peer has ever stored a copy that Ringscope can see."""
+        return bool(self._values)
 
     def members(self) -> list[int]:
         """Return the peer numbers of the live members."""
@@ -122,5 +126,12 @@ class ConditionState:
         if newest is None:
             return []
         _, has_value = newest
+        if not has_value:
+            return []
         held = self.copies.held[key]
-        return sorted(peer for peer, copy in held.items() if has_value and copy == newest)
+        holders = [peer for peer, copy in held.items() if copy == newest]
+        if not self.scenario.capabilities.has_versions:
+            # Inferred versions differ if a client writes the same value twice.
+            value = self._values[key, holders[0]]
+            holders = [peer for peer in held if self._values[key, peer] == value]
+        return sorted(holders)

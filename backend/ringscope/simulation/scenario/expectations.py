@@ -132,7 +132,9 @@ def check_subjects(
     Otherwise a typing mistake could make it true, as in `key tee has 0 copies`. `operations` and
     `keys` are None if they are not known before the run.
     """
-    for fact in expectation.condition.facts if expectation.condition else ():
+    if expectation.condition is None:
+        return
+    for fact in expectation.condition.facts:
         for peer in fact.peers:
             if not 1 <= peer <= peers:
                 raise ScenarioError(f"there is no peer {peer}; this run has peers 1 to {peers}")
@@ -158,7 +160,8 @@ def _join(words: Sequence[Token]) -> str:
 
 
 def _parse_answers(words: Sequence[Token], operation: ClientOperation) -> tuple[Answer, ...]:
-    for word in words[2:] if words[0].is_keyword("VALUE") else words:
+    after_value = words[2:] if words[0].is_keyword("VALUE") else words
+    for word in after_value:
         if word.is_keyword("VIA"):
             raise ScenarioError("VIA follows EXPECT; put VIA and its peer before EXPECT")
         if word.is_keyword("WITHIN") or word.is_keyword("UNTIL"):
