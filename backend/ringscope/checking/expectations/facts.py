@@ -102,11 +102,7 @@ def _observe_members(state: ConditionState, count: str) -> Observation:
 
 def _observe_all_listed(state: ConditionState) -> Observation:
     completeness = _observe_property(state, "completeness", "holds")
-    verdict = state.properties.find_verdict("completeness")
-    if verdict is None or not completeness.is_known:
-        return completeness
-    is_listed = completeness.is_true and len(state.members()) > 1
-    return completeness._replace(is_true=is_listed, seen=verdict.text)
+    return completeness._replace(is_true=completeness.is_true and len(state.members()) > 1)
 
 
 def _observe_peer(state: ConditionState, number: str, wanted: str) -> Observation:
@@ -292,9 +288,9 @@ def _observe_property(state: ConditionState, name: str, wanted: str) -> Observat
     is_known = verdict.standing != "open" or wanted == "is open" or name in _FALSE_WHILE_OPEN
     if verdict.kind in ("unchecked", "outside") or verdict.unchanged:
         is_known = False
-    return Observation(
-        holds, verdict.text, is_known, verdict.transaction, verdict.key, verdict.peers, name
-    )
+    # The property's own deadline only decides between "open" and "violated".
+    seen = verdict.text_without_deadline if wanted == "holds" else verdict.text
+    return Observation(holds, seen, is_known, verdict.transaction, verdict.key, verdict.peers, name)
 
 
 def _observe_lost(state: ConditionState) -> Observation:

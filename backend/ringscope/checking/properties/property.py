@@ -1,5 +1,6 @@
 """The base classes of properties, their `Verdict`, and the run state that they can read."""
 
+import re
 from collections.abc import Collection
 from math import ceil
 from typing import Any, ClassVar, Literal, NamedTuple
@@ -112,6 +113,11 @@ class Verdict(NamedTuple):
             return self._replace(standing="open", text=text, deadline=deadline)
         text = f"{self.text} The peers had to recover by tick {deadline}."
         return self._replace(standing="violated", text=text)
+
+    @property
+    def text_without_deadline(self) -> str:
+        """The reason without the sentence from `with_deadline`, for a test that sets its own."""
+        return re.sub(r" The peers (have until|had to recover by) tick [^.]*\.", "", self.text)
 
 
 class DueRecord(NamedTuple):
