@@ -550,7 +550,8 @@ class Run:
         if check is None:
             return self._answer(question.to_query())
         ticks = self.scenario.ticks
-        return self._drawn(explain_check(self._inputs, check, ticks, advise=causes_of_check))
+        answer = explain_check(self._inputs, check, ticks, advise=causes_of_check)
+        return self._drawn(with_output(answer, self._rerun))
 
     def _answer(self, query: Any) -> Explanation:
         return self._drawn(with_output(query.answer(self._rerun), self._rerun))

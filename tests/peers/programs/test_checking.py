@@ -1,6 +1,7 @@
 """A program is judged by its own pace and assumptions, explained, and searched."""
 
 import shutil
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
@@ -114,6 +115,18 @@ def test_course_points_do_not_apply_to_a_program(example):
         "heartbeat has its own timing, so it cannot run the course's scenarios or earn their "
         "points" in result.output,
     ) == (2, True)
+
+
+def test_why_of_an_expectation_gives_each_step_its_seconds_once(example):
+    node = example()
+    Path("test.conf").write_text(
+        "MAX_NNB: 3\nTICKS: 60\nAT 40 FAIL 3\nAT 41 EXPECT all list each other\n"
+    )
+    arguments = ["why", "test.conf", "--node", str(node), "--check", "line-4"]
+    in_shell = CliRunner().invoke(main, arguments).output
+    in_python = repr(rs.run("test.conf", node=node).why(check="line-4"))
+    for text in in_shell, in_python:
+        assert "tick   41  (4.1 s) Peer 1 lists peer 3." in text
 
 
 def test_why_shows_the_sending_line_the_output_and_seconds(example):

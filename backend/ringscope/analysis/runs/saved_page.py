@@ -148,7 +148,8 @@ def _explain_expectations(grade: RunGrade, rerun: Rerun) -> dict[str, Explanatio
         from ringscope.analysis.why.expectation import explain_expectation
 
         assert check.expectation is not None
-        why[f"check=line-{check.expectation.line}"] = explain_expectation(check, rerun)
+        answer = explain_expectation(check, rerun)
+        why[f"check=line-{check.expectation.line}"] = with_output(answer, rerun)
     return why
 
 

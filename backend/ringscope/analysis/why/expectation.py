@@ -19,7 +19,6 @@ from ringscope.analysis.why.facts.verdicts import ExpectationJudged, MessagesByK
 from ringscope.analysis.why.key_copies import WhyKey
 from ringscope.analysis.why.listing import WhyListed
 from ringscope.analysis.why.operation import WhyOperation
-from ringscope.analysis.why.programs import with_output
 from ringscope.analysis.why.violation import WhyProperty
 from ringscope.checking.course.report import Check, ExpectationFacts
 from ringscope.checking.expectations.state import ConditionState
@@ -62,12 +61,12 @@ def explain_expectation(check: Check, rerun: Rerun) -> Explanation:
     subject = _Subject(facts, tick, rerun)
     for query in subject.list_queries(is_decided=check.passed is not None):
         with suppress(QueryError):  # For example, no peer has ever stored the key.
-            return with_output(_continue_with(query.answer(rerun), question, judged), rerun)
+            return _continue_with(query.answer(rerun), question, judged)
     if counts := subject.count_messages():
         counted = new_explanation(rerun, question, [judged, *counts], [], tick=tick)
         return replace(counted, headline=counted.answer)
     steps = in_order(incident_steps(disturbances(subject.incidents, tick)[-_MAX_FAULTS:], "cause"))
-    return with_output(new_explanation(rerun, question, [judged], steps, tick=tick), rerun)
+    return new_explanation(rerun, question, [judged], steps, tick=tick)
 
 
 def _continue_with(details: Explanation, question: str, judged: ExpectationJudged) -> Explanation:

@@ -46,6 +46,7 @@ def answer_about_check(
     """
     with as_invalid(QueryError):
         answer = explain_check(inputs, check, until, is_final, context.yield_now, causes_of_check)
+        answer = with_output(answer, inputs.rerun(until, context.yield_now))
         yield msgspec.json.encode(with_other_run(answer, inputs))
 
 
