@@ -118,7 +118,8 @@ def properties_of(
         if made or prop.name in capabilities.flawed_conditions
     ]
     if required is not None:
-        return tuple(prop for prop in (Code, *of_author, *known.values()) if prop.name in required)
+        possible: list[type[Property]] = [Code, *of_author, *known.values()]
+        return tuple(prop for prop in possible if prop.name in required)
     return *of_code, *of_author, *(prop for name, prop in known.items() if name in names)
 
 
