@@ -198,6 +198,7 @@ def test_nothing_passes_after_the_code_has_crashed(tmp_path):
         ("built-in", "EXPECT 0 peers have role leader", "No running peer has an attribute"),
         ("built-in", "AT 50 EXPECT property durability holds UNTIL 90", "Tick 50 could not be"),
         ("built-in", "AT 50 EXPECT every key is on its replicas", "No key was written"),
+        ("gossip", "EXPECT at most 5 membership messages", "layers cannot be told apart"),
         ("gossip", "AT 90 READ tea EXPECT no success", "has no handler"),
     ],
 )

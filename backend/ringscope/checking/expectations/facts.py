@@ -130,8 +130,8 @@ def _observe_observers(state: ConditionState, number: str, deed: str, by: str) -
     observers = set(state.observers(peer, suspecting=deed == "suspected"))
     if deed == "removed":
         observers = set(others) - observers
-        is_down = peer in state.ever_started and not state.membership.is_up(peer)
-        if not is_down:  # A member that has not heard of the peer yet has not removed it.
+        # A member that has not heard of the peer yet has not removed it.
+        if state.membership.is_up(peer) or state.is_yet_to_start(peer):
             observers &= state.removers.get(peer, set())
     rest = [other for other in others if other not in observers]
     if by.startswith("peer "):
@@ -159,7 +159,7 @@ def _observe_observers(state: ConditionState, number: str, deed: str, by: str) -
 def _describe_observers(peer: int, deed: str, observers: list[int], rest: list[int]) -> str:
     """Say by how many of the other live members `peer` is listed, suspected or removed."""
     total = pluralize(len(observers) + len(rest), "other live member")
-    text = f"Peer {peer} is {deed} by {len(observers)} of {total}"
+    text = f"Peer {peer} is {deed} by {len(observers):,} of {total}"
     if observers and len(observers) <= min(len(rest), NAMED):
         return f"{text}: {name_peers(observers)}."
     if observers and 0 < len(rest) <= NAMED:
@@ -304,7 +304,16 @@ def _observe_messages(state: ConditionState, bound: str, number: str, layer: str
         "membership": state.messages - state.store_messages,
     }
     seen = f"The peers have sent {pluralize(counts[layer], f'{layer} message'.strip())}."
-    return Observation(_compare(counts[layer], bound, number), seen)
+    observation = Observation(_compare(counts[layer], bound, number), seen)
+    peers = state.scenario.capabilities
+    has_own_lists = state.scenario.membership == "NODE" and peers.has_member_lists
+    if layer and has_own_lists and peers.kind != "C++":
+        reason = (
+            "This code sends its heartbeats like any other message, so the layers cannot be told "
+            f"apart. Remove the word {layer}."
+        )
+        return _unknown(reason, observation)
+    return observation
 
 
 #: Each function takes the state, and then the arguments of the fact.

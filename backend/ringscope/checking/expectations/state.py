@@ -17,6 +17,7 @@ from ringscope.events import (
     TickEnded,
     _StoreMessagesCounted,
 )
+from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario
 
 
@@ -43,6 +44,7 @@ class ConditionState:
 
     def __init__(self, scenario: Scenario, properties: Collection[str] | None = None) -> None:
         self.scenario = scenario
+        self._highest_peer = RunInputs.of(scenario).peers
         self.tick = 0
         self.lost = 0
         self.messages = 0
@@ -99,6 +101,10 @@ class ConditionState:
     def has_copies(self) -> bool:
         """Whether any peer has ever stored a copy that Ringscope can see."""
         return bool(self._values)
+
+    def is_yet_to_start(self, peer: int) -> bool:
+        """Return whether `peer` belongs to the scenario, but has not started so far."""
+        return 1 <= peer <= self._highest_peer and peer not in self.ever_started
 
     def members(self) -> list[int]:
         """Return the peer numbers of the live members."""

@@ -223,9 +223,9 @@ def _summarize(
     sentences = [f"{WORDS[verdict]}."]
     if len(stores) == 1:
         passed = sum(cell.outcome == "passed" for cell in cells)
-        text = f"{passed} of {pluralize(len(cells), 'test')} {verb(passed, 'passes', 'pass')}"
+        text = f"{passed:,} of {pluralize(len(cells), 'test')} {verb(passed, 'passes', 'pass')}"
         if stores[0].max:
-            text += f", for {stores[0].points} of {pluralize(stores[0].max, 'point')}"
+            text += f", for {stores[0].points:,} of {pluralize(stores[0].max, 'point')}"
         sentences.append(f"{text}.")
     else:
         passed = sum(store.outcome == "passed" for store in stores)

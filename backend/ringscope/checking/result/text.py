@@ -116,7 +116,7 @@ def describe_result(reports: Sequence[Report]) -> ResultLine:
     is_failed_grade = is_course_grade and result.outcome == "failed"
     brief = ""
     if score := _find_stated_score(report):
-        points = f"{score.points} of {pluralize(score.max, 'point')}"
+        points = f"{score.points:,} of {pluralize(score.max, 'point')}"
         if score.points and score.points == score.max and result.outcome == "failed":
             headline += f", although the expectations give {points}"
         else:
@@ -261,7 +261,7 @@ def _count_expectations(report: Report, facts: RunFacts | None = None) -> str:
         checks = [check for check in checks if check.id.startswith(f"{facts.scenario}.")]
     held = sum(check.passed is True for check in checks)
     if held < len(checks):
-        return f"{held} of {pluralize(len(checks), 'expectation')} {verb(held, 'holds', 'hold')}."
+        return f"{held:,} of {pluralize(len(checks), 'expectation')} {verb(held, 'holds', 'hold')}."
     return "The expectation holds." if held == 1 else f"All {held:,} expectations hold."
 
 
