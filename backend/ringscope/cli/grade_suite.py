@@ -9,7 +9,7 @@ import msgspec
 
 from ringscope.checking.course.report import Check, Report
 from ringscope.checking.course.subject import subject_of
-from ringscope.checking.result.campaign import has_test, needs_confirmation
+from ringscope.checking.result.campaign import has_test, is_solution, needs_confirmation
 from ringscope.checking.result.suite import SuiteCell, SuiteTable, grade_run, list_runs
 from ringscope.checking.result.text import WORDS, describe_result
 from ringscope.checking.result.verdict import GradingVerdict
@@ -65,7 +65,8 @@ def grade_suite(
 
 
 def _note_tests_without_expectations(runs: Sequence[RunInputs]) -> None:
-    scenarios = (run.scenario for run in runs)
+    # A node's own SCENARIO is graded with it, but is not one of the user's test files.
+    scenarios = (run.scenario for run in runs if not is_solution(run.scenario))
     plain = {found.name: None for found in scenarios if not (found.expectations or has_test(found))}
     if plain:
         note = (

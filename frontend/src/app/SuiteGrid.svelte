@@ -140,4 +140,24 @@
   a:hover .points {
     text-decoration: underline;
   }
+  /* The reasons would push the other stores out of sight. A tap on the cell shows its reason. */
+  @media (max-width: 760px) {
+    table {
+      --names: 24vw;
+      min-width: calc(var(--names) + var(--stores) * 3.625rem);
+      font-size: var(--small);
+    }
+    th,
+    tfoot td,
+    .cell {
+      padding-inline: 0.25rem;
+    }
+    .points {
+      flex-wrap: wrap;
+      gap: 0.125rem;
+    }
+    .reason {
+      display: none;
+    }
+  }
 </style>

@@ -3,6 +3,7 @@
 import pytest
 
 from ringscope.checking.properties import NODE_LIVENESS, NODE_PROPERTIES, PROPERTIES
+from ringscope.simulation.faults.registry import parse_action
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import ScenarioError, parse_scenario
 from ringscope.simulation.scenario.conditions import PROPERTY_NAMES
@@ -121,6 +122,11 @@ def test_an_expectation_that_cannot_be_evaluated_is_refused_at_its_line(line, me
 def test_an_expectation_after_the_courses_settings_is_not_taken_for_a_comment():
     scenario = parse_scenario("MAX_NNB: 10\nCRUD_TEST: READ\nexpect members 6\n", "test")
     assert len(scenario.expectations) == 1
+
+
+def test_an_action_that_is_typed_during_a_run_takes_no_expectation():
+    with pytest.raises(ScenarioError, match="write it in the scenario"):
+        parse_action("READ tea EXPECT value black", tick=120)
 
 
 def test_too_many_expectations_are_refused():

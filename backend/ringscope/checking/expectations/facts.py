@@ -269,8 +269,7 @@ def _observe_every_key(
 
 
 def _require_copies(state: ConditionState, observation: Observation) -> Observation:
-    has_success = any(ended.outcome == "success" for ended in state.ended.values())
-    if has_success and not state.has_copies:
+    if not state.has_copies and any(end.outcome == "success" for end in state.ended.values()):
         reason = "No peer has ever had a copy in its store, so Ringscope cannot count copies."
         return _unknown(reason, observation)
     return observation

@@ -262,7 +262,9 @@ def _count_expectations(report: Report, facts: RunFacts | None = None) -> str:
     held = sum(check.passed is True for check in checks)
     if held < len(checks):
         return f"{held:,} of {pluralize(len(checks), 'expectation')} {verb(held, 'holds', 'hold')}."
-    return "The expectation holds." if held == 1 else f"All {held:,} expectations hold."
+    if held == 1:
+        return "The expectation holds."
+    return "Both expectations hold." if held == 2 else f"All {held:,} expectations hold."
 
 
 def _describe_damage(result: Result) -> str:
@@ -317,8 +319,9 @@ def _advise(result: Result) -> str:
     match result.cause:
         case "course" | "expected":
             return ""
-        case "expectation":
-            return _ASK_WHY
+        case "expectation" if result.check and result.check.expectation:
+            option = f"--check line-{result.check.expectation.line}"
+            return _ASK_WHY.replace("`ringscope why`", f"`ringscope why {option}`")
         case "unevaluated":
             return "An expectation passes only with evidence. Change the test or the code."
         case "no-fault":

@@ -13,7 +13,7 @@ from ringscope.actions.line_parser import LineParser, ScenarioError, Token, toke
 from ringscope.actions.operations import OPERATIONS, ClientOperation
 from ringscope.simulation.faults import messages, network, peers, steps
 from ringscope.simulation.faults.fault import Fault
-from ringscope.simulation.faults.spelling import SHARED_VERBS, respell_action
+from ringscope.simulation.faults.spelling import SHARED_VERBS, respell_action, split_expectation
 from ringscope.simulation.faults.validation import TimelineValidator
 from ringscope.support.intake.values import UnreadableError, read_whole, shown, suggest
 from ringscope.support.phrasing import join_words
@@ -173,7 +173,15 @@ def parse_action(
                 f"this action takes effect at tick {tick}, not {timed[1]}; write {shown(line)} "
                 "without AT, or add the line to the scenario"
             )
-    return parse_tokens(tokenize(respell_action(line, VERBS)), tick, peers, ticks, workload)
+    try:
+        return parse_tokens(tokenize(respell_action(line, VERBS)), tick, peers, ticks, workload)
+    except ScenarioError:
+        if split_expectation(line)[1]:
+            raise ScenarioError(
+                "an expectation cannot be added while a run plays; write it in the scenario, or "
+                "use Save as test"
+            ) from None
+        raise
 
 
 def usage(verb: str) -> str:
