@@ -197,7 +197,7 @@ def _observe_operation(state: ConditionState, number: str, deed: str) -> Observa
     if ended.outcome == "success" and has_value and ended.value is not None:
         ending = f"returned {_quote(ended.value)}"
     elif ended.logged == "fail":
-        ending = "was logged as failed, although the key was in the right state. That is a timeout"
+        ending = "was logged as failed, which counts as a timeout here"
     elif ended.logged == "unclear":
         ending = "was logged as failed. It is not known whether that means a refusal or a timeout"
     holds = deed in ("starts", "ends") or ended.outcome == _OUTCOMES[deed]

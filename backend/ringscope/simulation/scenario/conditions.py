@@ -89,7 +89,7 @@ CONDITION_FORMS: Sequence[ConditionForm] = (
     ConditionForm(
         "placed",
         "key coffee is on its replicas",
-        "The live peers that follow the key on the ring hold its newest value.",
+        "The live peers that follow the key on the ring hold its newest value. Others may, too.",
         r"key (.+) is on its replicas",
     ),
     ConditionForm(
