@@ -199,6 +199,8 @@ def test_nothing_passes_after_the_code_has_crashed(tmp_path):
         ("built-in", "AT 50 EXPECT property durability holds UNTIL 90", "Tick 50 could not be"),
         ("built-in", "AT 50 EXPECT every key is on its replicas", "No key was written"),
         ("gossip", "EXPECT at most 5 membership messages", "layers cannot be told apart"),
+        ("gossip", "EXPECT not operation 1 fails", "Operation 1 has not started"),
+        ("built-in", "AT 219 READ tea\nEXPECT not operation 2 fails", "Operation 2 has not ended"),
         ("gossip", "AT 90 READ tea EXPECT no success", "has no handler"),
     ],
 )

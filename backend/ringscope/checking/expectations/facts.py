@@ -190,7 +190,10 @@ def _observe_operation(state: ConditionState, number: str, deed: str) -> Observa
     if ended is None:
         has_started = transaction in state.started
         seen = f"Operation {transaction} has not {'ended' if has_started else 'started'}."
-        return Observation(has_started and deed == "starts", seen, transaction=transaction)
+        # An operation that never runs to its end must not count for "not operation 1 fails".
+        is_running = has_started and state.tick < state.scenario.ticks
+        is_known = deed == "starts" or is_running
+        return Observation(has_started and deed == "starts", seen, is_known, transaction)
     subject = f"The {ended.kind} of {_quote(ended.key)}" if ended.key else f"The {ended.kind}"
     has_value = ended.kind == "read" or state.scenario.workload is not None
     ending = _ENDINGS[ended.outcome]
