@@ -51,9 +51,9 @@ from ringscope.grading.submissions.programs.program_grade import ProgramGrade
 from ringscope.grading.submissions.programs.script_edition import find_script_edition
 from ringscope.grading.submissions.programs.staff_mp1 import name_with_staff_mp1
 from ringscope.grading.submissions.programs.submission import FoundClass
-from ringscope.grading.submissions.programs.visible import is_readable_by_programs
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.phrasing import join_words
+from ringscope.support.system.visible import is_readable_by_programs
 from ringscope.support.testcases import COURSE_SCENARIOS
 
 _MAX_NAMES = 5

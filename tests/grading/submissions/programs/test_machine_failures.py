@@ -22,8 +22,8 @@ from ringscope.grading.submissions.programs.machine_failures import (
     find_machine_problem,
 )
 from ringscope.grading.submissions.programs.sandbox import Sandboxes, Users, new_sandbox
-from ringscope.grading.submissions.programs.visible import Visible
 from ringscope.peers.cpp.machine import DISK_FULL, KILLED
+from ringscope.support.system.visible import Visible
 from shortcuts import find_submissions
 
 ONCE = OPTIONS._replace(runs=1)
@@ -236,9 +236,7 @@ def test_secrets_are_hidden_within_the_folders_that_are_shown(sandboxes, tmp_pat
 def test_sandbox_shows_only_tools_from_etc_and_opt(monkeypatch):
     monkeypatch.setenv("PATH", "/opt/go/bin:/opt/course/venv/bin:/opt/ringscope/bin:/usr/bin")
     monkeypatch.setattr(sys, "prefix", "/opt/ringscope")
-    monkeypatch.setattr(
-        "ringscope.grading.submissions.programs.visible._is_reachable", lambda _: True
-    )
+    monkeypatch.setattr("ringscope.support.system.visible._is_reachable", lambda _: True)
     options = Visible([Path("/opt/course"), Path("/usr/share/token")]).options({})
     assert {option for option in options if option.startswith("/opt")} == {"/opt/go"}
     assert ("/etc" in options, "/usr/share/token" in options) == (False, True)

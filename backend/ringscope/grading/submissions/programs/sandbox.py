@@ -23,11 +23,11 @@ from typing import NamedTuple
 
 from ringscope.grading.submissions.programs.janitor import Janitor, kill, remove
 from ringscope.grading.submissions.programs.machine_failures import GraderError
-from ringscope.grading.submissions.programs.visible import Visible
 from ringscope.peers.cpp.compiler import compiler_commands
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.system.files import lock_file
+from ringscope.support.system.visible import Visible
 
 MEGABYTE = 1 << 20
 #: The interval at which a program's disk usage is measured, in seconds.
