@@ -16,6 +16,7 @@ from hypothesis import HealthCheck, settings
 
 from ringscope.peers.cpp.cache import CACHE_VARIABLE
 from ringscope.support.system import IS_WINDOWS
+from ringscope.support.system.disposable import DISPOSABLE_VARIABLE
 
 pytest_plugins = ["tests.failures", "tests.sampling", "tests.skips"]
 
@@ -33,6 +34,9 @@ patch("hypothesis.internal.conjecture.providers.is_local_module_file", lambda _:
 
 # Commands then start no further processes, unless a test asks for them with `--jobs`.
 os.environ["LOKY_MAX_CPU_COUNT"] = "1"
+
+# Bubblewrap may not work on this machine. The tests of the refusal delete this variable.
+os.environ[DISPOSABLE_VARIABLE] = "1"
 
 # A shell that runs the tests in the background has them ignore Ctrl-C, and whatever they start:
 # but some tests press it.

@@ -35,7 +35,8 @@ import msgspec
 from click.core import ParameterSource
 
 from ringscope.checking.course.editions import NEWEST_EDITION
-from ringscope.cli.group import BadInput, edition_option, jobs_option, main
+from ringscope.cli.disposable import disposable_option
+from ringscope.cli.group import MAX_SEED, BadInput, edition_option, jobs_option, main
 from ringscope.cli.option_types import TYPED_ARGUMENTS
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
@@ -52,7 +53,7 @@ from ringscope.grading.books.book_choice import UnclearBookError
 from ringscope.grading.books.book_folder import BookFolder
 from ringscope.grading.books.command_options import CommandOptions, OptionConflictError
 from ringscope.grading.books.grade_book import BOOK_FORMATS, GradeBook
-from ringscope.grading.books.grading_plan import GradingPlan, list_exposed_secrets
+from ringscope.grading.books.grading_plan import GradingPlan
 from ringscope.grading.books.logs_in_book import counting_logs
 from ringscope.grading.books.platform_columns import IMPORTERS
 from ringscope.grading.books.platform_tables import check_importable
@@ -63,7 +64,7 @@ from ringscope.grading.submissions.programs.own_test_trial import list_test_warn
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.output import REPORT_MARKER, check_output
 from ringscope.support.parallel.start import usable_cores
-from ringscope.support.phrasing import join_words, pluralize
+from ringscope.support.phrasing import pluralize
 from ringscope.support.system import missing_posix
 from ringscope.support.testcases import SUITE_DIR
 
@@ -141,6 +142,12 @@ _GRADING_OPTIONS = (
         ),
     ),
     click.option(
+        "--seed",
+        type=click.IntRange(0, MAX_SEED),
+        default=1,
+        help="Give the first run of each scenario this seed, and each further run the next number.",
+    ),
+    click.option(
         "--count",
         type=click.Choice(["median", "worst", "best"]),
         default="median",
@@ -209,6 +216,7 @@ def _list_given(context: click.Context, names: Iterable[str]) -> list[str]:
 )
 @_grading_options
 @jobs_option
+@disposable_option
 @click.option(
     "--rubric",
     type=click.Choice(["official"]),
@@ -293,8 +301,8 @@ def grade_program(
     DIR contains one submission, or the submissions of a whole class. It can be a folder, an
     archive, or a download from a learning platform.
 
-    Each program runs in a copy of its folder, with resource limits. Ringscope isolates the
-    program as much as this machine allows. This does not protect against an attacker.
+    Each program runs in a copy of its folder, with resource limits. Bubblewrap shuts off the
+    network and other files. Without it, a class is refused; see --disposable-machine.
     """
     if refusal := missing_posix("the sandbox of grade-program"):
         raise BadInput(refusal)
@@ -315,12 +323,14 @@ def grade_program(
             for path in plan.list_kept_logs(command.keep):
                 check_output(path, "log")
         form = form or "text"
+        # This may refuse the class, so it comes before anything is written.
+        batch = Batch(plan.found.submissions, options, jobs or usable_cores())
         with ExitStack() as stack:
             folder = stack.enter_context(closing(BookFolder(book))) if book else None
             file = stack.enter_context(_open_output(out, form))
             if folder and command.regrade:
                 folder.forget()
-            graded = _grade(plan, options, jobs or usable_cores(), folder, form, file)
+            graded = _grade(plan, options, batch, folder, form, file)
         if command.keep is not None:
             _warn_of_old_logs(command.keep, graded)
     sets = graded.sheet.select_enrolled(graded.sets, has_programs=True)
@@ -342,7 +352,7 @@ def _check_format(plan: GradingPlan, form: str | None) -> None:
 def _grade(
     plan: GradingPlan,
     options: BatchOptions,
-    jobs: int,
+    batch: Batch,
     folder: BookFolder | None,
     form: str,
     file: TextIO,
@@ -355,9 +365,6 @@ def _grade(
     submissions = plan.found.submissions
     if plan.is_notable or form != "json":
         print_heading(plan.heading, file if form == "text" else None)
-    batch = Batch(submissions, options, jobs)
-    if not batch.is_isolated:
-        _warn_of_exposed_secrets(options)
     test_warnings = list_test_warnings(options, submissions)
     print_notes_and_errors(test_warnings, [])
     is_streamed = form == "json" and plan.is_each_grade_final
@@ -399,15 +406,6 @@ def _warn_of_old_logs(folder: Path, book: GradeBook) -> None:
                 "from an earlier version.",
                 err=True,
             )
-
-
-def _warn_of_exposed_secrets(options: BatchOptions) -> None:
-    if exposed := list_exposed_secrets(options):
-        click.echo(
-            f"Without bubblewrap, the students' programs can read {join_words(exposed, 5)}. "
-            "Install bubblewrap, or put these files in a folder with mode 700 and grade as root.",
-            err=True,
-        )
 
 
 def _print_closing(plan: GradingPlan, book: GradeBook, form: str, file: TextIO) -> None:
@@ -487,8 +485,8 @@ def autograder(context: click.Context, /, platform: str, out: Path, **values: An
         )
     if command.skeleton is None:
         click.echo(
-            "Students submit their whole folder. Use --skeleton so that they cannot change the "
-            "framework's files."
+            "Students submit their whole folder, and C++ is graded with the course's framework. "
+            "If your course has its own framework, pass it with --skeleton."
         )
     elif target.is_public:
         click.echo("Students can read the skeleton, so it must not contain a solution.")

@@ -8,6 +8,7 @@ from typing import Any, BinaryIO
 
 import click
 
+from ringscope.cli.disposable import disposable_option
 from ringscope.cli.group import BadInput, main, membership_option
 from ringscope.cli.scenarios import each_assignment, print_chosen_files
 from ringscope.support.intake.decoding import decode
@@ -60,6 +61,7 @@ from ringscope.support.testcases import shipped
         "sandbox."
     ),
 )
+@disposable_option
 @click.option(
     "--guests/--no-guests",
     envvar="RINGSCOPE_GUESTS",

@@ -49,6 +49,8 @@ def make_autograder(
         command = replace(command, seconds=target.time_per_run(options, kinds or ["mp1", "mp2"]))
     arguments = [
         f"--count={command.count}",
+        # The platform runs each submission in a container of its own.
+        "--disposable-machine",
         f"--edition={command.edition}",
         f"--kind={command.kind}",
         f"--language={command.language}",
@@ -56,6 +58,7 @@ def make_autograder(
         f"--output={command.output}",
         f"--processes={command.processes}",
         f"--runs={command.runs}",
+        f"--seed={command.seed}",
         f"--time={command.seconds}",
     ]
     staff_mp1 = read_staff_mp1(command.staff_mp1)

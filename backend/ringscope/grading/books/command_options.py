@@ -45,6 +45,7 @@ class CommandOptions:
     memory: int
     output: int
     processes: int
+    seed: int = 1
     language: Language = "auto"
 
     student: str | None = None
@@ -92,6 +93,7 @@ class CommandOptions:
             scenarios = [folder / test.conf for test in tests.test]
             secrets = list(dict.fromkeys([self.tests, *scenarios]))
         return options._replace(
+            seed=self.seed,
             counted=self.count,
             edition=self.edition,
             tests=tests,

@@ -35,6 +35,7 @@ from ringscope.grading.submissions.assignment import CountedAttempt, Language, l
 from ringscope.grading.submissions.programs.discovery import BOOK_STATE
 from ringscope.grading.submissions.programs.program_grade import CountedRun, GradedPerson
 from ringscope.simulation.scenario import MAX_FILE
+from ringscope.simulation.scenario.settings import MAX_SEED
 from ringscope.support.intake.decoding import read_file
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.output import replace_file
@@ -76,6 +77,7 @@ class _Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, rename=O
     staff_mp1: str | None = None
     edition: EditionName | None = None
     count: CountedRun | None = None
+    seed: Annotated[int, msgspec.Meta(ge=0, le=MAX_SEED)] | None = None
     attempt: CountedAttempt | None = None
     corrections: str | None = None
     roster: str | None = None

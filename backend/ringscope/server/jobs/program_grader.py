@@ -143,12 +143,8 @@ def _graded(
         raise no_class_capacity()
     # The parent folder is hidden too, because it contains the other uploads.
     secrets = Path(upload.folder).parent, *map(Path, upload.secrets)
-    batch = Batch(submissions, options._replace(secrets=secrets), limits.program_cores)
-    if limits.program_isolation and not batch.is_isolated:
-        raise invalid(
-            "this server only runs programs in the bubblewrap sandbox, but bubblewrap does not "
-            "work on the server's machine"
-        )
+    protected = options._replace(secrets=secrets, needs_isolation=limits.program_isolation)
+    batch = Batch(submissions, protected, limits.program_cores)
     test_warnings = list_test_warnings(options, submissions)
     yield GradedSoFar(0, len(submissions), test_warnings)
     grades = []

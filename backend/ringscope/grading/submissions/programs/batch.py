@@ -101,6 +101,7 @@ from ringscope.support.intake.trees import Student
 from ringscope.support.output import writing_log
 from ringscope.support.phrasing import blank_unprintable
 from ringscope.support.system import missing_posix
+from ringscope.support.system.disposable import is_machine_disposable
 
 #: After this many runs of a scenario have exceeded a limit, its remaining runs are skipped.
 MAX_STOPPED = 2
@@ -145,6 +146,10 @@ class Batch:
 
     Attributes:
         unchanged: The names of the submissions whose cached results were used.
+
+    Raises:
+        GraderError: The submissions are a class, and bubblewrap does not work. Staff can allow this
+            by saying that the machine is disposable.
     """
 
     def __init__(
@@ -182,15 +187,32 @@ class Batch:
             check_disk_space(self.base)
             self._janitor = Janitor(self.base)
             self._sandboxes = Sandboxes(self.base, bubblewrap, secrets, jobs, self._janitor)
+            self._check_isolation()
             probe = self.base / "compiler"
             self._compiler = compiler_in(probe, self._sandboxes.run, options.build_limits)
         except BaseException:
             remove(self.base)
             raise
-        self.is_isolated = self._sandboxes.bubblewrap
         self._objects = ObjectCache(self.base / "objects")
         self._sanitized = ObjectCache(self.base / "sanitized")
         self._supervisor = Supervisor(self._sandboxes, self.base, jobs)
+
+    def _check_isolation(self) -> None:
+        """Raise `GraderError` if other people's programs could reach the network or other files."""
+        if self._sandboxes.bubblewrap:
+            return
+        network = self._sandboxes.protections()["network"]
+        if self._options.needs_isolation:
+            raise GraderError(
+                f"this server runs programs only in the bubblewrap sandbox, but the network is "
+                f"{network}; install bubblewrap on the server's machine"
+            )
+        if self._is_class and not is_machine_disposable():
+            raise GraderError(
+                "the programs of a class need the bubblewrap sandbox, or they can read and change "
+                f"your files. The network is {network}. Install bubblewrap. If this machine holds "
+                "nothing that you need, such as a new container, pass --disposable-machine."
+            )
 
     def _list_secrets(self) -> set[Path]:
         """Return the files and folders to hide from the programs."""
@@ -562,12 +584,13 @@ class Batch:
         name = test.scenario.name
         number = len(done) + 1
         work = folder / "build" / "work"
+        seed = test.get_seed(number, options.seed)
         node = []
         if submission.is_node:
-            node = [*self._python, next(iter(submission.files)), str(test.get_seed(number))]
+            node = [*self._python, next(iter(submission.files)), str(seed)]
         elif test.needs_simulation:
             work = folder / "driver" / "work"
-            node = [*self._python, CPP_NODE, str(test.get_seed(number))]
+            node = [*self._python, CPP_NODE, str(seed)]
         elif done:
             self._wait(name)
         sandbox = folder / f"{name}-{number}"

@@ -37,6 +37,9 @@ class BatchOptions(NamedTuple):
         secrets: Additional files and folders to hide from the programs.
         staff_mp1: A folder or archive with the staff's membership code (MP1). A store that loses
             points is graded again with it.
+        seed: The seed of each scenario's first run. Each further run has the next number.
+        needs_isolation: Whether no program may run without bubblewrap, even on a disposable
+            machine. A shared server sets this.
     """
 
     kind: Assignment | None
@@ -53,6 +56,8 @@ class BatchOptions(NamedTuple):
     all_runs: bool = True
     secrets: tuple[Path, ...] = ()
     staff_mp1: Path | None = None
+    seed: int = 1
+    needs_isolation: bool = False
 
     @property
     def maxima(self) -> Mapping[Assignment, int]:

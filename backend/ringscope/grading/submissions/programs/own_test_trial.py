@@ -130,7 +130,7 @@ def _try_on_built_in_store(own: OwnTest, options: BatchOptions) -> Iterator[str]
     runs = min(options.runs, _MAX_TRIAL_RUNS)
     failed: list[Check] = []
     for number in range(1, runs + 1):
-        written, _ = run_test(scenario, test.get_seed(number))
+        written, _ = run_test(scenario, test.get_seed(number, options.seed))
         failed += (check for check in test.grade(BytesIO(written)).checks if not check.passed)
     if failed:
         how_often = f" in {len(failed)} of {runs} runs" if len(failed) < runs else ""

@@ -29,6 +29,9 @@ def compute_cache_key(
         tools = (compiler, compiler.flags)
     student = (submission.student.name, submission.student.id)
     digest = hashlib.sha256(repr((rules, tools, student, submission.kind)).encode())
+    # The default seed adds nothing, so that the results in a book without a seed are still found.
+    if options.seed != 1:
+        digest.update(f"seed {options.seed}".encode())
     # Two nodes may have the same files, so the name of the main file is hashed too.
     if submission.is_node and len(submission.files) > 1:
         digest.update(next(iter(submission.files)).encode(errors="surrogateescape"))

@@ -51,14 +51,16 @@ class ProgramTest(NamedTuple):
         """Whether the course's framework cannot run this test, so C++ needs Ringscope's driver."""
         return self.own is not None and find_framework_text(self.scenario) is None
 
-    def get_seed(self, number: int) -> int:
-        """Return the seed of the simulated run `number`, which counts from 1.
+    def get_seed(self, number: int, first_seed: int = 1) -> int:
+        """Return the seed of the run `number`, which counts from 1.
 
-        The first run of a test with expectations has the same seed as in `ringscope grade`.
+        A test with expectations counts from its own seed. So with the default `first_seed`, its
+        first run is the same as in `ringscope grade`.
         """
-        if not self.scenario.expectations:
-            return number
-        return (self.scenario.seed + number - 1) % (MAX_SEED + 1)
+        seed = first_seed + number - 1
+        if self.scenario.expectations:
+            seed += self.scenario.seed - 1
+        return seed % (MAX_SEED + 1)
 
     def grade(self, log: BinaryIO) -> Section:
         """Grade the log of one run, and return the checks with the causes of any lost points.
