@@ -15,7 +15,7 @@ from ringscope.grading.books.newest_work import NewestWork, find_newest_work
 from ringscope.grading.students.roster import Roster
 from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt
 from ringscope.grading.submissions.inventory import Inventory
-from ringscope.grading.submissions.logs.hand_ins import HandIn
+from ringscope.grading.submissions.logs.log_folders import LogFolder
 from ringscope.grading.submissions.logs.log_scenarios import (
     ASSIGNMENT_OF,
     FoundLog,
@@ -61,7 +61,7 @@ class UploadedWork:
         self._inputs = folder.resolve() / "uploads"
         is_bundle = len(names) > 1 or names[0] == _BUNDLE
         self._archive = "" if is_bundle else ARCHIVE_ENDING.sub("", Path(names[0]).name)
-        self._hand_ins: dict[int, HandIn] = {}  # By the id of their submission's `home`.
+        self._log_folders: dict[int, LogFolder] = {}  # By the id of their submission's `home`.
 
     @property
     def has_new_work(self) -> bool:
@@ -108,28 +108,28 @@ class UploadedWork:
         """Return the class with the logs in `files`. See `uploaded_log_class`."""
         finder = Finder(scenario, roster, settings)
         finder.add_upload(files, limits)
-        if not finder.hand_ins:
+        if not finder.log_folders:
             return finder.finish()
-        origin = finder.hand_ins[0].origin
-        works = list(map(as_submission, finder.hand_ins))
-        for work, hand_in in zip(works, finder.hand_ins, strict=True):
-            self._hand_ins[id(work.home)] = hand_in
+        origin = finder.log_folders[0].origin
+        works = list(map(as_submission, finder.log_folders))
+        for work, log_folder in zip(works, finder.log_folders, strict=True):
+            self._log_folders[id(work.home)] = log_folder
         found = FoundClass(works, finder.inventory or Inventory(), roster)
         self._merge(found, settings.attempt, has_parts=True)
 
-        finder.hand_ins = []
+        finder.log_folders = []
         for attempt in self.newest.attempts:
             if attempt.file:
-                finder.hand_ins.append(restore_hand_in(attempt, origin))
+                finder.log_folders.append(restore_log_folder(attempt, origin))
             else:
-                finder.hand_ins.append(self._find_hand_in(attempt))
+                finder.log_folders.append(self._find_log_folder(attempt))
         if self.newest.kept or self.newest.obsolete:
             inventory = self.newest.found.inventory
             finder.inventory = Inventory(inventory.platforms, inventory.unassigned)
         return finder.finish()
 
-    def _find_hand_in(self, attempt: Attempt) -> HandIn:
-        return self._hand_ins[id(attempt.works[0].home)]._replace(student=attempt.student)
+    def _find_log_folder(self, attempt: Attempt) -> LogFolder:
+        return self._log_folders[id(attempt.works[0].home)]._replace(student=attempt.student)
 
     def _merge(self, unmatched: FoundClass, rule: CountedAttempt, *, has_parts: bool) -> None:
         known = {attempt.student for attempt in self._store.list_attempts()}
@@ -167,9 +167,9 @@ class UploadedWork:
         needed: dict[str, set[str]] = defaultdict(set)
         for attempt in self.newest.attempts:
             if attempt.file is None:
-                hand_in = self._find_hand_in(attempt)
-                attempts.append(attempt._replace(details=describe_logs(hand_in)))
-                needed[hand_in.path] |= list_log_files(hand_in)
+                log_folder = self._find_log_folder(attempt)
+                attempts.append(attempt._replace(details=describe_logs(log_folder)))
+                needed[log_folder.path] |= list_log_files(log_folder)
         self._store.save_files(attempts, needed, self.newest.obsolete)
 
 
@@ -196,43 +196,43 @@ class _Details(msgspec.Struct, frozen=True):
     is_file: bool
 
 
-def as_submission(hand_in: HandIn) -> Submission:
-    """Return `hand_in` as a submission whose name is its path."""
-    kinds = {ASSIGNMENT_OF[log.test] for log in hand_in.logs if log.test}
+def as_submission(log_folder: LogFolder) -> Submission:
+    """Return `log_folder` as a submission whose name is its path."""
+    kinds = {ASSIGNMENT_OF[log.test] for log in log_folder.logs if log.test}
     return Submission(
-        name=hand_in.path,
-        folder=Path(hand_in.path),
-        student=hand_in.student,
-        files=hand_in.files,
+        name=log_folder.path,
+        folder=Path(log_folder.path),
+        student=log_folder.student,
+        files=log_folder.files,
         kind=kinds.pop() if len(kinds) == 1 else None,
-        notes=tuple(hand_in.notes),
-        home=StudentFolder(hand_in.files, hand_in.unread),
-        digest=compute_digest(_list_parts(hand_in)),
+        notes=tuple(log_folder.notes),
+        home=StudentFolder(log_folder.files, log_folder.unread),
+        digest=compute_digest(_list_parts(log_folder)),
     )
 
 
-def _list_parts(hand_in: HandIn) -> Iterator[str | bytes]:
-    for name in list_log_files(hand_in) & hand_in.files.keys():
-        file = hand_in.files[name]
+def _list_parts(log_folder: LogFolder) -> Iterator[str | bytes]:
+    for name in list_log_files(log_folder) & log_folder.files.keys():
+        file = log_folder.files[name]
         yield ascii(name).encode() + head_of(file, min(file.size + 1, MAX_FILE))
-    yield from hand_in.unread
+    yield from log_folder.unread
 
 
-def list_log_files(hand_in: HandIn) -> set[str]:
-    """Return the names of the files that have the logs of `hand_in`."""
-    return {log.submitted_as for log in hand_in.logs}
+def list_log_files(log_folder: LogFolder) -> set[str]:
+    """Return the names of the files that have the logs of `log_folder`."""
+    return {log.submitted_as for log in log_folder.logs}
 
 
-def describe_logs(hand_in: HandIn) -> object:
-    """Return the value of `Attempt.details` for `hand_in`."""
+def describe_logs(log_folder: LogFolder) -> object:
+    """Return the value of `Attempt.details` for `log_folder`."""
     logs = [
         _Log(log.path, log.test, log.rank, log.guess, log.run, log.folder, log.submitted_as)
-        for log in hand_in.logs
+        for log in log_folder.logs
     ]
-    return _Details(logs, hand_in.has_archive, hand_in.is_file)
+    return _Details(logs, log_folder.has_archive, log_folder.is_file)
 
 
-def restore_hand_in(attempt: Attempt, origin: Path) -> HandIn:
+def restore_log_folder(attempt: Attempt, origin: Path) -> LogFolder:
     """Return the hand-in that a loaded `attempt` was made from, as if it came from `origin`."""
     [work] = attempt.works
     details = msgspec.convert(attempt.details, _Details)
@@ -245,7 +245,7 @@ def restore_hand_in(attempt: Attempt, origin: Path) -> HandIn:
         unreadable = UnreadableLog(f"{log.submitted_as} cannot be read, or is too large to keep")
         file = runs.get((log.submitted_as, log.run), unreadable)
         logs.append(FoundLog(file=file, **msgspec.structs.asdict(log)))
-    return HandIn(
+    return LogFolder(
         origin,
         work.name,
         work.student,

@@ -36,8 +36,8 @@ from ringscope.grading.submissions.logs.evidence import (
     scenario_assignment,
     set_of_scenario,
 )
-from ringscope.grading.submissions.logs.hand_ins import HandIn, group_attempts
 from ringscope.grading.submissions.logs.leftovers import find_source_folders, is_source
+from ringscope.grading.submissions.logs.log_folders import LogFolder, group_attempts
 from ringscope.grading.submissions.logs.log_scenarios import (
     ASSIGNMENT_OF,
     FoundLog,
@@ -150,8 +150,8 @@ def log_sets_among(
     if kind:
         logs = identify_as(kind, logs)
     unread = describe_unreadable_files(tree)
-    hand_in = HandIn(Path(), "", Student("", "", ""), logs, unread, files=files)
-    return _Attempt([hand_in], owner, is_course=True).build_sets(None, ())
+    log_folder = LogFolder(Path(), "", Student("", "", ""), logs, unread, files=files)
+    return _Attempt([log_folder], owner, is_course=True).build_sets(None, ())
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
@@ -210,7 +210,7 @@ class Finder:
         self._scenario = scenario
         self._roster = roster
         self._index = RosterIndex(roster)
-        self.hand_ins: list[HandIn] = []
+        self.log_folders: list[LogFolder] = []
         self.inventory = Inventory() if roster else None
 
     def add_upload(self, files: Mapping[str, Path], limits: ZipLimits | None) -> None:
@@ -231,7 +231,7 @@ class Finder:
         path = origin.as_posix()
         owner = self._owner(origin)
         unread = {origin.name: problem}
-        self.hand_ins.append(HandIn(origin, path, owner, (), unread, (), is_archive))
+        self.log_folders.append(LogFolder(origin, path, owner, (), unread, (), is_archive))
 
     def add_file(self, origin: Path, path: str, file: UserFile) -> None:
         """Add an input that is a single file. `path` is its name in reports."""
@@ -243,8 +243,8 @@ class Finder:
             name = basename(path)
             owner = self._owner(origin)
             logs = [log._replace(submitted_as=name) for log in self._identify(logs)]
-            self.hand_ins.append(
-                HandIn(origin, path, owner, logs, is_file=True, files={name: file})
+            self.log_folders.append(
+                LogFolder(origin, path, owner, logs, is_file=True, files={name: file})
             )
 
     def _identify(self, logs: list[FoundLog]) -> list[FoundLog]:
@@ -261,7 +261,9 @@ class Finder:
         `show` converts a path in the tree to the name that is shown in reports.
         """
         tree = LogTree(origin, files, show, self._scenario, self._index)
-        self.hand_ins += tree.list_hand_ins(self._identify, has_roster=self._roster is not None)
+        self.log_folders += tree.list_log_folders(
+            self._identify, has_roster=self._roster is not None
+        )
         inventory = tree.take_inventory()
         if self._roster or tree.looks_like_class(inventory):
             self.inventory = (self.inventory or Inventory()).plus(inventory)
@@ -272,18 +274,18 @@ class Finder:
         inventory = self.inventory or Inventory()
         inventory, known = inventory.with_roster(self._roster, students.values())
 
-        hand_ins = defaultdict(list)
+        log_folders = defaultdict(list)
         names = defaultdict(list)
-        for hand_in in self.hand_ins:
-            student = known[students[hand_in.origin, hand_in.student]]
-            hand_ins[student.key].append(hand_in._replace(student=student))
-            name = basename(student.home) or hand_in.student.name or hand_in.path
+        for log_folder in self.log_folders:
+            student = known[students[log_folder.origin, log_folder.student]]
+            log_folders[student.key].append(log_folder._replace(student=student))
+            name = basename(student.home) or log_folder.student.name or log_folder.path
             names[student.key].append(name)
 
         sets = []
         is_class = self._is_class()
         is_course = self._roster is not None
-        for key, parts in hand_ins.items():
+        for key, parts in log_folders.items():
             # The name must stay when `late/ann` or `ann (attempt 1)` appears beside `ann`.
             owner = min(sorted(names[key]), key=len) if is_class else ""
             distinct = drop_repeated(parts, attrgetter("student", "files", "unread"))
@@ -293,19 +295,19 @@ class Finder:
 
     def _identify_students(self) -> dict[tuple[Path, Student], Student]:
         submissions = []
-        for hand_in in self.hand_ins:
-            tests = [log.test for log in hand_in.logs] or [None]
+        for log_folder in self.log_folders:
+            tests = [log.test for log in log_folder.logs] or [None]
             for test in tests:
                 kind = ASSIGNMENT_OF.get(test or "")
-                submissions.append((hand_in.origin, hand_in.student, kind))
+                submissions.append((log_folder.origin, log_folder.student, kind))
         return identify_attempts(submissions)
 
     def _is_class(self) -> bool:
         # There is no inventory for `class/*`, or if staff keep a script beside the projects.
-        has_several_inputs = len({part.origin for part in self.hand_ins}) > 1
+        has_several_inputs = len({part.origin for part in self.log_folders}) > 1
         names = [
             basename(part.student.name)
-            for part in self.hand_ins
+            for part in self.log_folders
             if not part.is_file and (has_several_inputs or any(map(is_source, part.files)))
         ]
         return self.inventory is not None or count_names(names) > 1
@@ -319,7 +321,7 @@ class _Attempt:
         is_course: Whether there is a roster.
     """
 
-    def __init__(self, parts: Sequence[HandIn], owner: str, is_course: bool) -> None:
+    def __init__(self, parts: Sequence[LogFolder], owner: str, is_course: bool) -> None:
         if len(parts) > 1:
             parts = [part.with_full_paths() for part in parts]
         self._parts = sorted(parts, key=lambda part: (not part.logs, part.path))

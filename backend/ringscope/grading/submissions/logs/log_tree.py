@@ -17,7 +17,7 @@ from ringscope.grading.students.folders import by_student
 from ringscope.grading.students.owners import Owners, count_names
 from ringscope.grading.students.roll_call import RosterIndex
 from ringscope.grading.submissions.inventory import Inventory
-from ringscope.grading.submissions.logs.hand_ins import HandIn
+from ringscope.grading.submissions.logs.log_folders import LogFolder
 from ringscope.grading.submissions.logs.log_scenarios import (
     ASSIGNMENT_OF,
     FoundLog,
@@ -89,9 +89,9 @@ class LogTree:
         for location in sorted(self._logs.keys() | unread_locations):
             self._owned[_find_nearest(location, self._owners)].append(location)
 
-    def list_hand_ins(self, identify: Identify, *, has_roster: bool) -> list[HandIn]:
+    def list_log_folders(self, identify: Identify, *, has_roster: bool) -> list[LogFolder]:
         """Return what each student has submitted."""
-        return [self._build_hand_in(part, identify) for part in self._list_parts(has_roster)]
+        return [self._build_log_folder(part, identify) for part in self._list_parts(has_roster)]
 
     def take_inventory(self) -> Inventory:
         """Return the files that belong to no student."""
@@ -151,7 +151,7 @@ class LogTree:
                 parts[receivers[nearest]].files.append(path)
         return list(parts.values())
 
-    def _build_hand_in(self, part: Part, identify: Identify) -> HandIn:
+    def _build_log_folder(self, part: Part, identify: Identify) -> LogFolder:
         tree = self._tree
         show = self._show
         names = {path: path.removeprefix(f"{part.folder}/") for path in part.files}
@@ -161,7 +161,7 @@ class LogTree:
             for log in identify(found)
         ]
         notes = [note for path in (part.folder, *part.locations) for note in tree.notes_on(path)]
-        return HandIn(
+        return LogFolder(
             self._origin,
             show(part.folder),
             part.owner,

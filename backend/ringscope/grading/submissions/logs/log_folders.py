@@ -13,7 +13,7 @@ from ringscope.support.intake.files import UserFile
 from ringscope.support.intake.trees import Student, upwards
 
 
-class HandIn(NamedTuple):
+class LogFolder(NamedTuple):
     """The logs that one student submitted in one folder or file.
 
     Attributes:
@@ -35,8 +35,8 @@ class HandIn(NamedTuple):
     is_file: bool = False
     files: Mapping[str, UserFile] = {}
 
-    def with_full_paths(self) -> "HandIn":
-        """Return a copy whose file names cannot be confused with those of another hand-in."""
+    def with_full_paths(self) -> "LogFolder":
+        """Return a copy whose file names cannot be confused with those of another folder."""
 
         def expand(name: str) -> str:
             return self.path if self.is_file else f"{self.path}/{name}"
@@ -63,13 +63,13 @@ class HandIn(NamedTuple):
                 yield FileUse(path, False, why)
 
 
-def group_attempts(parts: Sequence[HandIn]) -> list[list[HandIn]]:
-    """Split the hand-ins of one student into attempts, each of which is graded whole.
+def group_attempts(parts: Sequence[LogFolder]) -> list[list[LogFolder]]:
+    """Split the folders of one student into attempts, each of which is graded whole.
 
-    Hand-ins that only complete each other are one attempt, unless several come from a platform.
+    Folders that only complete each other are one attempt, unless several come from a platform.
     Single files from the same folder always stay together.
     """
-    groups: dict[object, list[HandIn]] = defaultdict(list)
+    groups: dict[object, list[LogFolder]] = defaultdict(list)
     for part in parts:
         groups[part.origin.parent if part.is_file else part.path].append(part)
     tests = Counter(
