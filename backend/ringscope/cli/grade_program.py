@@ -23,6 +23,7 @@ __lazy_modules__ = [
 
 import io
 import os
+import shlex
 import shutil
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -211,7 +212,6 @@ def _list_given(context: click.Context, names: Iterable[str]) -> list[str]:
     "folders",
     metavar="DIR...",
     nargs=-1,
-    required=True,
     type=click.Path(exists=True, path_type=Path),
 )
 @_grading_options
@@ -243,9 +243,16 @@ def _list_given(context: click.Context, names: Iterable[str]) -> list[str]:
     type=click.Path(file_okay=False, path_type=Path),
     help=(
         "Write the grade book to this folder. When you grade a class without --format or --out, "
-        "the default folder is DIR-grades. A book keeps its options, its roster and its "
-        "students' work for later commands."
+        "the default folder is DIR-grades. To add new work to an existing book, you must name it. "
+        "A book keeps its options, its roster and its work, so you may leave out DIR."
     ),
+)
+@click.option(
+    "--withdraw",
+    metavar="NUMBER",
+    type=click.IntRange(1),
+    multiple=True,
+    help="Take back this hand-in of the grade book, so that its work no longer counts.",
 )
 @click.option(
     "--regrade",
@@ -311,6 +318,10 @@ def grade_program(
             "make is not installed on this machine; install make and a C++ compiler"
         )
     command = CommandOptions(**values)
+    if not (folders or command.book):
+        raise click.UsageError("pass the submissions as DIR, or a grade book with --book")
+    if command.withdraw and not command.book:
+        raise click.UsageError("--withdraw needs the grade book; pass its folder with --book")
     with _errors_as_bad_input():
         plan = GradingPlan(folders, command, _list_given(context, values))
         _check_format(plan, form)
@@ -342,10 +353,10 @@ def _check_format(plan: GradingPlan, form: str | None) -> None:
     if form in IMPORTERS:
         people = (who for work in plan.found.submissions for who in work.student.people)
         check_importable(people, form, plan.found.roster)
-    if form in _SINGLE_STUDENT_FORMATS and plan.students > 1:
+    if form in _SINGLE_STUDENT_FORMATS and plan.found.students > 1:
         raise BadInput(
-            f"--format {form} is for one student, but there are {plan.students} students; use "
-            "--book FOLDER for a class, or --student NAME if all files belong to one student"
+            f"--format {form} is for one student, but there are {plan.found.students} students; "
+            "use --book FOLDER for a class, or --student NAME if all files belong to one student"
         )
 
 
@@ -389,10 +400,11 @@ def _grade(
     if folder:
         folder.write(book)
         plan.save(book.sheet, book.grades)
-        _print_book_location(folder, unchanged=len(batch.unchanged))
+        is_begun = plan.book is not None and plan.book.is_new and not plan.command.book
+        _print_book_location(folder, unchanged=len(batch.unchanged), is_begun=is_begun)
     else:
         warn_of_unbound(book.sheet)
-        plan.save_receipt(book.sheet, is_export=form in IMPORTERS)
+        plan.save_memory(book.sheet)
     if form != "text" and not is_streamed:
         BOOK_FORMATS[form](book, file)
     return book
@@ -424,11 +436,14 @@ def _print_closing(plan: GradingPlan, book: GradeBook, form: str, file: TextIO) 
         print_notes_and_errors(book.staff_notes, [])
 
 
-def _print_book_location(folder: BookFolder, *, unchanged: int) -> None:
+def _print_book_location(folder: BookFolder, *, unchanged: int, is_begun: bool) -> None:
     line = f"Grade book: {folder.folder / 'index.html'}"
     if unchanged:
         line += f"; reused the runs of {pluralize(unchanged, 'unchanged submission')}"
     click.echo(line, err=True)
+    if is_begun:
+        option = shlex.join(["--book", str(folder.folder)])
+        click.echo(f"This grade book is new. To add more work to it, pass {option}.", err=True)
 
 
 @contextmanager

@@ -31,7 +31,6 @@ ProblemKind = Literal[
     "not-loaded",
     "not-yours",
     "nothing-to-undo",
-    "omitted-corrections",
     "outdated",
     "shipped-scenario",
     "too-large",

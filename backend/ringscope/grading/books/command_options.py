@@ -55,6 +55,8 @@ class CommandOptions:
     corrections: Path | None = None
     attempt: CountedAttempt = "last"
     book: Path | None = None
+    withdraw: Sequence[int] = ()
+    replace_grades: bool = False
     regrade: bool = False
     keep: Path | None = None
 

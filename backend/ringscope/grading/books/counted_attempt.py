@@ -1,14 +1,17 @@
 """Decide which of a person's graded attempts counts, with one rule for logs and programs.
 
-With the rule "last", an attempt is replaced if the platform shows that another one came later.
-With the rule "best", no attempt is replaced. The best of the remaining attempts counts.
+With the rule "best", no attempt is replaced. With the rule "last", there are two steps:
 
-Blackboard and Brightspace order attempts by time, Canvas by file id, and Gradescope by submission
-id. An attempt that is in two downloads counts once. A download for MP2 does not replace one for
-MP1.
+1. An attempt is replaced if the platform's dates show a later one. Blackboard and Brightspace order
+   attempts by time, Canvas by file id, and Gradescope by submission id. In one hand-in, a download
+   for MP2 does not replace one for MP1.
+2. Of the other attempts, those of the last hand-in that has something new replace the rest.
+
+The best of the remaining attempts counts.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Sequence, Set
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -46,19 +49,85 @@ class OtherAttempt(msgspec.Struct, frozen=True):
         )
 
 
-def split_replaced(
-    attempts: Sequence[_Attempt], rule: CountedAttempt
-) -> tuple[list[GradedLogSet], list[GradedLogSet]]:
-    """Return one person's grades that may count, and those that a later attempt has replaced."""
-    current = []
-    replaced = []
-    for attempt in attempts:
-        _, grade = attempt
-        if rule == "last" and any(_replaces(other, attempt) for other in attempts):
-            replaced.append(grade)
-        else:
-            current.append(grade)
-    return current, replaced
+class AttemptOrder(NamedTuple):
+    """One person's graded attempts, by whether they may count.
+
+    Attributes:
+        current: The attempts that may count.
+        replaced: The attempts that a later one has replaced.
+        undone: Those of `replaced` that had counted until a hand-in brought earlier work back. The
+            student may have returned to that version, or staff may have passed an old download.
+    """
+
+    current: list[GradedLogSet]
+    replaced: list[GradedLogSet]
+    undone: list[GradedLogSet]
+
+
+def order_attempts(attempts: Sequence[_Attempt], rule: CountedAttempt) -> AttemptOrder:
+    """Decide which of one person's `attempts` may count."""
+    if rule == "best":
+        return AttemptOrder([grade for _, grade in attempts], [], [])
+    outdated = {id(old) for old in attempts if any(_replaces(new, old) for new in attempts)}
+    current: set[int] = set()
+    undone = []
+    kinds: list[str | None] = [grade.kind for _, grade in attempts if grade.kind]
+    for kind in dict.fromkeys(kinds or [None]):
+        # Work without a kind, such as a broken archive, may be meant for any assignment.
+        rivals = [attempt for attempt in attempts if attempt[1].kind in (kind, None)]
+        last, before_return = _follow_hand_ins(rivals, outdated)
+        current.update(map(id, last))
+        undone += [grade for _, grade in before_return]
+    return AttemptOrder(
+        [attempt[1] for attempt in attempts if id(attempt) in current],
+        [attempt[1] for attempt in attempts if id(attempt) not in current],
+        undone,
+    )
+
+
+def _follow_hand_ins(
+    attempts: Sequence[_Attempt], outdated: Set[int]
+) -> tuple[list[_Attempt], list[_Attempt]]:
+    """Return the attempts that may count after the last hand-in, and those that a return undid.
+
+    `outdated` has the ids of the attempts that the platform's dates have replaced.
+    """
+    last: list[_Attempt] = []
+    undone: list[_Attempt] = []
+    seen: set[str] = set()
+    for number in sorted({number for student, _ in attempts for number in _numbers_of(student)}):
+        handed_in = [attempt for attempt in attempts if number in _numbers_of(attempt[0])]
+        given = [attempt for attempt in handed_in if id(attempt) not in outdated]
+        works = _collect_works(given)
+        if works <= _collect_works(last):
+            last = [old for old in last if old[1].work not in works] + given
+        elif not works <= seen or works & _collect_works(last):
+            last = given
+            undone = []
+        elif not _is_downloaded_again(given, last, number):
+            undone = last
+            last = given
+        seen |= _collect_works(handed_in)
+    return last, undone
+
+
+def _numbers_of(student: Student) -> Sequence[int]:
+    return student.hand_ins or [1]  # A command without a book is a single hand-in.
+
+
+def _collect_works(attempts: Iterable[_Attempt]) -> set[str]:
+    return {grade.work for _, grade in attempts}
+
+
+def _is_downloaded_again(given: Sequence[_Attempt], last: Sequence[_Attempt], number: int) -> bool:
+    """Return whether the dates show that hand-in `number` only has uploads that the book knew.
+
+    If one of the `last` attempts has the same date, staff have edited that upload.
+    """
+    dates = {"", *(student.attempt for student, _ in last)}
+    return all(
+        student.attempt not in dates and student.hand_ins[0] < number for student, _ in given
+    )
 
 
 def _replaces(later: _Attempt, earlier: _Attempt) -> bool:
@@ -74,8 +143,10 @@ def _replaces(later: _Attempt, earlier: _Attempt) -> bool:
 
 def _is_known_to_be_later(new: Student, old: Student) -> bool:
     """A platform orders only the attempts at one of its tasks, and some platforms order none."""
-    is_same_task = (new.platform, new.task) == (old.platform, old.task)
-    return is_same_task and bool(old.attempt) and new.attempt > old.attempt
+    is_in_one_hand_in = not set(_numbers_of(new)).isdisjoint(_numbers_of(old))
+    if new.platform != old.platform or (is_in_one_hand_in and new.task != old.task):
+        return False
+    return bool(old.attempt) and new.attempt > old.attempt
 
 
 def find_other_attempt(

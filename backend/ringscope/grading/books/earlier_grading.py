@@ -1,8 +1,4 @@
-"""Compare a grading with an earlier one, so that corrections are neither lost nor misapplied.
-
-A download's file name says nothing about its assignment: Canvas calls them all submissions.zip.
-So two gradings are compared by their assignments and their students.
-"""
+"""Record a grading, so that the next one of its book neither loses nor misapplies a correction."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,51 +9,13 @@ from msgspec.structs import replace
 
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.books.corrections import Correction
+from ringscope.grading.books.hand_ins import ChangedGrade, Earned
 from ringscope.grading.books.mark_sheet import MarkSheet
 from ringscope.grading.books.memory import GradingMemory, SeenWork, name_work
 from ringscope.grading.books.person_mark import PersonMark
 from ringscope.grading.students.roll_call import label_of
-from ringscope.grading.submissions.work_digest import NO_WORK, UNKNOWN_WORK, name_result
-from ringscope.support.phrasing import blank_unprintable, join_words, pluralize, verb
-
-
-class ChangedGrade(msgspec.Struct, frozen=True):
-    """The points that a student's work earned in an earlier grading and in the current one.
-
-    `is_resubmitted` is true if the two gradings are known to be of different work.
-    """
-
-    student: str
-    assignment: Assignment
-    before: int | float
-    after: int | float
-    is_resubmitted: bool = False
-
-    @property
-    def is_routine(self) -> bool:
-        """Whether new work has earned more points, which needs no warning."""
-        return self.is_resubmitted and self.after > self.before
-
-
-def describe_changed_grades(changes: Sequence[ChangedGrade], earlier: str) -> str:
-    """Return a warning about `changes`. `earlier` names the grading that they are compared with."""
-    listed = [
-        f"{change.student} from {change.before:g} to {change.after:g} "
-        f"in {change.assignment.upper()}"
-        for change in sorted(changes, key=lambda change: change.after - change.before)
-    ]
-    return blank_unprintable(
-        f"Warning: points have changed since {earlier}: {join_words(listed)}. "
-        "If you did not expect this, check that you used the newest downloads and the same options."
-    )
-
-
-def describe_improved_grades(changes: Sequence[ChangedGrade]) -> list[str]:
-    """Return a sentence that counts the routine `changes`, or no sentence."""
-    count = len({change.student for change in changes if change.is_routine})
-    if not count:
-        return []
-    return [f"{pluralize(count, 'student')} {verb(count)} more points with new work."]
+from ringscope.grading.submissions.work_digest import UNKNOWN_WORK, name_result
+from ringscope.support.phrasing import blank_unprintable, pluralize, verb
 
 
 class EarlierGrading(msgspec.Struct, frozen=True):
@@ -103,23 +61,6 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         names = _index_roster_names(sheet)
         return cls(maxima, students, corrections, absent, earned, digests, dict(owners), names)
 
-    def has_same_results(self, other: "EarlierGrading") -> bool:
-        """Return whether `other` has the same submitters, work and points before corrections.
-
-        Points that are in doubt in either grading are ignored, because a correction can cause that.
-        """
-        if self.maxima != other.maxima or self._index(self.digests) != other._index(other.digests):
-            return False
-        other_earned = other._index(other.earned)
-        return all(
-            other_earned.get(names, {}).get(kind, points) == points
-            for names, earned in self._index(self.earned).items()
-            for kind, points in earned.items()
-        )
-
-    def _index[Value](self, values: Sequence[Value]) -> dict[tuple[str, ...], Value]:
-        return dict(zip(map(tuple, self.submitters), values, strict=False))
-
     @property
     def submitters(self) -> Sequence[Sequence[str]]:
         """The items of `students` for the students who had submitted work."""
@@ -133,7 +74,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         keys = [name_work(form, kind) for form in ("programs", "logs") for kind in self.maxima]
         return GradingMemory(dict.fromkeys(keys, seen))
 
-    def _add_points(self, memory: GradingMemory) -> GradingMemory:
+    def add_points(self, memory: GradingMemory) -> GradingMemory:
         """Return `memory` with the points of this grading, which release 0.14 did not put there."""
         seen = {work_name: dict(students) for work_name, students in memory.seen.items()}
         for names, earned, digests in zip(self.students, self.earned, self.digests, strict=False):
@@ -144,7 +85,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                     students[name] = students[name].with_points(result)
         return replace(memory, seen=seen)
 
-    def _recall_names(self, sheet: MarkSheet) -> GradingMemory:
+    def recall_names(self, sheet: MarkSheet) -> GradingMemory:
         """Return a memory of whom the corrections meant, and the roster's names that `sheet` lacks.
 
         So a correction stays with its student if the student is renamed, or leaves the roster.
@@ -189,42 +130,54 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
         One shared student is not enough, because a student can repeat the course.
         """
-        return 2 * self.count_shared(sheet) >= min(len(sheet.everybody), len(self.students))
-
-    def count_shared(self, sheet: MarkSheet) -> int:
-        """Return how many people in `sheet` were also in the earlier grading."""
         known = {name for names in self.students for name in names}
-        return sum(not known.isdisjoint(mark.names) for mark in sheet.everybody)
+        shared = sum(not known.isdisjoint(mark.names) for mark in sheet.everybody)
+        return 2 * shared >= min(len(sheet.everybody), len(self.students))
 
     def count_left_out(self, sheet: MarkSheet) -> int:
         """Return how many of the earlier submitters have no submission in `sheet`."""
         present = {name for names in _list_students(sheet)[: len(sheet.marks)] for name in names}
         return sum(present.isdisjoint(names) for names in self.submitters)
 
-    def list_changed_grades(self, sheet: MarkSheet) -> list[ChangedGrade]:
-        """Return the grades of `sheet` whose points before corrections have changed.
+    def describe_changes(self, sheet: MarkSheet, added: int) -> Iterator[str]:
+        """Yield warnings about what `sheet` has changed or lost, apart from its new work.
 
-        This reveals many mistakes without knowing their cause, such as grading an older download.
+        This reveals a mistake in the options without knowing its cause, and shows the effect of a
+        withdrawal. `added` is the number of the new hand-in, which reports its own changes, or 0.
         """
-        corrected = {(row.student, row.points) for row in self.corrections}
-        changes = []
-        for mark, index in self.match_students(sheet):
-            earned_before = self.earned[index]
-            digests_before = self.digests[index] if self.digests else {}
-            for kind, after in _collect_earned(sheet, mark).items():
-                before = earned_before.get(kind, after)
-                if kind not in sheet.assignments or before == after:
-                    continue
-                digest = digests_before.get(kind, "")
-                # Without a digest, an earlier correction may hide a better resubmission.
-                row = sheet.final_grades[mark.who][kind].correction
-                if row and (digest or (row.student, row.points) not in corrected):
-                    continue
-                is_resubmitted = digest not in ("", NO_WORK, mark.compute_digest(kind))
-                changes.append(
-                    ChangedGrade(label_of(mark.who), kind, before, after, is_resubmitted)
+        for kind, before in self.maxima.items():
+            if sheet.maxima.get(kind, before) != before:
+                yield (
+                    f"Warning: the maximum of {kind.upper()} has changed from {before} to "
+                    f"{sheet.maxima[kind]}. If that is a mistake, check the tests and the edition."
                 )
-        return changes
+        reported = sheet.hand_ins[added - 1].changes if added else ()
+        known = {(change.student, change.assignment) for change in reported}
+        changes = [c for c in self._list_changes(sheet) if (c.student, c.assignment) not in known]
+        if changes:
+            listed = "; ".join(change.describe() for change in changes)
+            yield blank_unprintable(
+                f"Warning: points have changed since the last grading: {listed}."
+            )
+        if left_out := self.count_left_out(sheet):
+            students = pluralize(left_out, "student")
+            yield f"Warning: {students} of the last grading {verb(left_out)} no work now."
+
+    def _list_changes(self, sheet: MarkSheet) -> Iterator[ChangedGrade]:
+        for mark, index in self.match_students(sheet):
+            for kind, final in sheet.final_grades.get(mark.who, {}).items():
+                if kind is None or kind not in sheet.assignments:
+                    continue
+                before: Earned = self.earned[index].get(kind)
+                after: Earned = "in doubt" if final.doubt else final.earned
+                digest = self.digests[index].get(kind, "") if self.digests else ""
+                # A correction also begins and ends doubts, so we report them only for other work.
+                is_other_work = digest not in ("", NO_WORK, mark.compute_digest(kind))
+                if is_other_work and before is None:
+                    before = "in doubt"
+                is_comparable = is_other_work or (before is not None and not final.doubt)
+                if is_comparable and before != after:
+                    yield ChangedGrade(label_of(mark.who), kind, before, after)
 
     def match_students(self, sheet: MarkSheet) -> Iterator[tuple[PersonMark, int]]:
         """Yield each person of `sheet` whose earlier points are known, with their index."""
@@ -239,44 +192,17 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                 yield mark, matches.pop()
 
     def list_deleted(self, sheet: MarkSheet) -> list[Correction]:
-        """Like `list_omitted`, but without corrections for work that has been replaced since."""
-        omitted = self.list_omitted(sheet)
-        if not omitted:
+        """Return the earlier corrections that `sheet` lacks, unless their work was replaced."""
+        if not self.corrections:
             return []
-        restored = replace(sheet, choices=replace(sheet.choices, corrections=omitted))
-        outdated = set(restored.unconfirmed.values())
-        return [row for row in omitted if row not in outdated]
-
-    def list_omitted(self, sheet: MarkSheet) -> list[Correction]:
-        """Return the earlier corrections for grades that `sheet` leaves without any correction."""
-        return list(dict.fromkeys(old for old, new in self._pair_corrections(sheet) if new is None))
-
-    def list_changed(self, sheet: MarkSheet) -> list[tuple[Correction, Correction]]:
-        """Return the (earlier, current) corrections that give one grade different points."""
-        pairs = self._pair_corrections(sheet)
-        return [(old, new) for old, new in pairs if new and new.points != old.points]
-
-    def _pair_corrections(self, sheet: MarkSheet) -> list[tuple[Correction, Correction | None]]:
-        if not self.corrections or not self.is_same_class(sheet):
-            return []
-        # Later rows override earlier ones, so a row that still names its student comes last.
-        rows = [*self._list_renamed(sheet), *self.corrections]
-        earlier = replace(sheet, choices=replace(sheet.choices, corrections=rows))
-        # Sections that are graded separately may share a roster, but they share no submitter.
-        is_other_section = 0 < self.count_left_out(sheet) == len(self.students) - self.absent
-        marks = sheet.marks if is_other_section else sheet.everybody
-        relevant = {mark.who for mark in marks}
-        pairs = []
-        for who, corrections in earlier.decisions.of.items():
-            if who not in relevant:
-                continue
-            for kind, old in corrections.items():
-                # A row without an assignment was meant for the assignments of its own grading.
-                is_meant = old.assignment or kind in self.maxima
-                if is_meant and kind in sheet.assignments:
-                    pairs.append((old, sheet.decisions.of.get(who, {}).get(kind)))
-        pairs += ((row, None) for row in self._list_for_renamed_work(sheet))
-        return list(dict.fromkeys(pairs))
+        restored = replace(sheet, choices=replace(sheet.choices, corrections=self.corrections))
+        deleted = []
+        for who, rows in restored.decisions.of.items():
+            for kind, row in rows.items():
+                is_gone = kind in sheet.assignments and kind not in sheet.decisions.of.get(who, {})
+                if is_gone and (who, kind) not in restored.unconfirmed:
+                    deleted.append(row)
+        return list(dict.fromkeys(deleted))
 
     def _find_owners(self, row: Correction) -> Sequence[int]:
         """Return the indexes of the earlier students that `row` was for."""
@@ -287,35 +213,6 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         wanted = {name, student_id} - {""}
         students = enumerate(self.students)
         return [index for index, names in students if wanted <= set(map(str.casefold, names))]
-
-    def _list_renamed(self, sheet: MarkSheet) -> list[Correction]:
-        """Return the corrections again, under the names that their students have in `sheet`."""
-        marks = {index: mark for mark, index in self.match_students(sheet)}
-        return [
-            replace(row, student=label_of(marks[index].who))
-            for row in self.corrections
-            for index in self._find_owners(row)
-            if index in marks
-        ]
-
-    def _list_for_renamed_work(self, sheet: MarkSheet) -> Iterator[Correction]:
-        """Yield the corrections whose student is gone, while a new student has the same work.
-
-        That is probably a renamed folder, but only staff can tell.
-        """
-        matches = {mark.who: index for mark, index in self.match_students(sheet)}
-        gone = set(range(len(self.digests))) - set(matches.values())
-        new_work = {
-            (kind, mark.compute_digest(kind))
-            for mark in sheet.marks
-            if mark.who not in matches and mark.who not in sheet.decisions.of
-            for kind in sheet.assignments
-            if mark.compute_digest(kind) not in ("", NO_WORK)
-        }
-        for row in self.corrections:
-            for index in gone.intersection(self._find_owners(row)):
-                if not new_work.isdisjoint(self.digests[index].items()):
-                    yield row
 
 
 def _collect_earned(sheet: MarkSheet, mark: PersonMark) -> dict[Assignment, int | float]:

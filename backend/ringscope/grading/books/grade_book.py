@@ -22,6 +22,7 @@ from ringscope.grading.books.formats import (
     write_junit,
     write_markdown,
 )
+from ringscope.grading.books.hand_ins import HandIn
 from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grading.books.memory import GradingMemory
 from ringscope.grading.books.platform_tables import (
@@ -112,6 +113,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         digests: The content of each submission, by its name. Releases up to 0.13 stored none.
         memory: What the class's earlier gradings have shown and exported.
         notes, routine: Lines and sentences for staff that only the grading command knows.
+        hand_ins: The commands or uploads that have added work. `sheet` has their changes.
+        hand_ins_of: The numbers of the hand-ins that contain each submission, by its name.
     """
 
     edition: EditionName
@@ -129,6 +132,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     memory: GradingMemory = GradingMemory()
     notes: Sequence[str] = ()
     routine: Sequence[str] = ()
+    hand_ins: Sequence[HandIn] = ()
+    hand_ins_of: Mapping[str, tuple[int, ...]] = {}
 
     @classmethod
     def of(
@@ -137,6 +142,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         submissions: Sequence[Submission],
         options: BatchOptions,
         settings: AssignmentSettings | None = None,
+        hand_ins: Sequence[HandIn] = (),
     ) -> "GradeBook":
         """Create the book for a graded batch, and compare the submissions for similar code."""
         similar = list(_find_similar_pairs(submissions, options)) if len(submissions) > 1 else []
@@ -150,6 +156,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             maxima=options.maxima,
             settings=settings,
             digests={work.name: get_digest(work) for work in submissions},
+            hand_ins=hand_ins,
+            hand_ins_of={work.name: work.student.hand_ins for work in submissions if hand_ins},
         )
 
     def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
@@ -159,7 +167,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         simplest case: one student, no roster, no corrections and nothing to report.
         """
         choices = choices or self.choices
-        is_class = found.students > 1 or bool(found.roster)
+        is_class = found.students > 1 or bool(found.roster) or len(self.hand_ins) > 1
         if is_class or found.inventory.is_notable or choices.corrections:
             return replace(self, inventory=found.inventory, roster=found.roster, choices=choices)
         return replace(self, choices=choices)
@@ -219,14 +227,14 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             if grade.unread and grade.built and not grade.doubt:
                 # An unreadable part of a submission may contain the other assignment.
                 sets.append((grade, GradedLogSet(grade.name, None, problem=grade.unread)))
-        graded = [
-            (_student_of(grade), replace(log_set, work=self.digests.get(grade.name, "")))
-            for grade, log_set in sets
-        ]
+        graded = []
+        for grade, log_set in sets:
+            student = _student_of(grade, self.hand_ins_of.get(grade.name, ()))
+            graded.append((student, replace(log_set, work=self.digests.get(grade.name, ""))))
         stored = {grade.kind: grade.max for grade in self.grades if grade.kind}
         maxima = self.maxima or {**compute_maxima(self.edition), **stored}
         sheet = MarkSheet.of_logs(
-            graded, self.roster, self.choices, self.inventory, maxima, self.settings
+            graded, self.roster, self.choices, self.inventory, maxima, self.settings, self.hand_ins
         )
         return replace(sheet, memory=self.memory)
 
@@ -379,7 +387,7 @@ def _describe_nodes_among_cpp(rows: Sequence[StudentRow]) -> Iterator[str]:
         )
 
 
-def _student_of(grade: ProgramGrade) -> Student:
+def _student_of(grade: ProgramGrade, hand_ins: tuple[int, ...]) -> Student:
     members = tuple(Member(person.name, person.id, person.platform) for person in grade.members)
     return Student(
         grade.student,
@@ -389,6 +397,7 @@ def _student_of(grade: ProgramGrade) -> Student:
         members=members,
         attempt=grade.attempt,
         task=grade.task,
+        hand_ins=hand_ins,
     )
 
 
@@ -461,8 +470,12 @@ def _find_similar_pairs(
             if submission.kind == kind and name in submission.files
         }
         starter_code = _fingerprint_file(skeleton.get(kind, {}), name)
+        reported = set()
         for pair in similar_pairs(solutions, starter_code):
-            if students[pair.first] != students[pair.second]:
+            # Two students are reported once, however many attempts they have.
+            owners = frozenset((students[pair.first], students[pair.second]))
+            if len(owners) == 2 and owners not in reported:
+                reported.add(owners)
                 yield pair
 
 

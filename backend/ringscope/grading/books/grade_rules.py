@@ -8,7 +8,7 @@ grade" in `how-to/grade-a-class.md`. `MarkSheet._finalize` applies them in this 
 3. Work that could not be graded is a doubt: `PersonWork.describe_ungraded_work` and
    `describe_unmatched_work`. The exception is `PersonWork._has_full_marks`.
 4. A correction replaces the points: `apply_correction`. The exceptions are `doubt_unclear_person`,
-   `doubt_other_result` and `doubt_other_maximum`.
+   `doubt_other_result`, `doubt_other_maximum` and `is_far_above_maximum`.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -21,6 +21,8 @@ from ringscope.grading.books.formats import round_points
 from ringscope.grading.books.person_mark import CountedWork, PersonMark
 from ringscope.grading.submissions.work_digest import UNKNOWN_WORK, split_result
 
+#: A correction above this multiple of the full marks is a typing mistake, and no bonus.
+_MAX_BONUS_FACTOR = 2
 UNCLEAR_CORRECTION = (
     "a correction by staff was not applied, because it is not clear which student or assignment "
     "it is for"
@@ -91,6 +93,8 @@ class PersonWork:
             submissions=work.submissions,
             is_last=work.is_last,
         )
+        if work.unclear_return:
+            return _put_in_doubt(grade, work.unclear_return)
         # Work that was not graded cannot be better than full marks.
         if doubt and not self._has_full_marks(kind, full_marks):
             return _put_in_doubt(grade, doubt)
@@ -202,6 +206,24 @@ def doubt_other_maximum(grade: FinalGrade, correction: Correction) -> FinalGrade
         f"{correction.max}, but the maximum is now {grade.max}"
     )
     return _put_in_doubt(grade, doubt)
+
+
+def is_far_above_maximum(correction: Correction, full_marks: int) -> bool:
+    """Return whether a correction gives too many points to be a bonus, such as 900 of 90."""
+    return bool(full_marks) and (correction.given or 0) > _MAX_BONUS_FACTOR * full_marks
+
+
+def describe_excess(correction: Correction, full_marks: int) -> str:
+    """Return why a correction that is far above the maximum is not applied."""
+    return (
+        f"the correction gives {correction.points} of {full_marks} points, but even with a bonus "
+        f"it may give at most {_MAX_BONUS_FACTOR * full_marks}"
+    )
+
+
+def doubt_excess(grade: FinalGrade, correction: Correction) -> FinalGrade:
+    """If a correction is far above the maximum, staff must enter its points again."""
+    return _put_in_doubt(grade, describe_excess(correction, grade.max))
 
 
 def advise_on_other_maximum(grade: FinalGrade, correction: Correction) -> str:

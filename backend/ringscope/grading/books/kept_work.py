@@ -1,26 +1,26 @@
-"""Keep a copy of each attempt in the grade book, so that a later command can still grade it.
+"""Keep a copy of each attempt's files in the grade book, so that a later command can grade it.
 
-An attempt is one zip, which staff may delete. Its members are numbered, because a student's file
-can have any name. A manifest has the names, and the facts from the download.
+The files of an attempt are one zip, which is named after its content. So work that is in many
+downloads is stored once. Its members are numbered, because a student's file can have any name.
+`Attempt` has the names, and the facts from the download.
 """
 
 import hashlib
 import json
-import os
 import zipfile
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from io import BytesIO
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.books.platforms import folder_name
 from ringscope.grading.submissions.assignment import Language
-from ringscope.grading.submissions.programs.program_grade import ProgramGrade
 from ringscope.grading.submissions.programs.submission import StudentFolder, Submission
-from ringscope.grading.submissions.programs.submission_digest import is_source_name
+from ringscope.grading.submissions.programs.submission_digest import get_digest, is_source_name
 from ringscope.grading.submissions.programs.workspace import MAX_FILE
 from ringscope.grading.submissions.work_digest import combine_digests
 from ringscope.support.intake.archives import Allowance, ZipLimits, list_members
@@ -29,37 +29,82 @@ from ringscope.support.intake.trees import Student, is_executable
 from ringscope.support.output import replace_file
 
 WORK_FOLDER = "work"
+#: Releases 0.14 and 0.15 had no list of hand-ins, and described an attempt in this member.
 _MANIFEST = "manifest.json"
 #: A larger file, such as a video or a compiled program, is kept only if it may earn points.
 _MAX_SPARE_BYTES = 1 << 16
+_LOST_COPY = (
+    "the grade book's copy of this work is missing or damaged; pass the work again, or withdraw "
+    "its hand-in"
+)
 
 
-class Attempt(NamedTuple):
-    """What one student or group has handed in at one time, in one input.
+class _Program(msgspec.Struct):
+    """The fields of a `Submission`. `files` has the numbers of the zip's members."""
+
+    name: str
+    folder: str
+    kind: Assignment | None
+    is_node: bool
+    notes: tuple[str, ...]
+    problem: str
+    doubt: str
+    digest: str
+    files: Mapping[str, int] = {}
+
+
+class Attempt(msgspec.Struct):
+    """What one student or group has in one input of a hand-in. `KeptWork.save` adds the files.
 
     Attributes:
-        works: The programs. Their files are missing until `KeptWork.load` has read them.
-        kinds: The assignments of the grading that this attempt was part of.
-        replaced: The digests of the student's attempts that this one has taken the place of.
+        student: The student or group, before any comparison with a roster.
+        kinds: The assignments of the grading that this attempt was part of, or () for all.
         details: Further facts, which only an attempt with logs has.
-        file: The zip from which the attempt comes, or None if it is in the command's inputs.
+        archive: The name of the zip, or "" if it is not saved yet.
+        files: The member number of each file in the student's folder.
+        sizes: The size of each member in bytes.
     """
 
-    works: Sequence[Submission]
-    kinds: Sequence[Assignment] = ()
-    replaced: Sequence[str] = ()
-    file: Path | None = None
+    student: Student
+    programs: Sequence[_Program]
+    unopened: Mapping[str, str]
+    language: Language
+    kinds: Sequence[Assignment]
     details: Any = None
+    archive: str = ""
+    files: Mapping[str, int] = {}
+    sizes: Sequence[int] = ()
 
-    @property
-    def student(self) -> Student:
-        """The student or group, before any comparison with a roster."""
-        return self.works[0].student
+    @classmethod
+    def of(
+        cls, works: Sequence[Submission], kinds: Sequence[Assignment], details: object
+    ) -> "Attempt":
+        """Describe the submissions `works`, which are in one student's folder."""
+        programs = [
+            _Program(
+                name=work.name,
+                folder=str(work.folder),
+                kind=work.kind,
+                is_node=work.is_node,
+                notes=work.notes,
+                problem=work.problem,
+                doubt=work.doubt,
+                digest=get_digest(work),
+            )
+            for work in works
+        ]
+        home = works[0].home
+        return cls(works[0].student, programs, home.unopened, home.language, kinds, details)
 
     @property
     def digest(self) -> str:
         """Identifies the content of all programs."""
-        return combine_digests(work.digest for work in self.works)
+        return combine_digests(program.digest for program in self.programs)
+
+    @property
+    def identity(self) -> object:
+        """A key that is equal for the same work of the same student, with the same date."""
+        return self.student.key, self.student.attempt, self.digest
 
     def may_be_for(self, kinds: Sequence[Assignment]) -> bool:
         """Return whether a grading of the assignments `kinds`, which may be unknown, needs this."""
@@ -68,106 +113,70 @@ class Attempt(NamedTuple):
         return not set(kinds).isdisjoint(self.kinds)
 
 
-class _Program(msgspec.Struct, frozen=True):
-    """The fields of a `Submission`. `folder` starts in the book, and `files` has member numbers."""
-
-    name: str
-    folder: str
-    files: Mapping[str, int]
-    kind: Assignment | None
-    is_node: bool
-    notes: tuple[str, ...]
-    problem: str
-    doubt: str
-    digest: str
-
-
-class _Manifest(msgspec.Struct, frozen=True, omit_defaults=True):
-    student: Student
-    programs: Sequence[_Program]
-    files: Mapping[str, int]
-    sizes: Sequence[int]
-    unopened: Mapping[str, str]
-    language: Language
-    kinds: Sequence[Assignment]
-    replaced: Sequence[str]
-    details: Any = None
-
-
 class KeptWork:
-    """The attempts that are stored in the hidden folder `state` of a grade book."""
+    """The zips in the hidden folder `state` of a grade book."""
 
     def __init__(self, state: Path) -> None:
         self.folder = state / WORK_FOLDER
-        self._book = state.parent.resolve()
 
-    def list_attempts(self) -> Iterator[Attempt]:
-        """Yield the stored attempts, without their files. A damaged zip is skipped.
+    def read_unlisted(self) -> tuple[list[Attempt], list[tuple[str, str]]]:
+        """Return the attempts that a release up to 0.15 has kept, and those that they replaced.
 
-        The book then warns that it has lost a student, unless the command's inputs have that work.
+        Only the student's name and the digest of a replaced attempt are known.
         """
+        attempts = []
+        replaced = []
         for path in sorted(self.folder.glob("*.zip")):
-            if manifest := _read_manifest(path):
-                works = self._list_works(manifest, {})
-                yield Attempt(works, manifest.kinds, manifest.replaced, path, manifest.details)
+            # The book warns that it has lost a student if a zip is damaged.
+            with suppress(OSError, KeyError, ValueError, zipfile.BadZipFile):
+                with zipfile.ZipFile(path) as archive:
+                    fields = json.loads(archive.read(_MANIFEST))
+                attempt = msgspec.convert({**fields, "archive": path.name}, Attempt)
+                for program in attempt.programs:  # This path started in the book.
+                    program.folder = program.folder.removeprefix("../")
+                attempts.append(attempt)
+                replaced += [(attempt.student.name, digest) for digest in fields["replaced"]]
+        return attempts, replaced
 
-    def load(self, attempt: Attempt) -> Attempt:
-        """Return a stored `attempt` with its files."""
-        assert attempt.file is not None
-        manifest = _read_manifest(attempt.file)
-        assert manifest is not None
-        archive = DiskFile(attempt.file)
-        members, _ = list_members(archive, Allowance(ZipLimits(), sum(manifest.sizes) + MAX_FILE))
-        files = {int(member.path): member for member in members if member.path != _MANIFEST}
-        return attempt._replace(works=self._list_works(manifest, files))
+    def load(self, attempt: Attempt) -> list[Submission]:
+        """Return the submissions of a saved `attempt`. They are in doubt if its zip is damaged."""
+        members: dict[str, UserFile] = {}
+        lost = ""
+        try:
+            allowance = Allowance(ZipLimits(), sum(attempt.sizes) + MAX_FILE)
+            found, _ = list_members(DiskFile(self.folder / attempt.archive), allowance)
+            members = {member.path: member for member in found}
+        except IntakeError, OSError:
+            lost = _LOST_COPY
 
-    def _list_works(self, manifest: _Manifest, files: Mapping[int, UserFile]) -> list[Submission]:
         def find_files(numbers: Mapping[str, int]) -> dict[str, UserFile]:
-            return {path: files[number] for path, number in numbers.items() if number in files}
+            return {path: members[str(n)] for path, n in numbers.items() if str(n) in members}
 
-        home = StudentFolder(find_files(manifest.files), manifest.unopened, manifest.language)
+        unopened = {attempt.archive: lost} if lost else attempt.unopened
+        home = StudentFolder(find_files(attempt.files), unopened, attempt.language)
         return [
             Submission(
                 name=program.name,
-                folder=Path(os.path.normpath(self._book / program.folder)),
-                student=manifest.student,
+                folder=Path(program.folder),
+                student=attempt.student,
                 files=find_files(program.files),
                 kind=program.kind,
-                is_node=program.is_node,
+                is_node=program.is_node and not lost,
                 notes=program.notes,
-                problem=program.problem,
-                doubt=program.doubt,
+                problem=lost or program.problem,
+                doubt=lost or program.doubt,
                 home=home,
                 digest=program.digest,
             )
-            for program in manifest.programs
+            for program in attempt.programs
         ]
 
-    def save(
-        self, attempts: Sequence[Attempt], grades: Sequence[ProgramGrade], obsolete: Sequence[Path]
-    ) -> None:
-        """Store the `attempts` that come from the inputs, and delete the zips in `obsolete`."""
-        needed: dict[str, set[str]] = {}
-        for grade in grades:
-            paths = (use.path for use in grade.files if use.is_used or use.is_own_work)
-            needed.setdefault(grade.name, set()).update(paths)
-        self.save_files(attempts, needed, obsolete)
+    def save(self, attempt: Attempt, works: Sequence[Submission], used: Collection[str]) -> None:
+        """Store the files of `works`, and record them in their `attempt`.
 
-    def save_files(
-        self, attempts: Sequence[Attempt], needed: Mapping[str, set[str]], obsolete: Sequence[Path]
-    ) -> None:
-        """Like `save`. `needed` has the files that may earn points, by the name of their work."""
-        self.folder.mkdir(0o700, exist_ok=True)
-        saved = set()
-        for attempt in attempts:
-            if attempt.file is None:
-                used = {path for work in attempt.works for path in needed.get(work.name, ())}
-                saved.add(self._save_attempt(attempt, used))
-        for path in set(obsolete) - saved:
-            path.unlink(missing_ok=True)
-
-    def _save_attempt(self, attempt: Attempt, used: set[str]) -> Path:
-        home = attempt.works[0].home
+        `used` has the paths of the files that may earn points. Other large files are left out.
+        """
+        home = works[0].home
         used_files = {id(home.files[path]) for path in used if path in home.files}
         numbers: dict[int, int] = {}
         members: list[UserFile] = []
@@ -181,45 +190,26 @@ class KeptWork:
                     members.append(file)
             return {path: numbers[id(file)] for path, file in files.items() if id(file) in numbers}
 
-        home_files = number_files(home.files)
-        programs = [
-            _Program(
-                name=work.name,
-                folder=os.path.relpath(work.folder, self._book),
-                files=number_files(work.files),
-                kind=work.kind,
-                is_node=work.is_node,
-                notes=work.notes,
-                problem=work.problem,
-                doubt=work.doubt,
-                digest=work.digest,
-            )
-            for work in attempt.works
-        ]
-        manifest = _Manifest(
-            student=attempt.student,
-            programs=programs,
-            files=home_files,
-            sizes=[file.size for file in members],
-            unopened=home.unopened,
-            language=home.language,
-            kinds=attempt.kinds,
-            replaced=attempt.replaced,
-            details=attempt.details,
-        )
-        # Unlike msgspec, json accepts file names that are not valid Unicode.
-        text = json.dumps(msgspec.to_builtins(manifest)).encode()
+        attempt.files = number_files(home.files)
+        for program, work in zip(attempt.programs, works, strict=True):
+            program.files = number_files(work.files)
+        attempt.sizes = [file.size for file in members]
+        content = _pack(members)
         name = folder_name(attempt.student.name)[:50]
-        path = self.folder / f"{name}-{hashlib.sha256(text).hexdigest()[:12]}.zip"
-        if not zipfile.is_zipfile(path):
-            replace_file(path, _pack(text, members))
-        return path
+        attempt.archive = f"{name}-{hashlib.sha256(content).hexdigest()[:12]}.zip"
+        replace_file(self.folder / attempt.archive, content)
+
+    def delete_others(self, attempts: Iterable[Attempt]) -> None:
+        """Delete the zips that none of `attempts` uses. A repeated command leaves such zips."""
+        used = {attempt.archive for attempt in attempts}
+        for path in self.folder.glob("*.zip"):
+            if path.name not in used:
+                path.unlink()
 
 
-def _pack(manifest: bytes, members: Sequence[UserFile]) -> bytes:
+def _pack(members: Sequence[UserFile]) -> bytes:
     content = BytesIO()
     with zipfile.ZipFile(content, "w") as archive:
-        archive.writestr(_MANIFEST, manifest)
         for number, file in enumerate(members):
             try:
                 with file.open() as stream:
@@ -232,11 +222,3 @@ def _pack(manifest: bytes, members: Sequence[UserFile]) -> bytes:
             entry.external_attr = (0o100755 if is_executable(file) else 0o100644) << 16
             archive.writestr(entry, data, zipfile.ZIP_DEFLATED, 1)
     return content.getvalue()
-
-
-def _read_manifest(path: Path) -> _Manifest | None:
-    try:
-        with zipfile.ZipFile(path) as archive:
-            return msgspec.convert(json.loads(archive.read(_MANIFEST)), _Manifest)
-    except OSError, KeyError, ValueError, zipfile.BadZipFile, msgspec.ValidationError:
-        return None

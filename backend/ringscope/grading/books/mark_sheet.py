@@ -21,6 +21,7 @@ from ringscope.grading.books.class_list import ClassList
 from ringscope.grading.books.corrections import Correction
 from ringscope.grading.books.counted_attempt import with_uncounted_files
 from ringscope.grading.books.final_grade import FinalGrade
+from ringscope.grading.books.hand_ins import HandIn, with_changes
 from ringscope.grading.books.memory import GradingMemory, name_work
 from ringscope.grading.books.person_mark import PersonMark
 from ringscope.grading.books.staff_notes import (
@@ -32,11 +33,7 @@ from ringscope.grading.books.staff_notes import (
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.students.roster import Roster
 from ringscope.grading.students.tables import plain_key
-from ringscope.grading.submissions.assignment import (
-    AssignmentSettings,
-    CountedAttempt,
-    list_common_kinds,
-)
+from ringscope.grading.submissions.assignment import AssignmentSettings, list_common_kinds
 from ringscope.grading.submissions.inventory import Inventory
 from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.grading.submissions.maximum import compute_maxima
@@ -57,12 +54,15 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             be used instead of its title.
         uploads: How many uploads have continued the class on a server. A client that sends these
             choices back thereby shows which grades it has seen.
+        replaces_grades: Whether this grading's table may replace the grades in the roster that
+            Ringscope did not give. It is not stored, because it is a decision on these values only.
     """
 
     assignments: Sequence[Assignment] = ()
     columns: Sequence[str] = ()
     corrections: Sequence[Correction] = ()
     uploads: int = 0
+    replaces_grades: bool = False
 
     @property
     def titles(self) -> dict[Assignment | None, str]:
@@ -117,17 +117,19 @@ def _describe_absent_assignment(correction: Correction, kind: Assignment) -> str
     )
 
 
-def _collect_marks(
-    graded: Iterable[tuple[Student, GradedLogSet]], attempt: CountedAttempt
-) -> list[PersonMark]:
-    """Return a mark for each person. A group's submission counts for each of its members."""
+def _group_by_person(
+    graded: Iterable[tuple[Student, GradedLogSet]],
+) -> dict[Member, list[tuple[Student, GradedLogSet]]]:
+    """Return the submissions of each person. A group's submission counts for each member."""
     people = {}
     submissions = defaultdict(list)
     for student, grade in graded:
         for person in student.people:
-            people[person.key] = person
+            # A name may change, so we use that of the last hand-in, whose work comes first.
+            if not student.hand_ins or person.key not in people:
+                people[person.key] = person
             submissions[person.key].append((student, grade))
-    return [PersonMark.of(person, submissions[key], attempt) for key, person in people.items()]
+    return {person: submissions[key] for key, person in people.items()}
 
 
 def _name_share(path: str, who: Member) -> str:
@@ -170,6 +172,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     `maxima` holds the full marks of each assignment for which the class is graded. `settings` are
     those that the grading began with. Releases up to 0.12 did not store them. `shared_logs` has the
     names of students whose logs are identical. `memory` comes from the class's earlier gradings.
+    `hand_ins` is empty if the class has no grade book.
     """
 
     marks: Sequence[PersonMark]
@@ -180,6 +183,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     settings: AssignmentSettings | None = None
     shared_logs: Sequence[Sequence[str]] = ()
     memory: GradingMemory = GradingMemory()
+    hand_ins: Sequence[HandIn] = ()
 
     @classmethod
     def of_logs(
@@ -190,24 +194,29 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         inventory: Inventory | None = None,
         maxima: Mapping[Assignment, int] | None = None,
         settings: AssignmentSettings | None = None,
+        hand_ins: Sequence[HandIn] = (),
     ) -> "MarkSheet":
         """Create a sheet from pairs of a student and the grade of one of their submissions.
 
         `maxima` gives the full marks of each assignment, and defaults to `compute_maxima()`.
         """
         graded = list(graded)
-        marks = _collect_marks(graded, settings.attempt if settings else "last")
+        rule = settings.attempt if settings else "last"
+        people = _group_by_person(graded)
+        marks = [PersonMark.of(who, attempts, rule) for who, attempts in people.items()]
         choices = choices or StaffChoices()
         all_maxima = maxima or compute_maxima()
         kinds = {*choices.assignments, *choices.titles, *(grade.kind for _, grade in graded)}
+        maxima = {kind: points for kind, points in all_maxima.items() if kind in kinds and points}
         return cls(
             marks,
-            {kind: points for kind, points in all_maxima.items() if kind in kinds and points},
+            maxima,
             roster,
             choices,
             inventory or Inventory(),
             settings,
             find_shared_logs(graded),
+            hand_ins=with_changes(hand_ins, people, maxima, rule) if hand_ins else (),
         )
 
     @property
@@ -415,6 +424,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             return rules.doubt_other_result(grade, correction, result, seen)
         if rules.is_for_other_maximum(correction, grade.max, self.maxima.get(grade.kind)):
             return rules.doubt_other_maximum(grade, correction)
+        if rules.is_far_above_maximum(correction, grade.max):
+            return rules.doubt_excess(grade, correction)
         return rules.apply_correction(grade, correction)
 
     def pair_final_sets(
@@ -520,7 +531,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 [result] = [mark.identify_result(kind) for mark in self.marks if mark.who == who]
                 advice = rules.advise_on_other_result(final, row, result, self.maxima.get(kind))
                 return f"{label_of(who)}: {doubt}. {advice}. Until then, this grade is in doubt."
-            doubt += f"; {rules.advise_on_other_maximum(final, row)}"
+            if rules.is_for_other_maximum(row, final.max, self.maxima.get(kind)):
+                doubt += f"; {rules.advise_on_other_maximum(final, row)}"
         path, _ = final.source
         return (
             f"{_name_work(who, path)}: {doubt}. This grade is in doubt. Fix the problem and grade "
@@ -528,14 +540,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         )
 
     @property
-    def warnings(self) -> list[str]:
-        """Sentences about the assignment's settings, to show at the top of a class report."""
-        return self.settings.warnings if self.settings else []
-
-    @property
     def heading(self) -> list[str]:
-        """The first lines of a class report: the assignment's settings, and any `warnings`."""
-        return [self.assignment.describe(), *self.warnings] if self.assignment else []
+        """The first lines of a class report: the assignment's settings, if they are known."""
+        return [self.assignment.describe()] if self.assignment else []
 
     @property
     def staff_notes(self) -> list[str]:
@@ -550,13 +557,18 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         staff_notes = list_staff_notes(
             self.marks, self.final_grades, self.assignments, self.shared_logs
         )
-        lines = [*notes, *staff_notes, *self._describe_overridden()]
+        lines = [*notes, *self.describe_last_hand_in(), *staff_notes, *self._describe_overridden()]
         lines += self._describe_former_students()
         lines += describe_missed_deadline(self.inventory, self.marks, self.final_grades)
         lines.sort(key=lambda line: not line.startswith("Warning:"))
         if sentences := [*describe_routine(self.inventory, self.final_grades), *routine]:
             lines.append(" ".join(sentences))
         return lines
+
+    def describe_last_hand_in(self) -> list[str]:
+        """Return a line about the last hand-in that counts, unless it is the first."""
+        later = [hand_in for hand_in in self.hand_ins[1:] if not hand_in.is_withdrawn]
+        return [later[-1].describe()] if later else []
 
     def _describe_former_students(self) -> Iterator[str]:
         rows = filter(self._is_for_former_student, self.choices.corrections)

@@ -10,7 +10,7 @@ from typing import NamedTuple
 import msgspec
 
 from ringscope.checking.course.official import Assignment
-from ringscope.grading.books.counted_attempt import OtherAttempt, find_other_attempt, split_replaced
+from ringscope.grading.books.counted_attempt import OtherAttempt, find_other_attempt, order_attempts
 from ringscope.grading.submissions.assignment import CountedAttempt
 from ringscope.grading.submissions.logs.evidence import IDENTICAL_LOGS
 from ringscope.grading.submissions.logs.grade import GradedLogSet
@@ -30,6 +30,7 @@ class CountedWork(msgspec.Struct, frozen=True):
         other: An attempt that staff should know about, or None.
         digests: The content of each submission that may count. Releases up to 0.13 stored none.
         is_late: Whether the platform marks this submission as late.
+        unclear_return: Why it is unclear that this earlier work should count again, or "".
     """
 
     path: str = ""
@@ -41,6 +42,7 @@ class CountedWork(msgspec.Struct, frozen=True):
     other: OtherAttempt | None = None
     digests: Sequence[str] = ()
     is_late: bool = False
+    unclear_return: str = ""
 
 
 class PersonMark(msgspec.Struct, frozen=True):
@@ -78,7 +80,7 @@ class PersonMark(msgspec.Struct, frozen=True):
 
         If a submission could not be graded, the reason is recorded for staff to resolve.
         """
-        current, replaced = split_replaced(graded, attempt)
+        current, replaced, undone = order_attempts(graded, attempt)
         current.sort(key=_rank_key, reverse=True)
         late_paths = {grade.path for student, grade in graded if student.is_late}
         points: dict[Assignment, int | float] = {}
@@ -88,6 +90,7 @@ class PersonMark(msgspec.Struct, frozen=True):
             attempts = _Attempts(
                 [grade for grade in current if grade.kind == kind],
                 [grade for grade in replaced if kind is None or grade.kind in (kind, None)],
+                [grade for grade in undone if kind is None or grade.kind in (kind, None)],
             )
             counted[kind or ""] = attempts.describe_counted(attempt, late_paths)
             if kind and attempts.best.sections:
@@ -141,11 +144,13 @@ class _Attempts(NamedTuple):
 
     Attributes:
         current: The attempts that may count, best first. Those that could not be graded come last.
-        replaced: The attempts that do not count, because the platform shows a later one.
+        replaced: The attempts that do not count, because there is a later one.
+        undone: Those of `replaced` that have given way to a copy of earlier work.
     """
 
     current: Sequence[GradedLogSet]
     replaced: Sequence[GradedLogSet]
+    undone: Sequence[GradedLogSet]
 
     @property
     def best(self) -> GradedLogSet:
@@ -156,6 +161,9 @@ class _Attempts(NamedTuple):
         """Return the facts about the attempt that counts."""
         best = self.best
         other = find_other_attempt(best, self.current, self.replaced) if rule == "last" else None
+        unclear_return = self._describe_return()
+        # A correction must be for both versions, so that one from before the return is no answer.
+        deciding = [*self.current, *self.undone] if unclear_return else self.current
         return CountedWork(
             path=best.path,
             max=best.maximum,
@@ -164,8 +172,22 @@ class _Attempts(NamedTuple):
             unused=[file.path for file in best.files if file.is_own_work and not file.is_used],
             is_last=bool(self.replaced) and len(self.current) == 1,
             other=other,
-            digests=[grade.work for grade in self.current],
+            digests=[grade.work for grade in deciding],
             is_late=best.path in late_paths,
+            unclear_return=unclear_return,
+        )
+
+    def _describe_return(self) -> str:
+        """A return to earlier work needs a decision, unless both versions earn the same points."""
+        if not self.undone:
+            return ""
+        other = max(self.undone, key=_rank_key)
+        if self.best.sections and other.sections and self.best.points == other.points:
+            return ""
+        return (
+            f"this work equals an earlier attempt, which {other.path} had replaced. They earn "
+            f"{_show_points(self.best)} and {_show_points(other)} points. The student may have "
+            "returned to this work. If it is from an old download, withdraw its hand-in"
         )
 
     def _describe_ungraded_attempt(self) -> str:
@@ -185,9 +207,13 @@ class _Attempts(NamedTuple):
         if self.best.problem and other and other.is_earlier:
             return (
                 f"the last attempt has no program that builds, but {other.path} earns "
-                f"{other.points:g} points; remove the attempt that should not count"
+                f"{other.points:g} points; withdraw or remove the attempt that should not count"
             )
         return ""
+
+
+def _show_points(grade: GradedLogSet) -> str:
+    return f"{grade.points:g}" if grade.sections else "no"
 
 
 def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:

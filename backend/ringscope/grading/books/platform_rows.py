@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.checking.course.official import TESTS
 from ringscope.grading.books.formats import escape_csv_cell, round_points
 from ringscope.grading.books.mark_sheet import MarkSheet
 from ringscope.grading.books.memory import GradingMemory
@@ -26,12 +25,11 @@ from ringscope.grading.books.platform_columns import (
 from ringscope.grading.books.sent_grade import SentGrade, is_excused, is_same_grade, parse_number
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.students.roster import Enrolled, Roster
+from ringscope.grading.submissions.work_digest import compute_digest
 from ringscope.support.intake.trees import Member
 
 #: How Canvas writes that a student is excused.
 EXCUSED = "EX"
-#: A correction above this multiple of the full marks is probably a typo, and causes a warning.
-_MAX_BONUS_FACTOR = 2
 
 
 def can_import(who: Member, form: str) -> bool:
@@ -43,7 +41,7 @@ def can_import(who: Member, form: str) -> bool:
 
 
 class KeptGrade(NamedTuple):
-    """A grade that staff have changed on the platform to `existing`. Ours would be `cell`."""
+    """The grade `existing` on the platform, which Ringscope did not give. Ours would be `cell`."""
 
     who: Member
     title: str
@@ -60,10 +58,10 @@ class Export:
         roster: The platform's own export, or an empty roster.
         rows: Each student's cells, in the order of `columns`.
         left_out: The names of the people who get no row, by reason.
-        kept: The grades that the table leaves out, because the platform has newer ones.
+        kept: The grades that the table leaves out, because the platform has the staff's own.
         sent: What our tables have sent, by the title of the column.
         has_scaled_correction: Whether points that staff have entered by hand are scaled.
-        warnings: Sentences about corrections that may be typing mistakes.
+        unchanged: How many people get no row, because the platform already has their grades.
     """
 
     def __init__(self, sheet: MarkSheet, form: str) -> None:
@@ -80,7 +78,7 @@ class Export:
             for column in self.columns
         }
         self.has_scaled_correction = False
-        self.warnings: list[str] = []
+        self.unchanged = 0
         self._enrolled = {student.id: student for student in self.roster.students}
         for who, grades in sheet.final_grades.items():
             reason = self._explain_skipped_person(who, grades) or self._add_row(who, grades)
@@ -122,12 +120,15 @@ class Export:
             refusal = self._explain_refusal_by_moodle(cells[0])
             if refusal:
                 return refusal
+        kept_before = len(self.kept)
         cells = [
-            self._unless_overruled(who, grades, column, cell)
+            self._select_for_import(who, grades, column, cell)
             for column, cell in zip(self.columns, cells, strict=True)
         ]
         if not any(cells):
-            return ""  # `kept` has the reason.
+            if len(self.kept) == kept_before:
+                self.unchanged += 1
+            return ""
         row = self._fill_with_existing_grades(who, cells)
         if row is None:
             return (
@@ -140,7 +141,7 @@ class Export:
     def _compute_cell(self, who: Member, grades: Grades, column: Column) -> str:
         """Return the person's new grade for `column`, or "" if there is none.
 
-        It also records a note if a grade that staff entered by hand is rescaled or very high.
+        It also records a note if a grade that staff entered by hand is rescaled.
         """
         existing = self.find_existing_grade(who, column)
         is_corrected = column.is_corrected(grades)
@@ -158,15 +159,7 @@ class Export:
         full_marks = column.sum_full_marks(grades)
         if is_corrected and column.worth not in (None, full_marks):
             self.has_scaled_correction = True
-        self._warn_about_high_points(who, total, full_marks)
         return column.scale(total, full_marks)
-
-    def _warn_about_high_points(self, who: Member, points: float, full_marks: int) -> None:
-        if points > full_marks * _MAX_BONUS_FACTOR:
-            self.warnings.append(
-                f"Warning: the correction gives {who.name} {points} of {full_marks} points. Check "
-                "that this is not a typing mistake."
-            )
 
     def _explain_missing_points(self, grades: Grades) -> str:
         if any(final.doubt for final in grades.values()):
@@ -187,21 +180,27 @@ class Export:
             )
         return ""
 
-    def _unless_overruled(self, who: Member, grades: Grades, column: Column, cell: str) -> str:
-        """Record that our grade is `cell`. Return it, or "" if the platform has a newer grade."""
+    def _select_for_import(self, who: Member, grades: Grades, column: Column, cell: str) -> str:
+        """Record that our grade is `cell`. Return it, or "" if the platform's grade must stay."""
         if not cell:
             return ""
         sent = self.sent[column.title]
-        if cell == EXCUSED and not column.is_corrected(grades):
+        is_corrected = column.is_corrected(grades)
+        if cell == EXCUSED and not is_corrected:
             sent.record_excused(who)
-            return cell
+            return ""
         existing = self.find_existing_grade(who, column)
         state = sent.record(who, grades, cell, existing)
-        if not state.is_overruled:
-            return cell
-        if existing is None or not is_same_grade(existing, cell):
+        if existing is not None and is_same_grade(existing, cell):
+            # An old roster does not show that one of our tables has changed this grade since.
+            return cell if sent.has_row_since_roster(who) else ""
+        if self.sheet.choices.replaces_grades and existing is not None:
+            state = sent.approve(who, existing)
+        if state.is_overruled or not (is_corrected or state.may_replace(existing)):
             self.kept.append(KeptGrade(who, column.title, existing or "", cell))
-        return ""
+            return ""
+        sent.record_row(who)
+        return cell
 
     def _fill_with_existing_grades(self, who: Member, cells: Sequence[str]) -> list[str] | None:
         """Repeat the roster's grades in the empty `cells`, because Canvas would delete them.
@@ -281,6 +280,9 @@ class SentColumn:
         self._form = form
         self._memory = memory
         self._is_empty = not any(student.grades.get(column.title) for student in roster.students)
+        self._roster = compute_digest(
+            f"{student.id} {student.grades.get(column.title)}" for student in roster.students
+        )
         self.key = name_column(form, column.kinds, column.title)
         self.grades = dict(self._recall(roster))
         self._table = 1 + max((sent.table for sent in self.grades.values()), default=0)
@@ -324,12 +326,29 @@ class SentColumn:
         )
         if self._column.is_corrected(grades):
             points += " corrected"
-        if who.id in self.grades:
-            sent = self._complete_history(who, grades, existing).update(cell, points, existing)
+        if last := self.grades.get(who.id):
+            sent = self._complete_history(who, grades).update(cell, points, existing)
+            sent = replace(sent, roster=last.roster)
+            if existing is not None and is_same_grade(existing, last.approved or ""):
+                sent = replace(sent, approved=last.approved)
         else:
             sent = SentGrade(cell, points, found=existing or "")
         self.grades[who.id] = replace(sent, table=self._find_first_table(who, cell, existing))
         return sent
+
+    def approve(self, who: Member, existing: str) -> SentGrade:
+        """Record the staff's consent to replace the grade `existing`, and return the state."""
+        sent = replace(self.grades[who.id], approved=existing, found=existing, overruled=())
+        self.grades[who.id] = sent
+        return sent
+
+    def record_row(self, who: Member) -> None:
+        """Record that the table has a row that changes the student's grade."""
+        self.grades[who.id] = replace(self.grades[who.id], roster=self._roster)
+
+    def has_row_since_roster(self, who: Member) -> bool:
+        """Return whether an earlier table, made from the same roster, changed the grade."""
+        return self.grades[who.id].roster == self._roster
 
     def _find_first_table(self, who: Member, cell: str, existing: str | None) -> int:
         """Return the value of `SentGrade.table` for our grade `cell`."""
@@ -342,7 +361,7 @@ class SentColumn:
             return last.table
         return 0 if last.is_ours(cell) else self._table
 
-    def _complete_history(self, who: Member, grades: Grades, existing: str | None) -> SentGrade:
+    def _complete_history(self, who: Member, grades: Grades) -> SentGrade:
         """Return the recorded grade, with the values that must not pass for a change by staff."""
         last = self.grades[who.id]
         if 0 < last.table <= self._imported_table:
@@ -352,8 +371,6 @@ class SentColumn:
         if self._column.is_corrected(grades) and not last.points:
             # An older release recorded only its last table. The one before had no correction.
             last = replace(last, earlier=[self._scale_earned(grades)])
-        if existing and self._is_misplaced(who, existing):
-            last = replace(last, earlier=[*last.earlier, existing])
         if self._is_empty:
             # A column without any grade comes from an old export, or was cleared for a new import.
             last = replace(last, found="")
@@ -362,13 +379,3 @@ class SentColumn:
     def _scale_earned(self, grades: Grades) -> str:
         earned = sum(final.earned or 0 for final in self._column.list_finals(grades))
         return self._column.scale(earned, self._column.sum_full_marks(grades))
-
-    def _is_misplaced(self, who: Member, value: str) -> bool:
-        """Return whether we sent `value` to this column as the points of the other assignment."""
-        if not self._column.has_id:
-            return False
-        for kind in TESTS.keys() - self._column.kinds:
-            sent = self._memory.sent.get(name_column(self._form, [kind], self._column.title), {})
-            if who.id in sent and sent[who.id].is_ours(value):
-                return True
-        return False

@@ -63,7 +63,8 @@ class PlatformTable(msgspec.Struct, frozen=True):
         problem: The reason why the table cannot be written, or "".
         maxima: The platform's full marks for each column, if known. Points are scaled to them.
         doubts: Questions for staff to decide, which do not prevent writing the table.
-        kept: The grades that were changed on the platform, and that the table leaves out.
+        kept: The grades on the platform that Ringscope did not give, and that the table leaves
+            out until staff decide.
     """
 
     form: str
@@ -85,30 +86,30 @@ class PlatformTable(msgspec.Struct, frozen=True):
 
     @property
     def notes(self) -> list[str]:
-        """Lines about the grades that staff have entered on the platform, and any warnings."""
-        notes = [note for note in self.remarks if note.startswith("Warning:")]
+        """Lines about the grades that staff have entered on the platform."""
+        notes = []
         if self.kept:
             grades = "; ".join(
                 f"{self._name_grade(grade)} has {grade.before or 'no grade'}, not {grade.after}"
                 for grade in self.kept
             )
             notes.append(
-                f"These grades were changed in {self.platform}, so the table leaves them out: "
-                f"{grades}. To replace one, enter a new correction."
+                f"Warning: the table leaves out these students, because {self.platform} has a "
+                f"grade that is not from this grade book: {grades}. To replace one, enter a new "
+                "correction. To replace all, use --replace-grades."
             )
         if changes := [change for change in self.changes if not change.is_ours]:
             grades = pluralize(len(changes), "grade")
             notes.append(
-                f"Warning: this replaces {grades} in {self.platform} that Ringscope does not know "
-                f"from its own tables: {self._describe(changes)}. To keep one, enter it as a "
-                "correction."
+                f"As you have decided, this replaces {grades} in {self.platform}: "
+                f"{self._describe(changes)}."
             )
         return notes
 
     @property
     def routine(self) -> list[str]:
         """One line about the column, the students who are left out and updated grades, if any."""
-        sentences = [note for note in self.remarks if not note.startswith("Warning:")]
+        sentences = list(self.remarks)
         # Staff may have chosen our earlier grade on purpose, or may have forgotten a folder now.
         # Only they can tell, so every student is named.
         if changes := [change for change in self.changes if change.is_ours]:
@@ -263,7 +264,6 @@ def _list_notes_on_columns(export: Export) -> Iterator[str]:
         yield from _describe_column(export, column)
     if export.has_scaled_correction:
         yield "Corrections are scaled, too."
-    yield from export.warnings
     for kind in sorted(sheet.maxima.keys() - sheet.assignments):
         names = [who.name for who, grades in sheet.final_grades.items() if kind in grades]
         yield (
@@ -319,7 +319,12 @@ def _describe_full_marks(export: Export, column: Column) -> str:
 
 
 def _list_notes_on_people(export: Export) -> Iterator[str]:
-    excused = [who.name for who in export.rows if _stays_excused(export, who)]
+    excused = [who.name for who in export.sheet.final_grades if _stays_excused(export, who)]
+    if export.unchanged:
+        yield (
+            f"The table leaves out {pluralize(export.unchanged, 'student')} whose grade in "
+            f"{export.platform} does not change."
+        )
     if excused:
         yield (
             f"These students are excused in {export.platform}, and stay excused: "

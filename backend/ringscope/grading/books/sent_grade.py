@@ -1,7 +1,8 @@
 """Detect a grade that staff have changed on the platform, so that an import does not undo it.
 
 Nobody tells us whether a table was imported. So a grade in the roster is the staff's own if it is
-neither one of our grades, nor what the roster had when our grade last changed.
+not one of our grades. It is replaced only after a decision: a new correction, or the staff's
+consent to replace the values that the roster has now.
 """
 
 from collections.abc import Sequence
@@ -22,6 +23,8 @@ class SentGrade(msgspec.Struct, frozen=True, omit_defaults=True):
         overruled: The `points` that staff have replaced on the platform.
         table: The number of the first table with `cell`, while the platform is not known to have
             that grade. It is 0 if the platform may have got the same value in another way.
+        approved: A value of the platform that staff have allowed us to replace, or None.
+        roster: Identifies the roster's column at the time of our last row for this student, or "".
     """
 
     cell: str
@@ -30,6 +33,8 @@ class SentGrade(msgspec.Struct, frozen=True, omit_defaults=True):
     found: str | None = None
     overruled: Sequence[str] = ()
     table: int = 0
+    approved: str | None = None
+    roster: str = ""
 
     @property
     def is_overruled(self) -> bool:
@@ -39,6 +44,12 @@ class SentGrade(msgspec.Struct, frozen=True, omit_defaults=True):
     def is_ours(self, value: str) -> bool:
         """Return whether the platform's `value` may come from one of our tables."""
         return any(is_same_grade(value, cell) for cell in (self.cell, *self.earlier))
+
+    def may_replace(self, value: str | None) -> bool:
+        """Return whether the platform's `value` is no grade, is ours, or is approved."""
+        if not value or self.is_ours(value):
+            return True
+        return self.approved is not None and is_same_grade(value, self.approved)
 
     def update(self, cell: str, points: str, existing: str | None) -> "SentGrade":
         """Return the state after a grading that gives `cell` and `points`.

@@ -26,6 +26,7 @@ from ringscope.checking.course.editions import EDITIONS, EditionName
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.books.corrections import CORRECTIONS_FILE, Correction
 from ringscope.grading.books.earlier_grading import EarlierGrading
+from ringscope.grading.books.kept_work import WORK_FOLDER
 from ringscope.grading.books.mark_sheet import MarkSheet
 from ringscope.grading.books.memory import GradingMemory
 from ringscope.grading.books.platform_columns import name_column
@@ -100,15 +101,13 @@ class _Record(msgspec.Struct, frozen=True):
     """The hidden file of a book.
 
     Attributes:
-        baseline: What `grading` was compared with. A repeated command is compared with it, too.
-        memory: It is None in the books of releases up to 0.13, like `baseline`.
+        memory: It is None in the books of releases up to 0.13.
         entered: The corrections of all gradings so far, as `name_row` names them.
     """
 
     kinds: Sequence[Assignment] = ()
     grading: EarlierGrading = EarlierGrading()
     submitted: Sequence[Assignment] = ()
-    baseline: EarlierGrading | None = None
     memory: GradingMemory | None = None
     entered: Sequence[str] = ()
 
@@ -163,6 +162,7 @@ class StoredBook:
         kinds: The assignments that the book is for. It is empty for a new book.
         submitted: The assignments that the last graded files looked like, or empty if unknown.
         grading: The facts about the book's last grading.
+        is_new: Whether no grading had finished in this folder when it was read.
         corrections: The path of the book's table of corrections.
     """
 
@@ -178,6 +178,7 @@ class StoredBook:
         self.kinds = set(record.kinds)
         self.grading = record.grading
         self.submitted = set(record.submitted)
+        self.is_new = not (self.kinds or (self.results / WORK_FOLDER).exists())
         self._record = record
         self._entered = {*record.entered, *map(name_row, record.grading.corrections)}
 
@@ -186,22 +187,7 @@ class StoredBook:
         """What the book's gradings have shown to staff, and have exported."""
         if self._record.memory is None:
             return recover_memory(self.folder, self.grading)
-        return self.grading._add_points(self._record.memory)
-
-    def find_baseline(self, sheet: MarkSheet) -> EarlierGrading:
-        """Return the grading that `sheet` is compared with: the last one that differs from it.
-
-        So a warning about a change does not disappear if staff only repeat their command.
-        """
-        current = EarlierGrading.of(sheet)
-        baseline = self._record.baseline
-        if baseline is None or not current.has_same_results(self.grading):
-            return self.grading
-        others = self.kinds - current.maxima.keys()
-        recorded = {row for row in self.grading.corrections if row.assignment not in others}
-        if set(current.corrections) == recorded:
-            return baseline
-        return replace(baseline, corrections=self.grading.corrections)
+        return self.grading.add_points(self._record.memory)
 
     @cached_property
     def options(self) -> dict[str, Any]:
@@ -255,6 +241,16 @@ class StoredBook:
                 return replace(row, assignment=known.assignment, max=row.max or known.max)
         return None
 
+    def complete_row(self, row: Correction) -> Correction:
+        """Return a `row` of this book's table with its assignment and maximum.
+
+        Staff entered a new row while they looked at the last grading, so it is for that one's.
+        """
+        if recorded := self.find_recorded(row):
+            return recorded
+        # `bind` drops the work that staff have confirmed.
+        return replace(row.bind(self.grading.maxima), work=row.work)
+
     @cached_property
     def _recorded(self) -> Mapping[tuple[str, object], list[Correction]]:
         recorded: dict[tuple[str, object], list[Correction]] = defaultdict(list)
@@ -271,7 +267,7 @@ class StoredBook:
         """Record the class and the corrections of the grading `sheet`.
 
         `kinds` are the assignments that the class seemed to have before it was graded. The next
-        command finds the book by them. `submitted` are those that the files alone suggest.
+        command is checked against them. `submitted` are those that the files alone suggest.
         """
         grading = EarlierGrading.of(sheet)
         # A book of both assignments keeps its record of MP1 while only MP2 is graded.
@@ -279,10 +275,9 @@ class StoredBook:
         kept = [row for row in self.grading.corrections if row.assignment in others]
         grading = replace(grading, corrections=list(dict.fromkeys((*grading.corrections, *kept))))
         all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
-        baseline = self.find_baseline(sheet)
         memory = remember(sheet).with_stamp(sheet._stamp)
         entered = sorted(self._entered.union(map(name_row, grading.corrections)))
-        self._save(_Record(all_kinds, grading, submitted, baseline, memory, entered))
+        self._save(_Record(all_kinds, grading, submitted, memory, entered))
 
     def save_memory(self, sheet: MarkSheet) -> None:
         """Record only what `sheet` shows and exports. This is for a command that writes no book."""

@@ -6,13 +6,7 @@ from contextlib import suppress
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grading.books.memory import GradingMemory
-from ringscope.grading.books.platform_columns import (
-    NEW_COLUMN,
-    extract_id,
-    find_chosen_column,
-    find_same_column,
-    roster_of,
-)
+from ringscope.grading.books.platform_columns import NEW_COLUMN, find_same_column
 from ringscope.grading.books.platform_tables import check_columns
 from ringscope.grading.books.stored_book import ASSIGNMENT_FILE, ROSTER_COPY, StoredBook
 from ringscope.grading.students.roster import Roster, read_roster
@@ -43,18 +37,6 @@ def list_columns_to_store(book: StoredBook, sheet: MarkSheet) -> tuple[str, ...]
         if title := chosen.get(kind) or chosen.get(None):
             titles[kind] = title
     return tuple(f"{kind}={title}" for kind, title in titles.items())
-
-
-def is_other_column(
-    kind: Assignment, title: str, roster: Roster | None, memory: GradingMemory
-) -> bool:
-    """Return whether an earlier grading sent `kind` to another Canvas column than `title`."""
-    earlier = extract_id(memory.columns.get(kind, ""))
-    heading = title
-    with suppress(IntakeError):  # `check_columns` reports a title that the roster lacks.
-        heading = find_chosen_column(title, roster_of(roster, "canvas")) or NEW_COLUMN
-    is_known = heading == NEW_COLUMN or bool(extract_id(heading))
-    return bool(earlier) and is_known and extract_id(heading) != earlier
 
 
 def _find_title(book: StoredBook, kind: Assignment, title: str, roster: Roster | None) -> str:

@@ -39,7 +39,6 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         skeleton: The name of the folder or archive with the starter code, or "" if there is none.
         tests: The name of the file with the course's own tests, or "" if there is none.
         logs: Whether logs count in place of a program. None means that staff have not decided.
-        changed: The names of the settings that differ from earlier uploads of this class.
         edition: The edition of the course's grading scripts that is used. Like `count` and
             `has_staff_mp1`, it is None if it does not apply, or if an older release stored these
             settings.
@@ -56,49 +55,14 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
     attempt: CountedAttempt = "last"
     language: Language = "auto"
     logs: bool | None = None
-    changed: Sequence[str] = ()
     edition: EditionName | None = None
     script_edition: EditionName | None = None
     count: Literal["median", "worst", "best"] | None = None
     has_staff_mp1: bool | None = None
 
-    def list_changes(self, earlier: "AssignmentSettings") -> list[str]:
-        """Return the names of the settings that differ from `earlier`. Files may be renamed."""
-        differences = {
-            "programs or logs": (self.work, self.logs) != (earlier.work, earlier.logs),
-            "maximum": any(earlier.maxima.get(k, n) != n for k, n in self.maxima.items()),
-            "skeleton": bool(self.skeleton) != bool(earlier.skeleton),
-            "tests": bool(self.tests) != bool(earlier.tests),
-            "attempt": self.attempt != earlier.attempt,
-            "language": self.language != earlier.language,
-            "edition": self.work == earlier.work and _has_changed(self.edition, earlier.edition),
-            "count": _has_changed(self.count, earlier.count),
-            "staff MP1": _has_changed(self.has_staff_mp1, earlier.has_staff_mp1),
-        }
-        return [name for name, is_different in differences.items() if is_different]
-
     def describe(self) -> str:
         """Return the settings as a paragraph for the top of a report."""
         return blank_unprintable(" ".join(self._list_sentences()))
-
-    @property
-    def warnings(self) -> list[str]:
-        """Sentences about settings that have changed, or that let students forge their points."""
-        warnings = []
-        if self.changed:
-            warnings.append(
-                "Warning: an earlier upload of this class had other settings "
-                f"({', '.join(self.changed)}). If that is a mistake, grade the class again."
-            )
-        if self.work == "logs" or self.skeleton or self.language == "python":
-            return warnings
-        return [
-            *warnings,
-            "Warning: there is no skeleton, so students who submit C++ control the driver "
-            "(Application.cpp) and the Makefile. An edited driver can earn full marks. To prevent "
-            "this, grade with your starter code as the skeleton (--skeleton), or accept only "
-            "Python nodes (--language python).",
-        ]
 
     def _list_sentences(self) -> Iterator[str]:
         titles = [
@@ -130,10 +94,6 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         if all(is_same[kind] for kind in graded):
             return ", as in the skeleton's script"
         return f", although the skeleton's script is like {self.script_edition}"
-
-
-def _has_changed(value: object, earlier: object) -> bool:
-    return value is not None and earlier is not None and value != earlier
 
 
 def list_common_kinds(submitted: Iterable[Collection[Assignment]]) -> list[Assignment]:

@@ -34,8 +34,8 @@ from ringscope.server.commands.scenario_choice import (
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
 from ringscope.server.jobs.gradings import SuiteRequest
-from ringscope.server.jobs.omitted_corrections import Decision, StaffDecisions
 from ringscope.server.jobs.reports import BOOK_REPORTS, SMALL_REPORT_BYTES, BookFormat, logs_report
+from ringscope.server.jobs.staff_choices import ClassFacts
 from ringscope.server.problems import as_invalid, bad_request, conflict, invalid
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading
@@ -117,6 +117,10 @@ _EditionOfLogs = Annotated[
 _UploadCount = Annotated[
     int, Meta(ge=0, description="the value of `uploads` in the choices that you have read")
 ]
+_ReplacesGrades = Annotated[
+    bool, Meta(description="let the platform's table replace the grades in `kept` of `exports`")
+]
+_HandInNumber = Annotated[int, Meta(ge=1, le=2**31, description="number of the hand-in")]
 ConfOfLogs = (
     Annotated[
         str,
@@ -430,6 +434,7 @@ def choose_for_class(
     corrections: Sequence[Correction] = (),
     previous: StaffChoices | None = None,
     uploads: _UploadCount | None = None,
+    replaces_grades: _ReplacesGrades = False,
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Change how the grades of a class are exported or corrected, and return the updated grades.
 
@@ -438,34 +443,43 @@ def choose_for_class(
     request fails with 409 if somebody has changed them or has continued the class since.
     """
     columns = [column for column in columns if column]
-    choices = StaffChoices(assignments, columns, corrections)
-    return server.log_gradings.choose(grading, choices, server.caller, previous, uploads)
+    choices = StaffChoices(assignments, columns, corrections, replaces_grades=replaces_grades)
+    return server.log_gradings.choose(grading, choices, previous, uploads)
 
 
-@rest("POST /api/grade-log/<grading>/omitted", open_to="owner")
-def settle_omitted_corrections(
-    server: Services, grading: GradingId, decision: Decision
+@rest("POST /api/grade-log/<grading>/withdraw", open_to="owner")
+def withdraw_hand_in(
+    server: Services, grading: GradingId, hand_in: _HandInNumber
 ) -> Annotated[GzippedGrading, LogGrading]:
-    """Apply or decline the corrections of earlier uploads that a class omits.
+    """Take back a hand-in of a class of logs or programs, and return the grades without its work.
 
-    Until then, requests for the reports of the class fail with 409.
+    The class lists its hand-ins in `sheet.hand_ins`. The roster, the options and the corrections
+    that came with the hand-in stay.
     """
-    return server.log_gradings.settle(grading, decision)
+    if server.storage.logs.book(grading):
+        server.program_gradings.withdraw(grading, hand_in, server.caller)
+        return server.log_gradings.find(grading)
+    return server.log_gradings.grade(
+        (), None, None, None, {}, StaffChoices(), None, server.caller, grading, hand_in
+    )
 
 
-def check_before_report(stored: bytes) -> None:
-    """Raise `ProblemError` if the `stored` grading omits corrections.
+def add_class_notes(stored: bytes, form: BookFormat) -> None:
+    """Put what staff must know about the `stored` class into headers, because a table has no place.
 
-    Its warnings and its first problem become headers, because a table has no place for them.
+    These are its warnings, its last hand-in, the effect of the table `form` and its first problem.
     """
-    decisions = StaffDecisions.read(stored)
-    decisions.check_complete()
-    for warning in decisions.warnings:
-        add_note(shorten(warning, _MAX_NOTE_LENGTH))
+    facts = ClassFacts.read(stored)
+    if facts.sheet is None:
+        return
+    notes = [*facts.warnings, *facts.sheet.describe_last_hand_in()]
+    notes += [note for table in facts.exports if table.form == form for note in table.notes]
     # Proxies limit the size of all headers, so the other problems are only counted.
-    if decisions.sheet and (problems := decisions.problems):
-        count = pluralize(len(problems), "problem")
-        note = f"The class has {count}, so grades may be missing. The first is: {problems[0]}"
+    if facts.problems:
+        count = pluralize(len(facts.problems), "problem")
+        first = facts.problems[0]
+        notes.append(f"The class has {count}, so grades may be missing. The first is: {first}")
+    for note in notes:
         add_note(shorten(note, _MAX_NOTE_LENGTH))
 
 
@@ -473,7 +487,7 @@ def check_before_report(stored: bytes) -> None:
 def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> str:
     """Get the grades of uploaded logs as a report, in the format that the path names."""
     stored = server.log_gradings.find(grading).content
-    check_before_report(stored)
+    add_class_notes(stored, form)
     report = logs_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 

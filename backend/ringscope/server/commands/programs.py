@@ -17,7 +17,7 @@ from ringscope.server.commands.grading import (
     Exported,
     GradingId,
     Wait,
-    check_before_report,
+    add_class_notes,
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import PROGRAMS
@@ -41,8 +41,8 @@ Edition = Annotated[
     EditionName,
     Meta(
         description=(
-            "edition of the course's grading scripts; default: that of your last upload of this "
-            "class, or else that of the skeleton's script, or else 2023"
+            "edition of the course's grading scripts; default: that of the class that is "
+            "continued, or else that of the skeleton's script, or else 2023"
         )
     ),
 ]
@@ -140,7 +140,7 @@ def read_program_grading(server: Services, job: GradingId) -> ProgramGrading:
 def read_program_report(server: Services, job: GradingId, form: BookFormat) -> str:
     """Get the grades of programs as a report, in the format that the path names."""
     stored = server.program_gradings.book(job)
-    check_before_report(server.program_gradings.find_content(job))
+    add_class_notes(server.program_gradings.find_content(job), form)
     report = book_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 

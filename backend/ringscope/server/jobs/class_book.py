@@ -1,6 +1,6 @@
 """Give an upload the grade book of its class, and pack that book for the next upload.
 
-The book is a folder, as in the shell. It has each student's newest work, the cached runs, and the
+The book is a folder, as in the shell. It has the hand-ins, the cached runs, and the
 staff's files. The roster, the settings and the corrections are in the class's `MarkSheet`.
 """
 
@@ -15,20 +15,19 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from ringscope.checking.course.official import Assignment
+from ringscope.grading.books.book_choice import preview_class
 from ringscope.grading.books.earlier_grading import EarlierGrading
 from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.hand_in_store import HandInStore
 from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grading.books.nearby_books import preview_class
-from ringscope.grading.books.stored_columns import find_stored_title, is_other_column
-
-# The rules for kept work and columns are imported on first use, so that the server starts sooner.
-from ringscope.grading.books.uploaded_work import UploadedWork
+from ringscope.grading.books.stored_columns import find_stored_title
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.students.roster import Roster
 from ringscope.grading.submissions.assignment import list_common_kinds
 from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.grading.submissions.logs.log_sets import LogClass
-from ringscope.grading.submissions.programs.submission import FoundClass
+from ringscope.grading.submissions.programs.discovery import BOOK_STATE
+from ringscope.grading.submissions.programs.submission import FoundClass, Submission
 from ringscope.server.jobs.staff_choices import load_class, uploaded_tables
 from ringscope.server.storage.log_storage import ContinuedClass, KeptBook
 from ringscope.server.wire.submissions import LogGrading
@@ -44,16 +43,16 @@ _MAX_NAMES = 5
 
 
 class ClassBook:
-    """The grade book in the empty `folder`, for an upload of the files `names`.
+    """The grade book in the empty `folder`, for an upload or for the withdrawal of a hand-in.
 
     Attributes:
         earlier: The class that the upload continues, or None for a new class.
         earlier_book: Its graded programs, or None.
+        results: The book's hidden folder, which also caches the runs of programs.
+        store: Its hand-ins.
     """
 
-    def __init__(
-        self, folder: Path, names: Sequence[str], continued: ContinuedClass | None
-    ) -> None:
+    def __init__(self, folder: Path, continued: ContinuedClass | None) -> None:
         self._folder = folder
         self.earlier: LogGrading | None = None
         self.earlier_book: GradeBook | None = None
@@ -61,7 +60,11 @@ class ClassBook:
         if continued:
             self.earlier, self.earlier_book = load_class(continued.content, continued.book)
             self._has_files = _unpack(continued.files, folder)
-        self.work = UploadedWork(folder, names)
+        self.results = folder / BOOK_STATE
+        self.results.mkdir(0o700, exist_ok=True)
+        self.store = HandInStore(self.results)
+        if continued and continued.withdrawn:
+            self.store.withdraw(continued.withdrawn)
 
     @property
     def sheet(self) -> MarkSheet | None:
@@ -115,44 +118,28 @@ class ClassBook:
             choices, assignments=choices.assignments or self.sheet.choices.assignments
         )
 
-    def check_programs(self, found: FoundClass, kinds: Sequence[Assignment]) -> None:
+    def check_programs(self, given: FoundClass, kinds: Sequence[Assignment]) -> None:
         """Raise `IntakeError` if the upload is for another assignment, or if work would be lost.
 
-        `found` is the whole class. `kinds` are the assignments that the request has named.
+        Call this before `given` is added. `kinds` are the assignments that the request has named.
         """
         if self.sheet is None:
             return
-        submitted = preview_class(self.work.given, kinds).assignments
+        preview = preview_class(given.with_roster(given.roster), kinds)
         # Students of MP1 may submit their whole folder, which looks like MP2.
-        usual = preview_class(FoundClass(self.work.list_kept()), []).assignments
-        is_explained = self.work.given.students < 2 or set(usual).intersection(submitted)
+        usual = preview_class(self.store.collect(None), []).assignments
+        is_explained = given.students < 2 or set(usual).intersection(preview.assignments)
         if kinds or not is_explained:
-            _check_assignment(self.sheet, submitted)
-        self._check_complete(self.sheet, preview_class(found, kinds))
+            _check_assignment(self.sheet, preview.assignments)
+        self._check_complete(self.sheet, preview)
 
-    def check_logs(self, found: LogClass) -> None:
-        """Like `check_programs`, for a class of logs."""
+    def check_logs(self, given: Sequence[Submission], found: LogClass) -> None:
+        """Like `check_programs`, for the uploaded folders of logs. `found` is the whole class."""
         if self.sheet is None:
             return
-        given = [attempt.works[0] for attempt in self.work.newest.attempts if not attempt.file]
         _check_assignment(self.sheet, list_common_kinds([work.kind] for work in given if work.kind))
         ungraded = ((logs.student, GradedLogSet(logs.path, None)) for logs in found.sets)
         self._check_complete(self.sheet, MarkSheet.of_logs(ungraded, found.roster))
-
-    def check_columns(self, choices: StaffChoices, roster: Roster | None) -> None:
-        """Raise `IntakeError` if new work and another column suggest another hand-in."""
-        if self.sheet is None or not self._has_files:
-            return
-        for kind in self.sheet.assignments:
-            title = choices.titles.get(kind) or choices.titles.get(None)
-            is_repeated = title in self.sheet.choices.titles.values()
-            is_other = title and is_other_column(kind, title, roster, self.sheet.memory)
-            if is_other and not is_repeated and self.work.has_new_work:
-                raise IntakeError(
-                    "these submissions and `column` differ from those of the class. For another "
-                    "hand-in, leave out `class`. To continue the class, leave out `column`, and "
-                    "change the column afterwards on its page or in its `choices`"
-                )
 
     def _check_complete(self, earlier: MarkSheet, sheet: MarkSheet) -> None:
         if self._has_files:
@@ -169,11 +156,6 @@ class ClassBook:
 
     def list_notes(self, files: Files) -> Iterator[str]:
         """Yield sentences about what the upload takes from its class."""
-        if names := self.work.newest.kept_names:
-            yield blank_unprintable(
-                f"The class has kept work by {join_words(names, _MAX_NAMES)} that is missing or "
-                "older in the last upload."
-            )
         roster = self.sheet.roster if self.sheet else None
         if roster and roster.maxima and not files.get("roster"):
             yield (

@@ -18,7 +18,6 @@ from ringscope.grading.books.memory import GradingMemory
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.server.jobs.class_book import keep_columns
-from ringscope.server.jobs.omitted_corrections import StaffDecisions, list_changed_grades
 from ringscope.server.jobs.staff_choices import list_uncorrected, load_class, recall, with_choices
 from ringscope.server.jobs.student_links import Links, list_links
 from ringscope.server.jobs.task import TaskContext, task
@@ -158,7 +157,7 @@ def continue_class(
     known = EarlierGrading.of(earlier.sheet)
     sheet = grading.sheet
     memory = recall(earlier.sheet).merge(known.recall_replaced_work(sheet))
-    memory = memory.merge(known._recall_names(sheet))
+    memory = memory.merge(known.recall_names(sheet))
     with as_invalid(IntakeError):
         columns = sheet.choices.columns or keep_columns(earlier.sheet, sheet.roster)
     corrections = _join_corrections(earlier, known, graded.entered)
@@ -170,7 +169,7 @@ def continue_class(
         sheet=sheet,
         omitted=earlier.omitted,
         declined=earlier.declined,
-        changed_grades=list_changed_grades(sheet, [StaffDecisions.read(content)]),
+        warnings=list(known.describe_changes(sheet, grading.hand_in)),
         uploads=[*earlier.uploads, upload],
         links=_carry_links(earlier, sheet),
     )

@@ -19,12 +19,13 @@ from ringscope.checking.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.checking.course.official import EMPTY, Assignment
 from ringscope.checking.course.subject import describe_uploads
 from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.kept_logs import KeptLogs
 from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grading.students.roster import Roster
 from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt
 from ringscope.grading.submissions.logs.evidence import LogSet
 from ringscope.grading.submissions.logs.grade import GradedLogSet, Rubric, grade_log_set
-from ringscope.grading.submissions.logs.log_sets import LogClass
+from ringscope.grading.submissions.logs.log_sets import Finder, LogClass
 from ringscope.grading.submissions.logs.logged_run import LoggedRun, logged_run
 from ringscope.grading.submissions.maximum import compute_maxima
 from ringscope.server.ids import new_id
@@ -62,7 +63,9 @@ class LogUpload(msgspec.Struct, frozen=True):
     """Uploaded logs and the options for grading them, as passed to the worker process.
 
     Attributes:
-        files: For each uploaded file name, the path at which the file was saved.
+        folder: The temporary folder of the upload. The server removes it.
+        files: For each uploaded file name, the path at which the file was saved. There is none
+            if a hand-in is withdrawn.
         conf: The name and text of the logs' scenario, or None to infer it from the file names.
         tables: For the form fields `roster` and `corrections`, the saved paths by file name.
         can_add_class: Whether there is space for a class. If not, it is refused before grading.
@@ -72,6 +75,7 @@ class LogUpload(msgspec.Struct, frozen=True):
 
     id: str
     created: str
+    folder: str
     files: Mapping[str, str]
     conf: tuple[str, str] | None
     rubric: Rubric
@@ -96,10 +100,9 @@ def grade_logs(
     context: TaskContext, upload: LogUpload, limits: ServerLimits
 ) -> Iterator[ArchivedLog | KeptBook | GradedUpload]:
     """Grade an upload. Yield each log in its stored form, a class's book, and then the grades."""
-    # The server removes the folder of the uploaded files, even if this process is killed.
-    uploads = Path(next(iter(upload.files.values()))).parent
-    with TemporaryDirectory(dir=uploads, ignore_cleanup_errors=True) as folder:
-        book = ClassBook(Path(folder), list(upload.files), upload.continued)
+    with TemporaryDirectory(dir=upload.folder, ignore_cleanup_errors=True) as folder:
+        with as_invalid(IntakeError):
+            book = ClassBook(Path(folder), upload.continued)
         upload = msgspec.structs.replace(upload, conf=book.keep_text("conf", upload.conf))
         yield from _grade_upload(context, upload, limits, book)
 
@@ -127,17 +130,19 @@ def _grade_upload(
     with as_invalid(IntakeError):
         roster, choices = book.read_tables(upload.tables, upload.choices)
     upload = msgspec.structs.replace(upload, choices=choices)
-    log_class = _log_class(upload, limits, roster, book)
+    log_class, kept_logs = _find_logs(upload, limits, roster, book)
     is_class = log_class.inventory or choices.corrections or upload.continued
-    if is_class and not upload.can_add_class:
+    if is_class and upload.files and not upload.can_add_class:
         raise no_class_capacity()
     grades = list(map(grade, log_class.sets))
     owned = zip((log_set.student for log_set in log_class.sets), grades, strict=True)
     maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")
-    sheet = MarkSheet.of_logs(owned, roster, choices, log_class.inventory, maxima, upload.settings)
+    sheet = MarkSheet.of_logs(
+        owned, roster, choices, log_class.inventory, maxima, upload.settings, book.store.hand_ins
+    )
     # Staff may change their choices later, so the mark sheet is stored too.
     if is_class:
-        book.work.save_logs()
+        kept_logs.save()
         archiver._keep(book, sheet, upload.tables)
         yield from archiver.results(list(zip(log_class.sets, grades, strict=True)), sheet=sheet)
     else:
@@ -153,23 +158,29 @@ def zip_limits(limits: ServerLimits) -> ZipLimits:
     return ZipLimits(members=_MAX_ZIP_MEMBERS, unpacked=limits.log_unpacked)
 
 
-def _log_class(
+def _find_logs(
     upload: LogUpload, limits: ServerLimits, roster: Roster | None, book: ClassBook
-) -> LogClass:
+) -> tuple[LogClass, KeptLogs]:
     max_sets = limits.log_sets
     scenario = parse_scenario(upload.conf[1], upload.conf[0]) if upload.conf else None
     files = {name: Path(path) for name, path in upload.files.items()}
     with as_invalid(IntakeError, "invalid-logs"):
-        log_class = book.work.add_logs(files, scenario, zip_limits(limits), roster, upload.settings)
-        book.check_logs(log_class)
-        book.check_columns(upload.choices, roster)
-    if len(log_class.sets) > max_sets:
+        finder = Finder(scenario, roster, upload.settings)
+        if files:
+            finder.add_upload(files, zip_limits(limits))
+        kept_logs = KeptLogs(book.store, finder, list(files), roster)
+        log_class = finder.finish()
+        book.check_logs(kept_logs.given, log_class)
+    # Earlier attempts are graded again, but must not use up the limit.
+    last = max((log_set.student.hand_ins[-1] for log_set in log_class.sets), default=0)
+    uploaded = sum(last in log_set.student.hand_ins for log_set in log_class.sets)
+    if uploaded > max_sets:
         raise invalid(
-            f"this server grades at most {max_sets} log sets at once, not {len(log_class.sets)}; "
+            f"this server grades at most {max_sets} log sets at once, not {uploaded}; "
             "use `ringscope grade-log` to grade more",
             "too-large",
         )
-    return log_class
+    return log_class, kept_logs
 
 
 class _ReadLog(NamedTuple):
@@ -253,6 +264,7 @@ class UploadArchiver:
         rules, problems = (book.rules, book.problems) if book else (None, [])
         whole = LogGrading(self._id, self._created, grades, rules, problems=problems, sheet=sheet)
         if self._class_book:
+            whole = msgspec.structs.replace(whole, hand_in=self._class_book.store.added)
             yield self._class_book.pack(kept_logs)
         notes = [*book.notes, *self._notes] if book else self._notes
         # For a class, `to_store` adds more remarks.

@@ -15,26 +15,20 @@ from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.continued_class import JOB_SEPARATOR, continue_class
 from ringscope.server.jobs.log_grader import LogUpload, grade_logs
-from ringscope.server.jobs.omitted_corrections import (
-    Decision,
-    StaffDecisions,
-    mark_omitted,
-    offer_corrections,
-    settle_omitted,
-)
 from ringscope.server.jobs.proposals import propose
 from ringscope.server.jobs.reports import SMALL_REPORT_BYTES
 from ringscope.server.jobs.staff_choices import (
     CHANGED_MEANWHILE_MESSAGE,
+    ClassFacts,
     apply_choices,
     list_uncorrected,
     load_class,
 )
-from ringscope.server.jobs.task import Task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, unauthorized
+from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.database import DamagedDataError
 from ringscope.server.storage.library import ScenarioLibrary
@@ -46,10 +40,10 @@ from ringscope.server.storage.log_storage import (
     KeptBook,
     LogStorage,
 )
-from ringscope.server.wire.submissions import LogLines, StoredClass
+from ringscope.server.wire.submissions import LogLines
 from ringscope.support.phrasing import escape_undecoded
 
-#: An upload's settings are compared with this many classes, even if they have no corrections.
+#: Staff are offered to continue one of this many classes.
 _RECENT_CLASSES = 20
 #: An uploaded file: its name, which may include folders, and a function that saves it to a path.
 UploadedFile = tuple[str, Callable[[Path], object]]
@@ -89,6 +83,7 @@ class LogGradings:
         attempt: CountedAttempt | None,
         caller: Caller,
         class_id: str | None,
+        withdrawn: int = 0,
     ) -> GzippedGrading:
         """Grade uploaded logs in a worker process, then store and return the grades.
 
@@ -97,8 +92,9 @@ class LogGradings:
         Args:
             conf: The name of the scenario, for logs whose file names do not identify it.
             tables: The files of the form fields `roster` and `corrections`.
-            caller: The uploader, whose earlier classes may have corrections for this one.
+            caller: The uploader. Nothing is stored if it disconnects before the end.
             class_id: The class to continue. It supplies the options that are None.
+            withdrawn: The number of a hand-in of that class to take back, or 0.
         """
         scenario = None
         is_replaced = False
@@ -107,13 +103,14 @@ class LogGradings:
             scenario = stored.name, stored.text
             is_replaced = self._library.is_hidden_by_upload(stored.name)
         can_add_class = self._storage.classes.has_capacity(caller.owner, self._limits)
-        with self.open_class(class_id, caller, has_programs=False) as continued:
+        with self.open_class(class_id, caller, withdrawn, has_programs=False) as continued:
             stored_options = _LogOptions.read(continued)
-            with self._receive({"log": files, **tables}, caller.owner) as (worker, saved):
+            with self._receive({"log": files, **tables}, caller.owner) as (worker, folder, saved):
                 logs = saved.pop("log")
                 upload = LogUpload(
                     id=continued.id if continued else new_id(),
                     created=now(),
+                    folder=str(folder),
                     files=logs,
                     conf=scenario,
                     rubric=rubric or stored_options.rubric,
@@ -126,13 +123,15 @@ class LogGradings:
                     continued=continued,
                 )
                 results = list(worker.results(grade_logs(upload, self._limits)))
+            if not caller.is_connected():
+                raise ClientDisconnectedError
             if continued:
                 return self.store_continued(results, new_id())
             return self.store(results, list(logs), caller)
 
     @contextmanager
     def open_class(
-        self, class_id: str | None, caller: Caller, *, has_programs: bool
+        self, class_id: str | None, caller: Caller, withdrawn: int, *, has_programs: bool
     ) -> Iterator[ContinuedClass | None]:
         """Yield the class that an upload continues, and keep other uploads out during the block."""
         if class_id is None:
@@ -145,7 +144,7 @@ class LogGradings:
         if not caller.trusted and owner != caller.key:
             raise unauthorized("you need the server's token to continue somebody else's class")
         content = self.find(grading).content
-        if StaffDecisions.read(content).sheet is None:
+        if ClassFacts.read(content).sheet is None:
             raise invalid(f"grading {grading} cannot be continued; upload all work as a new class")
         book = self._storage.book(grading)
         if bool(book) != has_programs:
@@ -158,7 +157,8 @@ class LogGradings:
             )
         self._continued.add(grading)
         try:
-            yield ContinuedClass(grading, content, self._storage.book_files(grading), book)
+            files = self._storage.book_files(grading)
+            yield ContinuedClass(grading, content, files, book, withdrawn)
         finally:
             self._continued.remove(grading)
 
@@ -179,16 +179,19 @@ class LogGradings:
 
         Nothing is stored. Raises `ProblemError` if the upload cannot be read.
         """
-        classes, _ = self.read_classes(caller)
-        with self._receive(files, caller.owner) as (worker, saved):
+        classes = []
+        for stored in self._storage.classes.list_for(caller)[:_RECENT_CLASSES]:
+            with suppress(DamagedDataError):  # A damaged class cannot be continued.
+                classes.append(self.find(stored.id).content)
+        with self._receive(files, caller.owner) as (worker, _, saved):
             [proposal] = worker.results(propose(saved, self._limits, classes))
         return proposal
 
     @contextmanager
     def _receive(
         self, files: Mapping[str, Sequence[UploadedFile]], owner: str
-    ) -> Iterator[tuple[Worker, dict[str, dict[str, str]]]]:
-        """Start a worker and save the files of each form field. Remove both after the block."""
+    ) -> Iterator[tuple[Worker, Path, dict[str, dict[str, str]]]]:
+        """Start a worker and save each form field's files in a new folder, until the block ends."""
         folder = self._folder / new_id()
         saved = {}
         worker = self._workers.start("logs", for_guest=bool(owner))
@@ -197,7 +200,7 @@ class LogGradings:
             for field, uploads in files.items():
                 (folder / field).mkdir()
                 saved[field] = save_files(uploads, folder / field)
-            yield worker, saved
+            yield worker, folder, saved
         except WorkerDiedError as error:
             raise invalid(f"the logs were not graded: {error.reason}", "not-computable") from None
         finally:
@@ -211,7 +214,6 @@ class LogGradings:
         class, and there is no space for another class.
         """
         graded, logs, kept = _split_results(results)
-        graded = self._mark_omitted(graded, caller)
         origin = ClassOrigin.of(names, caller.key)
         limits = self._limits.log_gradings, self._limits.log_capacity
         can_add_class = self._storage.classes.has_capacity(caller.owner, self._limits)
@@ -219,41 +221,6 @@ class LogGradings:
             graded, logs, *limits, caller.owner, origin, can_add_class=can_add_class, kept=kept
         )
         return GzippedGrading(graded.id, graded.content)
-
-    def _mark_omitted(self, graded: GradedUpload, caller: Caller) -> GradedUpload:
-        if graded.summary is None:
-            return graded
-        assignments = graded.summary.assignments
-        earlier, damaged = self.read_classes(caller)
-        has_hidden = self._storage.classes.has_hidden_corrections(caller, assignments)
-        # A damaged class hides its corrections too. Even its assignments may be unknown.
-        for stored in damaged:
-            if not stored.assignments or set(stored.assignments) & set(assignments):
-                has_hidden = True
-        if not (earlier or has_hidden) or StaffDecisions.read(graded.content).sheet is None:
-            return graded
-        work = mark_omitted(graded, earlier, has_hidden)
-        # This runs in time slices. If it needed a free worker, a finished grading could be lost.
-        [marked] = self._workers.results(work, small=True)
-        return marked
-
-    def read_classes(self, caller: Caller) -> tuple[list[bytes], list[StoredClass]]:
-        """Read the classes with which a new upload of `caller` is compared, newest first.
-
-        Returns the stored content of each sound class, and the classes that are damaged.
-        """
-        # Corrections are secret, so only the classes that the caller may list are compared.
-        classes = self._storage.classes.list_for(caller)
-        while len(classes) > _RECENT_CLASSES and not classes[-1].corrections:
-            classes.pop()
-        contents = []
-        damaged = []
-        for stored in classes:
-            try:
-                contents.append(self.find(stored.id).content)
-            except DamagedDataError:
-                damaged.append(stored)
-        return contents, damaged
 
     def find(self, grading: str) -> GzippedGrading:
         """Return a stored grading by its id. Raises `ProblemError` if it does not exist."""
@@ -266,44 +233,17 @@ class LogGradings:
         self,
         grading: str,
         choices: StaffChoices,
-        caller: Caller,
         previous: StaffChoices | None,
         uploads: int | None,
     ) -> GzippedGrading:
         """Replace the staff's choices, such as corrections, and return the updated grades.
 
-        New corrections are offered to the later uploads that `caller` may list. Raises
-        `ProblemError` if the grading does not exist or is not of a class, if the choices are
+        Raises `ProblemError` if the grading does not exist or is not of a class, if the choices are
         invalid, or if `previous` or the number of `uploads` is given and differs from the class's.
         """
         content = self.find(grading).content
         book = self._storage.book(grading)
-        updated = self._update(apply_choices(content, book, choices, previous, uploads), content)
-        classes = [stored.id for stored in self._storage.classes.list_for(caller)]
-        if grading not in classes:
-            return updated
-        for later in classes[: classes.index(grading)]:
-            with suppress(DamagedDataError):  # A damaged class cannot be opened or exported.
-                self._offer_corrections(content, updated.content, later)
-        return updated
-
-    def _offer_corrections(self, before: bytes, after: bytes, grading: str) -> None:
-        # Another request may change or delete the class while the task runs.
-        while stored := self._storage.grading(grading):
-            work = offer_corrections(before, after, stored.content, self._storage.book(grading))
-            results = list(self._workers.results(work, small=True))
-            if self._storage.grading(grading) == stored:
-                for graded in results:
-                    self._storage.replace(graded)
-                return
-
-    def settle(self, grading: str, decision: Decision) -> GzippedGrading:
-        """Apply or decline the corrections that a class omits, and return the updated grades."""
-        content = self.find(grading).content
-        book = self._storage.book(grading)
-        return self._update(settle_omitted(content, book, decision), content)
-
-    def _update(self, work: Task[GradedUpload], content: bytes) -> GzippedGrading:
+        work = apply_choices(content, book, choices, previous, uploads)
         [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT_BYTES)
         # Another request may have changed the class while the task ran.
         if self.find(graded.id).content != content:

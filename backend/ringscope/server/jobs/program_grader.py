@@ -1,28 +1,25 @@
 """The task that builds, runs and grades uploaded programs."""
 
-import gzip
 import tempfile
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
-from typing import Literal, NamedTuple
+from typing import Literal
 
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.checking.course.editions import EDITIONS, NEWEST_EDITION, EditionName
+from ringscope.checking.course.editions import NEWEST_EDITION, EditionName
 from ringscope.checking.course.official import TESTS, Assignment
-from ringscope.grading.books.earlier_grading import EarlierGrading
 from ringscope.grading.books.grade_book import GradeBook
 from ringscope.grading.books.logs_in_book import counting_logs
-from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grading.books.nearby_books import preview_class
+from ringscope.grading.books.mark_sheet import StaffChoices
 from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt, Language
 from ringscope.grading.submissions.logs.evidence import LogSet
 from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.grading.submissions.programs.batch import Batch, log_path
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
-from ringscope.grading.submissions.programs.discovery import read_skeleton
+from ringscope.grading.submissions.programs.discovery import class_in, read_skeleton
 from ringscope.grading.submissions.programs.janitor import Janitor
 from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.grading.submissions.programs.own_test_files import read_uploaded_tests
@@ -76,7 +73,6 @@ class ProgramUpload(msgspec.Struct, frozen=True):
         most: The maximum number of submissions that the upload may contain.
         secrets: Files and folders of the server that the programs must not be able to read.
         can_add_class: Whether there is space for a class. If not, it is refused before grading.
-        classes: The stored content of the uploader's classes, newest first.
         continued: The class that the upload continues, or None.
     """
 
@@ -88,7 +84,6 @@ class ProgramUpload(msgspec.Struct, frozen=True):
     most: int
     secrets: Sequence[str] = ()
     can_add_class: bool = True
-    classes: Sequence[bytes] = ()
     continued: ContinuedClass | None = None
 
 
@@ -131,15 +126,15 @@ def _graded(
     context: TaskContext, upload: ProgramUpload, limits: ServerLimits
 ) -> Iterator[GradedSoFar | ArchivedLog | KeptBook | GradedUpload]:
     logs = Path(tempfile.mkdtemp())
-    class_book = ClassBook(Path(tempfile.mkdtemp()), list(upload.files["file"]), upload.continued)
+    class_book = ClassBook(Path(tempfile.mkdtemp()), upload.continued)
     found_class, options, choices, settings = _read(upload, limits, class_book)
-    results = class_book.work.results
+    results = class_book.results
     if class_book.earlier_book and class_book.earlier_book.counted != options.counted:
         _delete_results(results, ())  # The server has only the logs of the runs that counted.
     options = options._replace(logs=logs, results=results)
     submissions = found_class.submissions
     is_class = found_class.students > 1 or found_class.roster or choices.corrections
-    if (is_class or upload.continued) and not upload.can_add_class:
+    if (is_class or upload.continued) and upload.files["file"] and not upload.can_add_class:
         raise no_class_capacity()
     # The parent folder is hidden too, because it contains the other uploads.
     secrets = Path(upload.folder).parent, *map(Path, upload.secrets)
@@ -152,17 +147,34 @@ def _graded(
         for grade in counting_logs(pending, submissions, options, settings.logs):
             grades.append(grade)
             yield GradedSoFar(len({graded.name for graded in grades}), len(submissions))
-    book = GradeBook.of(grades, submissions, options, settings).of_class(found_class, choices)
-    book = replace(book, notes=test_warnings)
+    book = GradeBook.of(grades, submissions, options, settings, class_book.store.hand_ins)
+    book = replace(book.of_class(found_class, choices), notes=test_warnings)
     if upload.continued:
         book = replace(book, inventory=found_class.inventory, roster=found_class.roster)
+    if reinstated := _list_reinstated(book, class_book.earlier_book, batch.unchanged):
+        # Only the logs of counted work are stored. The seeds are fixed, so a run gives them again.
+        works = [work for work in submissions if work.name in reinstated]
+        list(Batch(works, protected._replace(results=None), limits.program_cores).grades())
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
     sheet = book.sheet if book.inventory else None
     if sheet:
         _delete_results(results, batch.cache_files)
-        class_book.work.save_programs(grades)
+        class_book.store.save_programs(grades)
         archiver._keep(class_book, sheet, upload.files)
     yield from archiver.results(list(_counted_runs(book, logs)), book, sheet)
+
+
+def _list_reinstated(book: GradeBook, earlier: GradeBook | None, cached: Iterable[str]) -> set[str]:
+    """Return the submissions with `cached` runs that count in `book`, but did not in `earlier`."""
+    if earlier is None:
+        return set()
+    had_counted = {earlier.digests.get(name) for name in _list_counted(earlier)}
+    counted = _list_counted(book).intersection(cached)
+    return {name for name in counted if book.digests[name] not in had_counted}
+
+
+def _list_counted(book: GradeBook) -> set[str]:
+    return {final.source[0] for row in book.rows for final in row.finals.values()}
 
 
 def _delete_results(folder: Path, needed: Collection[Path]) -> None:
@@ -204,8 +216,6 @@ def _read(
     for field in "skeleton", "staff_mp1", "tests":
         tree(field).write(private / field)
     skeleton = private / "skeleton" if upload.files["skeleton"] else None
-    name, *more = upload.files["file"]
-    origin = Path("upload" if more else clean_name(name.removesuffix(".zip")))
     tests = read_uploaded_tests(private / "tests") if upload.files["tests"] else OwnTests()
     rules = _complete_rules(upload.rules, class_book.earlier_book)
     count = rules.count or "median"
@@ -213,6 +223,8 @@ def _read(
     if language == "auto":
         language = tests.language
     given = read_skeleton(skeleton)
+    script_edition = find_script_edition(given)
+    edition = rules.edition or script_edition or NEWEST_EDITION
     settings = AssignmentSettings(
         "programs",
         _choose_assignments(rules, [kind for kind in given if kind]),
@@ -221,8 +233,8 @@ def _read(
         attempt=rules.attempt or "last",
         language=language,
         logs=rules.logs,
-        edition=rules.edition,
-        script_edition=find_script_edition(given),
+        edition=edition,
+        script_edition=script_edition,
         count=count,
         has_staff_mp1=bool(upload.files["staff_mp1"]),
     )
@@ -230,23 +242,21 @@ def _read(
     kinds = named_kinds if upload.continued else settings.kinds
     chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
     roster, choices = class_book.read_tables(upload.files, chosen)
-    found = class_book.work.add_programs(
-        tree("file"), origin, given, rules.student, roster, settings
-    )
-    class_book.check_programs(found, named_kinds)
-    class_book.check_columns(choices, roster)
-    _check_class_size(len(found.submissions), upload.most)
+    if names := list(upload.files["file"]):
+        origin = Path("upload" if len(names) > 1 else clean_name(names[0].removesuffix(".zip")))
+        uploaded = class_in(tree("file"), origin, given, rules.student, language, roster)
+        _check_class_size(len(uploaded.submissions), upload.most)
+        class_book.check_programs(uploaded, named_kinds)
+        class_book.store.add(uploaded, names)
+    # A class has one result for all of its assignments, so no work is left out.
+    found = class_book.store.collect(roster).with_roster(roster)
 
-    settings = with_edition(settings, found, upload.classes)
-    assert settings.edition is not None
     only_kind = None if rules.kind == "both" else rules.kind
     options = BatchOptions.of(only_kind, rules.runs or _DEFAULT_RUNS, skeleton, None)
     all_runs = rules.runs is not None or found.students == 1
     if upload.files["staff_mp1"]:
         options = options._replace(staff_mp1=private / "staff_mp1")
-    options = options._replace(
-        counted=count, edition=settings.edition, tests=tests, all_runs=all_runs
-    )
+    options = options._replace(counted=count, edition=edition, tests=tests, all_runs=all_runs)
     return found, options, choices, settings
 
 
@@ -282,68 +292,3 @@ def _counted_runs(book: GradeBook, logs: Path) -> Iterator[tuple[LogSet, GradedL
             paths = {test: log_path(logs, name, test, grade.counted_run) for test in tests}
             files = {test: DiskFile(path) for test, path in paths.items() if path.exists()}
             yield LogSet(graded.path, grade.kind).with_logs(files), graded
-
-
-class _StoredGrading(msgspec.Struct, frozen=True):
-    """The fields of a stored `LogGrading` that show its students and its edition."""
-
-    sheet: MarkSheet | None = None
-    rules: str | None = None
-
-
-class _EarlierEdition(NamedTuple):
-    name: EditionName
-    lacked_skeleton: bool
-
-
-def with_edition(
-    settings: AssignmentSettings, found: FoundClass, classes: Sequence[bytes]
-) -> AssignmentSettings:
-    """Return `settings` with the edition by which the programs in `found` are graded.
-
-    The first of these counts: the edition that is already in `settings`, that of the last upload of
-    this class and assignment, that of the skeleton's script, and the default. `classes` has the
-    stored content of the uploader's classes, newest first.
-    """
-    earlier = None
-    if classes:
-        earlier = _find_earlier_edition(preview_class(found, settings.kinds), classes)
-    if earlier is None:
-        return replace(
-            settings, edition=settings.edition or settings.script_edition or NEWEST_EDITION
-        )
-    edition = earlier.name
-    # Staff who forgot the skeleton got the default without choosing it.
-    if earlier.lacked_skeleton and edition == NEWEST_EDITION:
-        edition = settings.script_edition or edition
-    edition = settings.edition or edition
-    changed = ["edition"] if edition != earlier.name else []
-    return replace(settings, edition=edition, changed=changed)
-
-
-def _find_earlier_edition(preview: MarkSheet, classes: Sequence[bytes]) -> _EarlierEdition | None:
-    for content in classes:
-        stored = msgspec.json.decode(gzip.decompress(content), type=_StoredGrading)
-        sheet = stored.sheet
-        if sheet is None or set(sheet.assignments).isdisjoint(preview.assignments):
-            continue
-        edition = _find_stored_edition(stored.rules, sheet.settings)
-        if edition and EarlierGrading.of(sheet).is_same_class(preview):
-            lacked_skeleton = sheet.settings is not None and not sheet.settings.skeleton
-            return _EarlierEdition(edition, lacked_skeleton)
-    return None
-
-
-def _find_stored_edition(
-    rules: str | None, settings: AssignmentSettings | None
-) -> EditionName | None:
-    """Return the edition of a class of programs, or None for a class of logs."""
-    if not rules:
-        return None
-    if settings and settings.edition:
-        return settings.edition
-    # Up to release 0.13, only this sentence and the much larger book have the edition.
-    for name in EDITIONS:
-        if f"edition {name}." in rules or f"edition {name};" in rules:
-            return name
-    return None

@@ -6,6 +6,7 @@ import os
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack
+from math import inf
 from pathlib import Path
 
 import msgspec
@@ -19,13 +20,13 @@ from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.continued_class import JOB_SEPARATOR
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.log_gradings import LogGradings, UploadedFile, save_files
-from ringscope.server.jobs.omitted_corrections import StaffDecisions
 from ringscope.server.jobs.program_grader import (
     GradedSoFar,
     ProgramRules,
     ProgramUpload,
     grade_programs,
 )
+from ringscope.server.jobs.staff_choices import ClassFacts
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, not_found, unauthorized
@@ -33,6 +34,7 @@ from ringscope.server.runtime import Runtime
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, KeptBook, LogStorage
 from ringscope.server.wire.submissions import ProgramGrading
 
+_FIELDS = "file", "skeleton", "staff_mp1", "tests", "roster", "corrections"
 _Results = Iterator[GradedSoFar | ArchivedLog | KeptBook | GradedUpload]
 
 
@@ -70,10 +72,12 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         rules: ProgramRules,
         caller: Caller,
         class_id: str | None,
+        withdrawn: int = 0,
     ) -> ProgramGrading:
         """Save the uploaded files, start grading them, and return the job's initial state.
 
         `files` holds the files of each form field. `class_id` is the class to continue, or None.
+        `withdrawn` is the number of a hand-in of that class to take back, or 0.
 
         Raises `ProblemError` if the upload is invalid or not allowed.
         """
@@ -87,7 +91,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         if owner and files["tests"]:
             raise unauthorized("you need the server's token to upload your own tests")
         with ExitStack() as cleanup:
-            opened = self._logs.open_class(class_id, caller, has_programs=True)
+            opened = self._logs.open_class(class_id, caller, withdrawn, has_programs=True)
             continued = cleanup.enter_context(opened)
             target = continued.id if continued else new_id()
             job = f"{target}{JOB_SEPARATOR}{new_id()}" if continued else target
@@ -103,13 +107,9 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             }
             max_programs = limits.guest_programs if owner else limits.programs
             can_add_class = self._storage.classes.has_capacity(owner, limits)
-            classes: list[bytes] = []
-            if not continued:
-                # `LogGradings.store` adds the warning about damaged classes.
-                classes, _ = self._logs.read_classes(caller)
             upload = ProgramUpload(
                 target, now(), str(folder), saved, rules, max_programs, self._secrets,
-                can_add_class, classes, continued,
+                can_add_class, continued,
             )  # fmt: skip
             results = self._workers.results_in_turn(worker, grade_programs(upload, limits))
             grading = ProgramGrading(job, "running", 0, 0, grading=target)
@@ -123,6 +123,20 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         states = self._states(grading, results, list(saved["file"]), caller)
         return self._launch(grading, states, release)
 
+    def withdraw(self, class_id: str, number: int, caller: Caller) -> None:
+        """Take back a hand-in of a class, and wait until the class is graded without it."""
+        if not self._limits.grades_programs:
+            raise conflict(
+                "earlier programs may have to run again; start the server with --grade-programs",
+                "not-computable",
+            )
+        rules = ProgramRules(None, None, None, None, None)
+        job = self.start(dict.fromkeys(_FIELDS, ()), rules, caller, class_id, number).job
+        ended = self.wait(job, inf, lambda: True)
+        if ended.state != "done":
+            reason = ended.error or "the server is stopping"
+            raise conflict(f"hand-in {number} is not withdrawn: {reason}", "not-done")
+
     def book(self, job: str) -> bytes:
         """Return the `GradeBook` of a finished job, as gzipped JSON.
 
@@ -134,7 +148,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         class_id, _, is_continued = job.partition(JOB_SEPARATOR)
         if stored := self._storage.book(class_id):
             # The class has its earlier grades if the server stopped during this job.
-            if not is_continued or job in self._read_decisions(job).uploads:
+            if not is_continued or job in self._read_facts(job).uploads:
                 return stored
         raise not_found(
             f"there is no grading {job[:64]!r}; the server may have stopped, or the grading may "
@@ -147,8 +161,8 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         class_id, _, _ = job.partition(JOB_SEPARATOR)
         return self._logs.find(class_id).content
 
-    def _read_decisions(self, job: str) -> StaffDecisions:
-        return StaffDecisions.read(self.find_content(job))
+    def _read_facts(self, job: str) -> ClassFacts:
+        return ClassFacts.read(self.find_content(job))
 
     def _states(
         self, grading: ProgramGrading, results: _Results, names: Sequence[str], caller: Caller
@@ -174,7 +188,8 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
 
     def _load(self, job: str) -> ProgramGrading:
         book = msgspec.json.decode(gzip.decompress(self.book(job)), type=GradeBook)
-        decisions = self._read_decisions(job)
+        facts = self._read_facts(job)
+        is_last_upload = job == [facts.id, *facts.uploads][-1]
         total = len({grade.name for grade in book.grades})
         return ProgramGrading(
             job,
@@ -183,7 +198,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             total,
             book=book,
             exports=platform_tables(book.sheet),
-            omitted=decisions.omitted,
-            grading=decisions.id,
+            grading=facts.id,
+            hand_in=facts.hand_in if is_last_upload else 0,
             warnings=book.notes,
         )

@@ -6,8 +6,7 @@ from pathlib import Path
 from ringscope.grading.books.mark_sheet import StaffChoices
 from ringscope.grading.books.proposal import Proposal, propose_settings
 from ringscope.server.jobs.log_grader import zip_limits
-from ringscope.server.jobs.omitted_corrections import StaffDecisions
-from ringscope.server.jobs.staff_choices import uploaded_tables
+from ringscope.server.jobs.staff_choices import ClassFacts, uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import as_invalid
@@ -25,8 +24,8 @@ def propose(
 
     `classes` has the stored content of the uploader's classes, newest first.
     """
-    stored = map(StaffDecisions.read, classes)
-    sheets = {decisions.id: decisions.sheet for decisions in stored if decisions.sheet}
+    stored = map(ClassFacts.read, classes)
+    sheets = {facts.id: facts.sheet for facts in stored if facts.sheet}
     files = {name: Path(path) for name, path in saved["file"].items()}
     with as_invalid(IntakeError):
         roster, _ = uploaded_tables(saved, StaffChoices())

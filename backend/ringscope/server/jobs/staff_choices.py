@@ -9,16 +9,13 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.grading.books.corrections import Correction, read_corrections
-from ringscope.grading.books.earlier_grading import (
-    EarlierGrading,
-    describe_changed_grades,
-    describe_improved_grades,
-)
+from ringscope.grading.books.earlier_grading import EarlierGrading
 from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.grade_rules import describe_excess, is_far_above_maximum
 from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grading.books.memory import GradingMemory
 from ringscope.grading.books.person_mark import CountedWork
-from ringscope.grading.books.platform_tables import check_columns, platform_tables
+from ringscope.grading.books.platform_tables import PlatformTable, check_columns, platform_tables
 from ringscope.grading.books.remember import remember
 from ringscope.grading.students.roster import Roster, read_roster
 from ringscope.grading.submissions.logs.grade import GradedLogSet
@@ -35,12 +32,23 @@ CHANGED_MEANWHILE_MESSAGE = (
     "this class was changed in another window, or by somebody else; reload it, and then repeat "
     "your change"
 )
-_HIDDEN_CORRECTIONS_WARNING = (
-    "Warning: an earlier upload may have corrections for this assignment that cannot be shown. "
-    "Either its stored grades are damaged, or it came from another browser or script and this "
-    "server has no token. If it is of your class, check the settings and enter the corrections "
-    "again, or upload the class from that browser."
-)
+
+
+class ClassFacts(msgspec.Struct, frozen=True):
+    """The fields of a stored `LogGrading` without its rows of grades. They are quick to read."""
+
+    id: str
+    sheet: MarkSheet | None = None
+    warnings: Sequence[str] = ()
+    problems: Sequence[str] = ()
+    exports: Sequence[PlatformTable] = ()
+    uploads: Sequence[str] = ()
+    hand_in: int = 0
+
+    @classmethod
+    def read(cls, content: bytes) -> "ClassFacts":
+        """Read the fields from a `LogGrading` that is given as gzipped JSON."""
+        return msgspec.json.decode(gzip.decompress(content), type=cls)
 
 
 def uploaded_tables(
@@ -89,12 +97,26 @@ def apply_choices(
         raise conflict(CHANGED_MEANWHILE_MESSAGE, "outdated")
     if uploads not in (None, len(grading.uploads)):
         raise conflict(CHANGED_MEANWHILE_MESSAGE, "outdated")
+    _check_new_corrections(choices.corrections, grading.sheet)
     has_seen_grades = previous or uploads is not None or not grading.uploads
     if has_seen_grades:
         stamp = (grading.sheet._stamp,)
         rows = [replace(row, work=row.work or stamp) for row in choices.corrections]
         choices = replace(choices, corrections=rows)
     yield with_choices(grading, book, choices)
+
+
+def _check_new_corrections(rows: Sequence[Correction], sheet: MarkSheet) -> None:
+    known = {(row.student, row.points, row.reason) for row in sheet.choices.corrections}
+    for row in rows:
+        if (row.student, row.points, row.reason) in known:
+            continue
+        if not (row.student.strip() and row.reason.strip()):
+            raise invalid("a correction needs a student and a reason; fill in both")
+        maxima = [most for kind, most in sheet.maxima.items() if row.assignment in (None, kind)]
+        full_marks = max(maxima, default=0)
+        if is_far_above_maximum(row, full_marks):
+            raise invalid(f"{describe_excess(row, full_marks)}; check the points")
 
 
 def load_class(content: bytes, stored_book: bytes) -> tuple[LogGrading, GradeBook | None]:
@@ -129,35 +151,20 @@ def with_choices(
     memory = recall(grading.sheet)
     book = book and replace(book, choices=choices, memory=memory)
     sheet = book.sheet if book else replace(_with_paths(grading), choices=choices, memory=memory)
-    # A new correction settles an omitted one for the same grade, but a change of exports does not.
-    earlier = {(row.student, row.points) for row in bound}
-    new = [row for row in sheet.bound_corrections if (row.student, row.points) not in earlier]
-    unfiltered = replace(
-        sheet, choices=replace(choices, assignments=list(sheet.maxima), corrections=new)
-    )
-    omitted = EarlierGrading(sheet.maxima, corrections=grading.omitted).list_omitted(unfiltered)
-    kept = {*sheet.bound_corrections, *omitted}
-    known = dict.fromkeys((*grading.declined, *grading.omitted, *bound.values()))
-    declined = [row for row in known if row not in kept]
+    kept = set(sheet.bound_corrections)
+    declined = [
+        row for row in dict.fromkeys((*grading.declined, *bound.values())) if row not in kept
+    ]
     links = list_links(grading)
-    grading = replace(grading, sheet=sheet, omitted=omitted, declined=declined, links=links)
+    grading = replace(grading, sheet=sheet, declined=declined, links=links)
     return to_store(grading, book)
 
 
 def recall(sheet: MarkSheet) -> GradingMemory:
     """Return the memory of a stored class. It is computed for classes of releases up to 0.13."""
     if sheet.memory.seen:
-        return EarlierGrading.of(sheet)._add_points(sheet.memory)
+        return EarlierGrading.of(sheet).add_points(sheet.memory)
     return EarlierGrading.of(sheet).recall_submitters().merge(remember(sheet))
-
-
-def describe_omitted(omitted: Sequence[Correction]) -> str:
-    """Return the problem of a class that lacks the corrections of an earlier upload."""
-    rows = "; ".join(f"{row.student}: {row.points} ({row.reason})" for row in omitted)
-    return blank_unprintable(
-        f"An earlier upload of this class has corrections that this upload lacks: {rows}. Apply "
-        "or decline them on the class's page before you download grades."
-    )
 
 
 def _with_paths(grading: LogGrading) -> MarkSheet:
@@ -185,8 +192,12 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     """
     entered = grading.sheet.choices.corrections if grading.sheet else ()
     if sheet := grading.sheet:
+        # The memory records which grades staff have agreed to replace.
         choices = replace(
-            sheet.choices, corrections=sheet.bound_corrections, uploads=len(grading.uploads)
+            sheet.choices,
+            corrections=sheet.bound_corrections,
+            uploads=len(grading.uploads),
+            replaces_grades=False,
         )
         memory = remember(sheet).with_stamp(sheet._stamp)
         sheet = replace(sheet, choices=choices, memory=memory)
@@ -207,8 +218,6 @@ def _with_final_grades(grading: LogGrading, sheet: MarkSheet, book: GradeBook | 
     """Return `grading` with the grades, notes and exports that follow from its `sheet`."""
     exports = platform_tables(sheet)
     problems = sheet.problems + [line for table in exports for line in table.problems]
-    if grading.omitted:
-        problems.append(describe_omitted(grading.omitted))
     return replace(
         grading,
         sets=list(_list_final(grading, book)),
@@ -219,24 +228,26 @@ def _with_final_grades(grading: LogGrading, sheet: MarkSheet, book: GradeBook | 
         exports=exports,
         assignment=sheet.assignment,
         heading=sheet.assignment.describe() if sheet.assignment else "",
-        warnings=[*sheet.warnings, *_describe_other_uploads(grading)],
     )
 
 
-def _describe_other_uploads(grading: LogGrading) -> Iterator[str]:
-    if grading.has_hidden_corrections:
-        yield _HIDDEN_CORRECTIONS_WARNING
-    if changes := [change for change in grading.changed_grades if not change.is_routine]:
-        yield describe_changed_grades(changes, "an earlier upload of this class")
-
-
 def _list_staff_notes(grading: LogGrading, sheet: MarkSheet, book: GradeBook | None) -> list[str]:
-    routine = describe_improved_grades(grading.changed_grades)
+    notes = [*grading.notes, *_describe_omitted(grading.omitted, sheet)]
     if book:
-        return replace(book, notes=grading.notes, routine=routine).staff_notes
-    if not sheet.inventory.is_notable:
-        routine = [*sheet.inventory.staff_notes, *routine]
-    return sheet.list_notes(grading.notes, routine)
+        return replace(book, notes=notes).staff_notes
+    routine = [] if sheet.inventory.is_notable else sheet.inventory.staff_notes
+    return sheet.list_notes(notes, routine)
+
+
+def _describe_omitted(omitted: Sequence[Correction], sheet: MarkSheet) -> Iterator[str]:
+    corrected = {row.student for row in sheet.choices.corrections}
+    rows = [row for row in omitted if row.student not in corrected]
+    if rows:
+        listed = "; ".join(f"{row.student}: {row.points} ({row.reason})" for row in rows)
+        yield blank_unprintable(
+            f"Warning: an earlier upload had corrections that this class lacks: {listed}. Enter "
+            "those that still hold."
+        )
 
 
 def _list_corrected_work(sheet: MarkSheet) -> list[CorrectedWork]:

@@ -11,7 +11,6 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import asdict
 
-from ringscope.checking.course.official import Assignment
 from ringscope.server.access import Caller
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict
@@ -66,18 +65,6 @@ class ClassStorage:
         if caller.is_staff:
             return self._list("owner IN ('', ?)", caller.key)
         return self._list("owner = ? AND uploader = ? AND uploader != ''", caller.owner, caller.key)
-
-    def has_hidden_corrections(self, caller: Caller, assignments: Iterable[Assignment]) -> bool:
-        """Return whether `caller` may be staff, but cannot list a corrected class of `assignments`.
-
-        This happens on a shared server without a token. The students are not compared, because the
-        result would show whose grade was corrected.
-        """
-        if caller.is_staff or not caller.trusted:
-            return False
-        hidden = self._list("owner = '' AND (uploader != ? OR uploader = '')", caller.key)
-        corrected = {kind for stored in hidden if stored.corrections for kind in stored.assignments}
-        return not corrected.isdisjoint(assignments)
 
     def list_of_guests(self) -> list[StoredClass]:
         """Return the classes of all guests, newest first."""

@@ -105,12 +105,14 @@ class ContinuedClass(msgspec.Struct, frozen=True):
         content: Its `LogGrading`, as gzipped JSON.
         files: Those of its `KeptBook`. Releases up to 0.14 stored none.
         book: Its `GradeBook` as gzipped JSON, or empty bytes for a class of logs.
+        withdrawn: The number of the hand-in that the request takes back, or 0.
     """
 
     id: str
     content: bytes
     files: bytes
     book: bytes
+    withdrawn: int = 0
 
 
 class GzippedGrading(NamedTuple):

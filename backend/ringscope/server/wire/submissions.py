@@ -8,7 +8,6 @@ from ringscope.checking.course.official import Assignment
 from ringscope.checking.course.report import Check, Section
 from ringscope.grading.advice.summary import ToMend
 from ringscope.grading.books.corrections import Correction
-from ringscope.grading.books.earlier_grading import ChangedGrade
 from ringscope.grading.books.grade_book import GradeBook
 from ringscope.grading.books.mark_sheet import MarkSheet
 from ringscope.grading.books.platform_tables import PlatformTable
@@ -96,18 +95,19 @@ class LogGrading(msgspec.Struct, frozen=True):
         problems: Issues that staff must resolve, such as files that belong to no student.
         tables: For a class, the file names of the additional reports that can be downloaded.
         exports: For each learning platform, such as Canvas, what importing the grades would do.
-        sheet: For a class, the points of each person, the roster, and the choices of the staff.
+        sheet: For a class, the points of each person, the roster, the choices of the staff, and the
+            hand-ins.
         assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
             store them.
         heading: These settings in words.
-        warnings: Sentences about risky settings, hidden corrections and changed grades.
-        omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
-        declined: Corrections that staff have declined or undone. Later uploads do not need them.
-        has_hidden_corrections: Whether the assignment had corrections that the uploader may not
-            see, or has a damaged class. They are not in `omitted`, and may be for other students.
-        changed_grades: The points that differ from the last upload of this class and assignment.
+        warnings: Sentences about the points that the last upload or withdrawal has changed, apart
+            from the changes of its own hand-in.
+        omitted: Corrections of another class, which a release up to 0.15 had offered to this one.
+            They are not applied, and `remarks` names them.
+        declined: Corrections that staff have undone. An uploaded table does not bring them back.
         corrected_work: An entry for each of the corrections in `sheet`, in the same order.
-        uploads: The ids of the uploads that have continued this class, oldest first.
+        uploads: The ids of the uploads that have continued this class, and of its withdrawals.
+        hand_in: The number of the hand-in that the last upload has added, or 0 if it added none.
         notes: Those of the `remarks` that are about the last of these uploads.
         links: For each result page that the class has ever had, the people whose grades it shows.
             Each has a name, an id and a platform.
@@ -127,10 +127,9 @@ class LogGrading(msgspec.Struct, frozen=True):
     warnings: Sequence[str] = ()
     omitted: Sequence[Correction] = ()
     declined: Sequence[Correction] = ()
-    has_hidden_corrections: bool = False
-    changed_grades: Sequence[ChangedGrade] = ()
     corrected_work: Sequence[CorrectedWork] = ()
     uploads: Sequence[str] = ()
+    hand_in: int = 0
     notes: Sequence[str] = ()
     links: Mapping[str, Sequence[tuple[str, str, str]]] = {}
 
@@ -171,9 +170,9 @@ class ProgramGrading(msgspec.Struct, frozen=True):
     """The progress of a job that grades programs: `done` of `total` programs are graded.
 
     When the job has finished, `book` and `exports` hold the grades, and `grading` is the id of
-    their `LogGrading`. That equals `job`, unless the upload continues a class. The grades are not
-    final while `omitted` has corrections from earlier uploads of the class. `warnings` are about
-    the uploaded tests, such as one that the built-in store fails. They precede the first grade.
+    their `LogGrading`. That equals `job`, unless the upload continues a class. `hand_in` is the
+    number of the hand-in that the job has added, or 0. `warnings` are about the uploaded tests,
+    such as one that the built-in store fails. They precede the first grade.
     """
 
     job: str
@@ -183,8 +182,8 @@ class ProgramGrading(msgspec.Struct, frozen=True):
     error: str | None = None
     book: GradeBook | None = None
     exports: Sequence[PlatformTable] = ()
-    omitted: Sequence[Correction] = ()
     grading: str = ""
+    hand_in: int = 0
     warnings: Sequence[str] = ()
 
 

@@ -56,6 +56,7 @@ class Student(NamedTuple):
         attempt: A text that sorts in the order of submission, or "" if the platform shows none.
         task: A title or id of the download's assignment, or "" if it is unknown.
         home: The folder of this attempt in a platform's download, or "".
+        hand_ins: The numbers of the grade book's hand-ins that contain this attempt, in order.
     """
 
     name: str
@@ -66,6 +67,7 @@ class Student(NamedTuple):
     attempt: str = ""
     task: str = ""
     home: str = ""
+    hand_ins: tuple[int, ...] = ()
 
     @property
     def key(self) -> tuple[tuple[str, str], ...]:

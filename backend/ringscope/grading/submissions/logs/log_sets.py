@@ -288,8 +288,7 @@ class Finder:
         for key, parts in log_folders.items():
             # The name must stay when `late/ann` or `ann (attempt 1)` appears beside `ann`.
             owner = min(sorted(names[key]), key=len) if is_class else ""
-            distinct = drop_repeated(parts, attrgetter("student", "files", "unread"))
-            for attempt in group_attempts(distinct):
+            for attempt in _list_attempts(parts):
                 sets += _Attempt(attempt, owner, is_course).build_sets(self._scenario, self._kinds)
         return LogClass(sets, inventory if self.inventory else None, self._roster)
 
@@ -311,6 +310,37 @@ class Finder:
             if not part.is_file and (has_several_inputs or any(map(is_source, part.files)))
         ]
         return self.inventory is not None or count_names(names) > 1
+
+
+def _list_attempts(folders: Sequence[LogFolder]) -> list[list[LogFolder]]:
+    """Group one student's `folders` into attempts. Folders of different hand-ins stay apart."""
+    if not folders[0].student.hand_ins:
+        return _group_distinct(folders)
+    attempts: dict[tuple[str, ...], list[LogFolder]] = {}
+    numbers = defaultdict(list)
+    for number in sorted({number for folder in folders for number in folder.student.hand_ins}):
+        together = [folder for folder in folders if number in folder.student.hand_ins]
+        for attempt in _group_distinct(together):
+            paths = tuple(folder.path for folder in attempt)
+            attempts[paths] = attempt
+            numbers[paths].append(number)
+
+    # One folder can be part of several attempts, whose grades must not share a path.
+    taken = set[str]()
+    newest_first = sorted(attempts, key=lambda paths: numbers[paths][-1], reverse=True)
+    for paths in newest_first:
+        hand_ins = tuple(numbers[paths])
+        suffix = "" if taken.isdisjoint(paths) else f" (hand-in {hand_ins[-1]})"
+        taken.update(paths)
+        attempts[paths] = [
+            part._replace(path=part.path + suffix, student=part.student._replace(hand_ins=hand_ins))
+            for part in attempts[paths]
+        ]
+    return [attempts[paths] for paths in newest_first]
+
+
+def _group_distinct(folders: Sequence[LogFolder]) -> list[list[LogFolder]]:
+    return group_attempts(drop_repeated(folders, attrgetter("student", "files", "unread")))
 
 
 class _Attempt:
