@@ -14,7 +14,7 @@ from ringscope.grading.books.mark_sheet import MarkSheet
 from ringscope.grading.books.memory import GradingMemory, SeenWork, name_work
 from ringscope.grading.books.person_mark import PersonMark
 from ringscope.grading.students.roll_call import label_of
-from ringscope.grading.submissions.work_digest import UNKNOWN_WORK, name_result
+from ringscope.grading.submissions.work_digest import NO_WORK, UNKNOWN_WORK, name_result
 from ringscope.support.phrasing import blank_unprintable, pluralize, verb
 
 

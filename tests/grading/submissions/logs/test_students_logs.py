@@ -22,7 +22,7 @@ from tests.grading.submissions.logs.examples import (
 from ringscope.grading.submissions.assignment import AssignmentSettings
 from ringscope.grading.submissions.logs import log_sets
 from ringscope.grading.submissions.logs.evidence import LogSet
-from ringscope.grading.submissions.logs.hand_ins import HandIn, group_attempts
+from ringscope.grading.submissions.logs.log_folders import LogFolder, group_attempts
 from ringscope.grading.submissions.logs.log_sets import (
     NO_LOGS,
     find_log_class,
@@ -89,7 +89,7 @@ def paths_of(log_set):
 
 
 def hand_in(path, files, student=WITHOUT_PLATFORM, *, is_file=False):
-    return HandIn(Path(path), path, student, found(files), is_file=is_file, files=files)
+    return LogFolder(Path(path), path, student, found(files), is_file=is_file, files=files)
 
 
 def test_only_work_of_several_people_is_a_class(upload):
@@ -316,7 +316,7 @@ def test_log_that_is_too_large_to_split_gets_a_note(monkeypatch):
         assert len(excerpt.notes) == notes
 
 
-def test_hand_ins_are_separate_attempts_if_they_share_a_scenario_or_come_from_a_platform():
+def test_folders_are_separate_attempts_if_they_share_a_scenario_or_come_from_a_platform():
     first = hand_in("a", {"read.log": READ, "old/read.log": READ, "dbg.log": STOPPED})
     completion = hand_in("b", {"update.log": UPDATE, "dbg.log": STOPPED}, ANN)
     rival = hand_in("c", {"read.log": READ})
