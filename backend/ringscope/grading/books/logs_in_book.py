@@ -10,10 +10,10 @@ from ringscope.grading.submissions.file_use import FileUse
 from ringscope.grading.submissions.logs.evidence import LogSet
 from ringscope.grading.submissions.logs.grade import grade_log_set
 from ringscope.grading.submissions.logs.log_sets import NO_LOGS, log_sets_among
-from ringscope.grading.submissions.programs.batch import log_path
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.discovery import is_whole_class
 from ringscope.grading.submissions.programs.program_grade import ProgramGrade, Spread
+from ringscope.grading.submissions.programs.saved_logs import log_path
 from ringscope.grading.submissions.programs.submission import Submission
 from ringscope.support.intake.files import UserFile
 from ringscope.support.intake.trees import Student

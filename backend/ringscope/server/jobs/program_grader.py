@@ -17,7 +17,7 @@ from ringscope.grading.books.mark_sheet import StaffChoices
 from ringscope.grading.submissions.assignment import AssignmentSettings, CountedAttempt, Language
 from ringscope.grading.submissions.logs.evidence import LogSet
 from ringscope.grading.submissions.logs.grade import GradedLogSet
-from ringscope.grading.submissions.programs.batch import Batch, log_path
+from ringscope.grading.submissions.programs.batch import Batch
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.discovery import class_in, read_skeleton
 from ringscope.grading.submissions.programs.janitor import Janitor
@@ -26,6 +26,7 @@ from ringscope.grading.submissions.programs.own_test_files import read_uploaded_
 from ringscope.grading.submissions.programs.own_test_trial import list_test_warnings
 from ringscope.grading.submissions.programs.own_tests import OwnTests
 from ringscope.grading.submissions.programs.program_grade import CountedRun
+from ringscope.grading.submissions.programs.saved_logs import log_path
 from ringscope.grading.submissions.programs.script_edition import find_script_edition
 from ringscope.grading.submissions.programs.staff_mp1 import name_with_staff_mp1
 from ringscope.grading.submissions.programs.submission import FoundClass

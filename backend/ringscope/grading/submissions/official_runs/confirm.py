@@ -17,10 +17,9 @@ import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from io import BytesIO
 from pathlib import Path
 from posixpath import basename, splitext
-from typing import BinaryIO, NamedTuple, cast
+from typing import cast
 
 from msgspec.structs import replace
 
@@ -58,16 +57,16 @@ from ringscope.grading.submissions.official_runs.runs import (
 from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.grading.submissions.programs.program import Build, ProgramRun
 from ringscope.grading.submissions.programs.run_grade import ProgramTest
+from ringscope.grading.submissions.programs.seeded_clock import measures_time
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.grading.submissions.programs.submission import MAKEFILES, Files
-from ringscope.grading.submissions.programs.workspace import source_text
+from ringscope.grading.submissions.programs.workspace import MemoryFile, source_text
 from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.compiler_errors import Diagnostic
 from ringscope.peers.cpp.folder import REPLACED, files_of, read_solution, units_of
 from ringscope.peers.cpp.hand_in import SUBMITTED_FILES, has_framework
 from ringscope.peers.cpp.restoring import Edit, Restored, restore_framework, write_makefile
 from ringscope.peers.cpp.review import describe_needed_edits, describe_untested_edits, name_edits
-from ringscope.peers.cpp.text import without_comments
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.support.intake.files import IntakeError
@@ -76,8 +75,6 @@ from ringscope.support.phrasing import join_words, verb
 from ringscope.support.testcases import CPP_STORE
 
 _DRIVER_FILES = tuple(f"{stem}.cpp" for stem in REPLACED)
-_READS_CLOCK = re.compile(r"\b(?:time|clock|gettimeofday|clock_gettime|now)\s*\(")
-_SEEDS_GENERATOR = re.compile(r"srand|[sS]eed|mt19937|_engine")
 _LINKER_ERROR = re.compile("undefined reference|multiple definition|linker command failed")
 _SETTING = re.compile(r"^\s*(\w+)\s*:", re.MULTILINE)
 _SAVED = "the folder has changed during the grading"
@@ -93,19 +90,6 @@ class _ImpossibleError(Exception):
 
 class _MissingStoreError(_ImpossibleError):
     """Raised if a folder has the framework of MP2, but no store."""
-
-
-class _SuppliedFile(NamedTuple):
-    """A file that Ringscope adds to its copy of the student's folder."""
-
-    content: bytes
-
-    @property
-    def size(self) -> int:
-        return len(self.content)
-
-    def open(self) -> BinaryIO:
-        return BytesIO(self.content)
 
 
 def _read_files(code: CppCode, folder: Path | None) -> Files:
@@ -124,7 +108,7 @@ def _read_files(code: CppCode, folder: Path | None) -> Files:
         raise _MissingStoreError(f"the folder has files of MP2, but no {CPP_STORE}")
     units = [*units_of(code.sources), *_DRIVER_FILES]
     makefile = write_makefile([splitext(unit)[0] for unit in units])
-    return files | {"Makefile": _SuppliedFile(makefile.encode())}
+    return files | {"Makefile": MemoryFile(makefile.encode())}
 
 
 class Confirmer:
@@ -204,7 +188,7 @@ class Confirmer:
 
     def _examine(self, files: Files, folder: Path) -> Iterator[Standing]:
         evidence = self.evidence
-        self._has_own_makefile = not isinstance(files.get("Makefile"), _SuppliedFile)
+        self._has_own_makefile = not isinstance(files.get("Makefile"), MemoryFile)
         yield self._progress()
         with SeededProgram(files, self._jobs) as program:
             compared = program.sources if self._has_own_makefile else folder
@@ -455,17 +439,10 @@ def _read_seconds_of_children() -> float:
 
 
 def _measures_time(sources: NodeSources) -> bool:
-    """Return whether the student's code seems to read a clock for more than a random seed.
-
-    Its points may then depend on how long a tick takes, which the seeded clock cannot imitate.
-    """
-    for path, text in sources.modules.items():
-        if basename(path) not in SUBMITTED_FILES:
-            continue
-        for statement in without_comments(text).split(";"):
-            if _READS_CLOCK.search(statement) and not _SEEDS_GENERATOR.search(statement):
-                return True
-    return False
+    submitted = [
+        text for path, text in sources.modules.items() if basename(path) in SUBMITTED_FILES
+    ]
+    return any(map(measures_time, submitted))
 
 
 def _locate_error(built: Build) -> Diagnostic:

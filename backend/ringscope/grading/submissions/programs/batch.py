@@ -1,11 +1,12 @@
 """Grade many submissions concurrently, with several runs of each scenario.
 
-The course's programs are seeded from the clock, so a single run can pass or fail by chance. For
-each submission, `Batch` takes these steps:
+The course's programs make random choices, so a single run can pass or fail by chance. Every
+submission gets the same seeds. For each submission, `Batch` takes these steps:
 
-1. If the results for the same files are cached, use those. If not, copy the files into a sandbox.
-2. Build the program, or load the Python node. If the course's framework cannot run one of the
-   staff's tests, also link the C++ with Ringscope's driver.
+1. Add the skeleton, or else restore the course's framework. If the results for these files are
+   cached, or another submission has the same files, use those results.
+2. Build the program with a seeded clock, or load the Python node. If the course's framework cannot
+   run one of the staff's tests, also link the C++ with Ringscope's driver.
 3. Run the scenarios several times, and grade the log of each run.
 4. If a C++ program crashed, rebuild it with sanitizers to find the line.
 5. If a C++ store lost points, the student's membership code may be to blame. So grade the store
@@ -13,17 +14,17 @@ each submission, `Batch` takes these steps:
 6. Account for every submitted file. This step is never cached, as it depends on unused files.
 """
 
-import hashlib
 import shlex
-import shutil
 import tempfile
 import time
 from collections import defaultdict
 from collections.abc import Callable, Generator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from threading import Lock
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -46,6 +47,7 @@ from ringscope.grading.submissions.programs.object_cache import ObjectCache
 from ringscope.grading.submissions.programs.own_test_trial import check_tests_apply
 from ringscope.grading.submissions.programs.own_tests import OwnTests
 from ringscope.grading.submissions.programs.program import (
+    PROGRAM,
     Build,
     ProgramRun,
     build,
@@ -53,7 +55,6 @@ from ringscope.grading.submissions.programs.program import (
     build_with_driver,
     describe_exit,
     last_lines,
-    log_of,
     run_scenario,
 )
 from ringscope.grading.submissions.programs.program_grade import (
@@ -61,15 +62,36 @@ from ringscope.grading.submissions.programs.program_grade import (
     ProgramResults,
     Runs,
     are_points_certain,
+    list_totals,
     summarize_submission,
+)
+from ringscope.grading.submissions.programs.restored_framework import (
+    UnrestorableError,
+    restore_folder,
 )
 from ringscope.grading.submissions.programs.result_cache import (
     compute_cache_key,
+    compute_work_key,
     read_results,
     save_results,
 )
 from ringscope.grading.submissions.programs.run_grade import ProgramTest, program_tests
-from ringscope.grading.submissions.programs.sandbox import Runner, Sandboxes, new_sandbox
+from ringscope.grading.submissions.programs.sandbox import (
+    CommandResult,
+    Runner,
+    Sandboxes,
+    SandboxLimits,
+    new_sandbox,
+)
+from ringscope.grading.submissions.programs.saved_logs import SavedLogs
+from ringscope.grading.submissions.programs.seeded_clock import (
+    CLOCK_OBJECT,
+    SEED_VARIABLE,
+    SeededClock,
+    measures_time,
+    reads_seed,
+    with_seed,
+)
 from ringscope.grading.submissions.programs.staff_files import check_assignment, check_staff_files
 from ringscope.grading.submissions.programs.staff_mp1 import (
     account_for_mp1,
@@ -93,12 +115,14 @@ from ringscope.grading.submissions.programs.workspace import (
     files_to_build,
     install_scenarios,
     skeleton_notes,
+    source_text,
     write_files,
 )
+from ringscope.peers.cpp.compiler import Compiler
+from ringscope.peers.cpp.hand_in import SUBMITTED_FILES
 from ringscope.simulation.scenario import Scenario
 from ringscope.support.intake.files import IntakeError, is_of_the_machine
 from ringscope.support.intake.trees import Student
-from ringscope.support.output import writing_log
 from ringscope.support.phrasing import blank_unprintable
 from ringscope.support.system import missing_posix
 from ringscope.support.system.disposable import is_machine_disposable
@@ -112,14 +136,29 @@ _WRONG_ASSIGNMENT_REASONS: Mapping[Assignment, str] = {
         "read, update and delete"
     ),
 }
+#: Code that measures time is graded with the real clock if that earns more in this many rounds.
+_REAL_TIME_ROUNDS = 3
+_REAL_TIME_NOTE = (
+    "The code measures real time, and earns more points with the real clock than with the seeded "
+    "one. So it is graded with the real clock, and another grading may give other points. Use "
+    "par->getcurrtime() instead."
+)
 
 
-def log_path(logs: Path, submission: str, scenario: str, run: int) -> Path:
-    """Return the path in the folder `logs` at which the log of a run is saved.
+class _Runnable(NamedTuple):
+    """A submission that is built in `folder`.
 
-    `submission` is the name of the submission, and `run` counts from 1.
+    Attributes:
+        driver_problem: Why C++ cannot run the tests that need Ringscope's driver, or "".
+        is_seeded: Whether the program takes its seed from Ringscope.
+        is_trial: Whether the runs do not count for the grade, so that no log is saved.
     """
-    return logs / hashlib.sha256(submission.encode()).hexdigest() / f"{scenario}-{run}.log"
+
+    submission: Submission
+    folder: Path
+    driver_problem: str = ""
+    is_seeded: bool = True
+    is_trial: bool = False
 
 
 def wait_for_next_second(scenario: str) -> None:
@@ -141,8 +180,8 @@ class Batch:
 
     Args:
         bubblewrap: Whether to isolate programs with bubblewrap. None means to use it if it works.
-        wait: Called with a scenario's name between two of its runs, while other scenarios go on. It
-            must wait for a new second, because programs take their seed from the clock.
+        wait: Called with a scenario's name between two runs of a program that takes no seed from
+            Ringscope. It must wait for a new second, because the seed may come from the clock.
 
     Attributes:
         unchanged: The names of the submissions whose cached results were used.
@@ -166,6 +205,7 @@ class Batch:
         self._options = options
         self._jobs = jobs
         self._wait = wait
+        self._logs = SavedLogs(options.keep, options.logs)
         self._skeleton = read_skeleton(options.skeleton)
         self._starter = StarterCode(self._skeleton)
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)
@@ -179,6 +219,10 @@ class Batch:
         self.cache_files: set[Path] = set()  # The cached results that were read or written.
         self._recalled: set[Path] = set()  # The folders of the submissions with cached results.
         self._folders_run: set[Path] = set()  # The folders of the submissions whose programs ran.
+        # For each key of equal work, its lock, and its first results with their submission's name.
+        self._work_locks: dict[str, Lock] = {}
+        self._shared: dict[str, tuple[str, list[ProgramResults]]] = {}
+        self._restored_files: dict[str, set[str]] = {}  # By the name of the submission.
         self._python: list[str] = []
         self._python_lock = Lock()
         self.base = Path(tempfile.mkdtemp(prefix="ringscope-"))
@@ -193,6 +237,9 @@ class Batch:
         except BaseException:
             remove(self.base)
             raise
+        self._clock = None
+        if self._compiler:
+            self._clock = SeededClock(self._compiler, self._sandboxes, self.base)
         self._objects = ObjectCache(self.base / "objects")
         self._sanitized = ObjectCache(self.base / "sanitized")
         self._supervisor = Supervisor(self._sandboxes, self.base, jobs)
@@ -310,7 +357,9 @@ class Batch:
             if is_in_same_folder and other.name != work.name:
                 others.append(other._replace(kind=kind or other.kind))
         return account_for_files(
-            FileAccount(grade, work, others, self._starter),
+            FileAccount(
+                grade, work, others, self._starter, self._restored_files.get(work.name, ())
+            ),
             is_class=self._is_class and not work.home.is_named,
             is_kind_fixed=kind is not None,
         )
@@ -370,10 +419,33 @@ class Batch:
         if submission.kind is None and any(other.kind or other.is_node for other in others):
             raise IncompleteError("the folder has a Makefile, but no solution for MP1 or MP2")
         files = files_to_build(submission.files, submission.kind, self._skeleton)
-        [found] = self._results_with(files, submission, folder)
+        if self._skeleton:
+            [found] = self._results_with(files, submission, folder)
+        else:
+            found = self._results_without_skeleton(files, submission, folder)
         # The notes on unused files follow in `_account_for_files`, also for a failed build.
-        found = replace(found, notes=skeleton_notes(submission.files, files))
+        found = replace(found, notes=[*skeleton_notes(submission.files, files), *found.notes])
         return [account_for_mp1(submission, files, found) if submission.kind == "mp2" else found]
+
+    def _results_without_skeleton(
+        self, own: Files, submission: Submission, folder: Path
+    ) -> ProgramResults:
+        """Return the results with the restored framework, or else those of the folder `own`."""
+        assert submission.kind is not None
+        is_for_staff = self._is_class or submission.home.is_named
+        restored = restore_folder(own, submission.kind, is_for_staff=is_for_staff)
+        [found] = self._results_with(restored.files if restored else own, submission, folder)
+        if restored is None:
+            return found
+        # The course may accept whole folders, or the folder may have lost a file of the course.
+        if not found.build.built and self._build_again(own, folder, self._compiler).built:
+            error = found.build.error or found.build.reason
+            raise UnrestorableError(f"the solution builds only with the changed files ({error})")
+        edited = {edit.file for edit in restored.undone}
+        self._restored_files[submission.name] = {
+            name for name in edited if restored.files.get(name, own[name]) is not own[name]
+        }
+        return replace(found, notes=[*restored.notes, *found.notes])
 
     def _results_with(
         self, files: Files, submission: Submission, folder: Path
@@ -389,39 +461,116 @@ class Batch:
             if cached is not None and all(map(self._has_enough_runs, cached)):
                 self._recalled.add(folder)
                 return cached
-        work = new_sandbox(folder / "build")
-        folder.chmod(0o711)
-        write_files(files, work)
-        if submission.is_node:
-            found = self._try_node(submission, folder)
-        else:
-            found = [self._try_program(submission, files, folder)]
+        found = self._run_once(files, submission, folder)
         if any(result.runs for result in found):
             self._folders_run.add(folder)
         # Failed builds are not cached. They may succeed once the machine is fixed, and trying again
         # is cheap.
         is_built = all(result.build.built and not result.doubt for result in found)
-        is_disturbed = self._supervisor.find_doubt(folder) or self._sandboxes.stopped
-        if stored and is_built and not is_disturbed:
+        if stored and is_built and not self._is_disturbed(folder):
             save_results(stored, found)
         return found
+
+    def _is_disturbed(self, folder: Path) -> bool:
+        return bool(self._supervisor.find_doubt(folder)) or self._sandboxes.stopped
+
+    def _run_once(self, files: Files, submission: Submission, folder: Path) -> list[ProgramResults]:
+        """Build and run `files`, unless another submission of this batch has the same files.
+
+        So equal work earns equal points, even if no seed repeats its runs.
+        """
+        key = compute_work_key(submission, files)
+        with self._work_locks.setdefault(key, Lock()):
+            if key in self._shared:
+                owner, found = self._shared[key]
+                for result in found:
+                    self._logs.copy(owner, submission.name, result.runs)
+                return found
+            work = new_sandbox(folder / "build")
+            folder.chmod(0o711)
+            write_files(files, work)
+            if submission.is_node:
+                found = self._try_node(submission, folder)
+            else:
+                found = [self._try_program(submission, files, folder)]
+            if not self._is_disturbed(folder):
+                self._shared[key] = submission.name, found
+            return found
 
     def _has_enough_runs(self, cached: ProgramResults) -> bool:
         return not cached.skipped or self._may_skip(cached.runs, cached.skipped)
 
     def _try_program(self, submission: Submission, files: Files, folder: Path) -> ProgramResults:
-        options = self._options
-        with self._supervisor.runner(folder) as run:
-            compiling = with_compiler(run, self._compiler)
-            built = build(folder / "build", compiling, options.build_limits, self._objects)
-        if self._compiler and has_compiled(folder / "build"):
-            built = built._replace(compiler=self._compiler.name)
+        compiler = self._compiler
+        if self._clock:
+            with suppress(GraderError):  # Some C libraries lack a header that the clock needs.
+                compiler = self._clock.get_compiler()
+        built = self._build(folder, compiler)
+        # A program cannot have our clock if it defines `time` itself, or is linked statically.
+        if not built.built and any(CLOCK_OBJECT in line for line in built.last_lines):
+            compiler = self._compiler
+            built = self._build_again(files, folder, compiler)
         if not built.built:
             return self._unbuilt(submission, built)
         doubt = self._link_with_driver(submission, files, folder)
-        runs, skipped = self._run_tests(submission, folder, doubt)
-        crashes = self._locate_crashes(submission, files, runs, folder)
-        return ProgramResults(submission.kind, built, runs, crashes, skipped=skipped, doubt=doubt)
+        is_seeded = reads_seed(folder / "build" / "work" / PROGRAM)
+        program = _Runnable(submission, folder, doubt, is_seeded)
+        runs, skipped = self._run_tests(program, self._options.runs)
+        notes = []
+        if real_time := self._find_better_clock(program, files, runs, skipped):
+            compiler = real_time
+            runs, skipped = self._run_tests(program, self._options.runs)
+            notes.append(_REAL_TIME_NOTE)
+        crashes = self._locate_crashes(submission, files, runs, folder, compiler)
+        return ProgramResults(
+            submission.kind,
+            built,
+            runs,
+            crashes,
+            notes=notes,
+            skipped=skipped,
+            doubt=doubt,
+            is_unseeded=not is_seeded,
+        )
+
+    def _build(self, folder: Path, compiler: Compiler | None) -> Build:
+        with self._supervisor.runner(folder) as run:
+            compiling = with_compiler(run, compiler)
+            built = build(folder / "build", compiling, self._options.build_limits, self._objects)
+        if self._compiler and has_compiled(folder / "build"):
+            return built._replace(compiler=self._compiler.name)
+        return built
+
+    def _build_again(self, files: Files, folder: Path, compiler: Compiler | None) -> Build:
+        remove(folder / "build")
+        write_files(files, new_sandbox(folder / "build"))
+        folder.chmod(0o711)
+        return self._build(folder, compiler)
+
+    def _find_better_clock(
+        self, program: _Runnable, files: Files, seeded: Runs, skipped: int
+    ) -> Compiler | None:
+        """If the `seeded` runs have lost points for lack of real time, build with the real clock.
+
+        Returns the compiler of that build, or None if the seeded runs count.
+        """
+        best = max(list_totals(seeded, self._options.runs - skipped))
+        full_marks = sum(done[0].section.max for done in seeded.values())
+        if self._clock is None or not program.is_seeded or best >= full_marks:
+            return None
+        sources = [source_text(files[name]) for name in SUBMITTED_FILES if name in files]
+        if not any(map(measures_time, sources)):
+            return None
+        compiler = self._clock.get_compiler(has_real_time=True)
+        if not self._build_again(files, program.folder, compiler).built:
+            return None
+        # One lucky run is not enough, or code that only takes random numbers from the clock would
+        # get other points in each grading.
+        for _ in range(_REAL_TIME_ROUNDS):
+            trial, _ = self._run_tests(program._replace(is_trial=True), 1)
+            if list_totals(trial, 1)[0] <= best:
+                return None
+        return compiler
 
     def _link_with_driver(self, submission: Submission, files: Files, folder: Path) -> str:
         """Build C++ with Ringscope's driver if a test needs it. Return why that failed, or ""."""
@@ -443,17 +592,25 @@ class Batch:
         return problem if submission.lent else f"{problem} ({linked.error or linked.reason})"
 
     def _locate_crashes(
-        self, submission: Submission, files: Files, runs: Runs, folder: Path
+        self,
+        submission: Submission,
+        files: Files,
+        runs: Runs,
+        folder: Path,
+        compiler: Compiler | None,
     ) -> dict[str, str]:
         """Describe the line at which the program crashes, for each of the course's scenarios."""
         crashed: list[Scenario] = []
         last_ticks = {}
+        seeds = {}  # The seed of the first run that crashed, by the scenario's path.
         for test in self._tests(submission):
             name = test.scenario.name
             ticks = [run.last_tick for run in runs[name] if run.crashed]
             if ticks and test.own is None:
                 crashed.append(test.scenario)
                 last_ticks[name] = ticks
+                number = [run.crashed for run in runs[name]].index(True) + 1
+                seeds[f"testcases/{name}.conf"] = test.get_seed(number, self._options.seed)
         if not crashed or (submission.kind == "mp2" and has_blank_mp1(files)):
             return {}
         sources = new_sandbox(folder / "sources")
@@ -464,11 +621,11 @@ class Batch:
                 sources,
                 folder / "sanitized",
                 last_ticks,
-                run,
+                partial(_run_with_seed_of_scenario, run, seeds),
                 self._options.build_limits,
                 self._options.limits,
                 self._sanitized,
-                self._compiler,
+                compiler,
                 submission.lent,
             )
         return {name: site.text for name, site in sites.items()}
@@ -487,7 +644,7 @@ class Batch:
             return [self._unbuilt(submission, built)]
         results = []
         for variant in self._list_variants(submission, kinds):
-            runs, skipped = self._run_tests(variant, folder)
+            runs, skipped = self._run_tests(_Runnable(variant, folder), self._options.runs)
             results.append(ProgramResults(variant.kind, built, runs, skipped=skipped))
         return results
 
@@ -535,20 +692,17 @@ class Batch:
         options = self._options
         return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
 
-    def _run_tests(
-        self, submission: Submission, folder: Path, driver_problem: str = ""
-    ) -> tuple[Runs, int]:
-        """Run each of the submission's scenarios repeatedly, and return (runs, skipped rounds).
+    def _run_tests(self, program: _Runnable, rounds: int) -> tuple[Runs, int]:
+        """Run each of the program's scenarios `rounds` times, and return (runs, skipped rounds).
 
         Rounds may be skipped once they cannot change the points, or if grading is cancelled.
-        `driver_problem` says why C++ cannot run the tests that need Ringscope's driver, or is "".
         """
-        tests = self._tests(submission)
-        left = self._options.runs
+        tests = self._tests(program.submission)
+        left = rounds
         if not tests:
             raise IncompleteError("the course has no test for this kind of program")
         runs = {test.scenario.name: list[ProgramRun]() for test in tests}
-        run_again = partial(self._run_again, submission, folder, driver_problem)
+        run_again = partial(self._run_again, program)
         with ThreadPoolExecutor(min(len(tests), 4 * self._jobs)) as pool:
             while True:
                 list(pool.map(run_again, tests, runs.values()))
@@ -562,20 +716,14 @@ class Batch:
         is_allowed = not self._options.all_runs
         return is_allowed and are_points_certain(runs, planned - left, planned, counted)
 
-    def _run_again(
-        self,
-        submission: Submission,
-        folder: Path,
-        driver_problem: str,
-        test: ProgramTest,
-        done: list[ProgramRun],
-    ) -> None:
+    def _run_again(self, program: _Runnable, test: ProgramTest, done: list[ProgramRun]) -> None:
         """Run a scenario once more, and append the result to `done`, the list of its earlier runs.
 
         The run is skipped if `MAX_STOPPED` earlier runs were stopped for exceeding a limit.
         """
         if sum(earlier.stopped for earlier in done) >= MAX_STOPPED:
             return
+        submission, folder, driver_problem, is_seeded, is_trial = program
         if driver_problem and test.needs_simulation:
             section = test.without_points(defects.A_PROGRAM, driver_problem)
             done.append(ProgramRun("not built", False, 0.0, section, "", ()))
@@ -591,30 +739,34 @@ class Batch:
         elif test.needs_simulation:
             work = folder / "driver" / "work"
             node = [*self._python, CPP_NODE, str(seed)]
-        elif done:
+        elif done and not is_seeded:
             self._wait(name)
         sandbox = folder / f"{name}-{number}"
         try:
             with self._supervisor.runner(folder) as run:
-                result = run_scenario(test, work, sandbox, run, options.limits, node)
-            worst = min((earlier.section.total for earlier in done), default=float("inf"))
-            if options.keep is not None and result.section.total < worst:
-                kept = options.keep / submission.name / f"{name}.log"
-                with writing_log(kept):
-                    _save_log(sandbox, kept)
-            if options.logs is not None and test.own is None and not result.stopped:
-                _save_log(sandbox, log_path(options.logs, submission.name, name, number))
+                result = run_scenario(
+                    test, work, sandbox, with_seed(run, seed), options.limits, node
+                )
+            done.append(result)
+            if not is_trial:
+                self._logs.add(submission.name, test, sandbox, done)
         finally:
             remove(sandbox)
-        done.append(result)
+
+
+def _run_with_seed_of_scenario(
+    run: Runner,
+    seeds: Mapping[str, int],
+    command: Sequence[str],
+    sandbox: Path,
+    limits: SandboxLimits,
+    printed: Path,
+) -> CommandResult:
+    """Run `command`. If it names a scenario that is in `seeds`, it gets this seed."""
+    variables = [f"{SEED_VARIABLE}={seeds[word]}" for word in command if word in seeds]
+    return run(["/usr/bin/env", *variables, *command], sandbox, limits, printed)
 
 
 def _is_cpp_store(submission: Submission) -> bool:
     has_store = submission.kind == "mp2" and SOLUTION["mp2"] in submission.files
     return has_store and not submission.is_node
-
-
-def _save_log(sandbox: Path, path: Path) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    with log_of(sandbox) as log, open(path, "wb") as kept:
-        shutil.copyfileobj(log, kept)

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from fnmatch import fnmatchcase
 from functools import cached_property
 from posixpath import basename, splitext
@@ -57,6 +57,8 @@ class StarterCode:
 class FileAccount:
     """The use of a student's files for the `grade` of the submission `work`.
 
+    `restored` has the names of the framework's files in which the student's edits were undone.
+
     Attributes:
         others: The other graded programs in the student's folder.
         sources: The student's files, by their paths in that folder.
@@ -72,6 +74,7 @@ class FileAccount:
         work: Submission,
         others: Sequence[Submission],
         starter: StarterCode,
+        restored: Collection[str] = (),
     ) -> None:
         self._starter = starter
         skeleton = starter.skeleton
@@ -93,6 +96,8 @@ class FileAccount:
             # A header in a subfolder is copied, even if the compiler does not search there.
             if "/" not in name or basename(name) not in self.not_found
         }
+        for name in restored:
+            self.used[self._paths[id(work.files[name])]] = "restored to the course's version"
         self.used_by_others = {
             self._paths[id(other.files[name])]: other.name
             for other in others

@@ -103,6 +103,7 @@ class ProgramResults(msgspec.Struct, frozen=True):
         lacks_mp1: Whether this is a key-value store without finished membership code (MP1).
         max: If the build failed, the maximum points that the submission could have earned.
         doubt: A problem for staff to look into, such as an unreadable file, or "".
+        is_unseeded: Whether the program takes no seed from Ringscope.
     """
 
     kind: Assignment | None
@@ -115,6 +116,7 @@ class ProgramResults(msgspec.Struct, frozen=True):
     lacks_mp1: bool = False
     max: int = 0
     doubt: str = ""
+    is_unseeded: bool = False
 
 
 class GradedPerson(msgspec.Struct, frozen=True):
@@ -215,7 +217,7 @@ def summarize_submission(
     """
     built = found.build
     scenarios = tuple(summarize_runs(scenario, done) for scenario, done in found.runs.items())
-    totals = _totals(found.runs, runs - found.skipped)
+    totals = list_totals(found.runs, runs - found.skipped)
     verdict = _verdict_of_checks(scenarios)
     has_passed = verdict == "pass"
     # Ringscope runs nodes itself, and an error fails a node in any scenario, even if it costs no
@@ -228,6 +230,11 @@ def summarize_submission(
     notes = [*submission.notes, *found.notes, *_crash_notes(found)]
     if len(set(totals)) > 1:
         notes.append(_describe_spread(totals, count, counted, checks))
+        if found.is_unseeded:
+            notes.append(
+                "Ringscope cannot set this program's random seed, so another grading may give "
+                "other points."
+            )
     max_points = Section.of(checks).max or found.max
     if points < max_points:
         notes += built.slips
@@ -320,7 +327,7 @@ def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun
         planned: The total number of runs planned for each scenario.
         count: Which run determines the points: the "median", "worst" or "best" one.
     """
-    totals = list(_totals(results, done))
+    totals = list(list_totals(results, done))
     full_marks = sum(runs[0].section.max for runs in results.values())
     remaining = planned - done
     lowest = _COUNTED[count](totals + [0] * remaining)
@@ -328,7 +335,8 @@ def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun
     return lowest == highest
 
 
-def _totals(results: Runs, runs: int) -> tuple[int, ...]:
+def list_totals(results: Runs, runs: int) -> tuple[int, ...]:
+    """Return the total points of each of the first `runs` rounds."""
     totals = []
     for index in range(runs):
         sections = [done[index].section for done in results.values() if index < len(done)]

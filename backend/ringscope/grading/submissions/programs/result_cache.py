@@ -12,6 +12,7 @@ from ringscope.grading.submissions.programs.program_grade import ProgramResults
 from ringscope.grading.submissions.programs.submission import Files, Submission
 from ringscope.grading.submissions.programs.workspace import files_to_copy
 from ringscope.peers.cpp.compiler import Compiler
+from ringscope.support.intake.trees import is_executable
 from ringscope.support.output import replace_file
 
 #: The decoder is created at import, because msgspec crashes if two threads decode a class for the
@@ -39,6 +40,18 @@ def compute_cache_key(
         with files[path].open() as file:
             content = file.read()
         digest.update(repr((Path(path), len(content))).encode())
+        digest.update(content)
+    return digest.hexdigest()
+
+
+def compute_work_key(submission: Submission, files: Files) -> str:
+    """Return a hash that is equal for the submissions of one batch that can share their runs."""
+    main = next(iter(submission.files)) if submission.is_node else ""
+    digest = hashlib.sha256(ascii((submission.kind, main, submission.lent)).encode())
+    for path, file in sorted(files_to_copy(files).items()):
+        with file.open() as opened:
+            content = opened.read()
+        digest.update(ascii((path, is_executable(file), len(content))).encode())
         digest.update(content)
     return digest.hexdigest()
 

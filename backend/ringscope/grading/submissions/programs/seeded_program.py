@@ -1,8 +1,6 @@
 """Build a user's C++ folder as `grade-program` does, and run it with chosen random seeds.
 
-The course's `Application` takes its seed from the clock. So `grade-program` waits a second between
-two runs, and cannot repeat a run. This module links the program with `driver/clock.cpp`, a fake
-clock that depends only on the seed.
+`seeded_clock` explains how a seed reaches the program.
 """
 
 import hashlib
@@ -47,6 +45,7 @@ from ringscope.grading.submissions.programs.sandbox import (
     SandboxLimits,
     new_sandbox,
 )
+from ringscope.grading.submissions.programs.seeded_clock import SEED_VARIABLE, SeededClock
 from ringscope.grading.submissions.programs.silent_errors import (
     COPY_HOOKS,
     SILENT_ERROR_OPTIONS,
@@ -57,9 +56,7 @@ from ringscope.grading.submissions.programs.submission import Files
 from ringscope.grading.submissions.programs.toolchain import with_compiler
 from ringscope.grading.submissions.programs.workspace import install_scenarios, write_files
 from ringscope.peers.cpp import cache
-from ringscope.peers.cpp.build import DRIVER
 from ringscope.peers.cpp.compiler import Compiler, find_compiler
-from ringscope.peers.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.peers.python.loading.sources import NodeSources
 
 #: The limits are the defaults of `grade-program`.
@@ -95,7 +92,6 @@ class SeededProgram:
         self._compiler = find_compiler()
         self.has_real_time = False
         self._caches: dict[str, ObjectCache] = {}
-        self._clocks: dict[bool, Path] = {}
         self._slots: queue.Queue[int] = queue.Queue()
         for slot in range(jobs):
             self._slots.put(slot)
@@ -109,6 +105,7 @@ class SeededProgram:
             cleanup.callback(janitor.close)
             self._sandboxes = Sandboxes(self._base, slots=self._jobs, janitor=janitor)
             cleanup.callback(self._sandboxes.close)
+            self._clock = SeededClock(self._compiler, self._sandboxes, self._base)
             self._pool = ThreadPoolExecutor(self._jobs)
             cleanup.callback(self._pool.shutdown, cancel_futures=True)
             cleanup.callback(self._sandboxes.stop)
@@ -175,7 +172,7 @@ class SeededProgram:
         """Repeat a run that has crashed, and return whether it reaches the limit on memory."""
         source = Path(__file__).with_name("failed_allocation.cpp")
         flags = ["-std=c++11", "-fPIC", "-shared", f"-DRINGSCOPE_EXIT_CODE={_NO_MEMORY_CODE}"]
-        library = self._share_compiled([source], flags, "failed_allocation.so")
+        library = self._clock.share_compiled([source], flags, "failed_allocation.so")
         run = self.run(name, seed, variables=[f"LD_PRELOAD={library}"])
         return run.ended == describe_exit(_NO_MEMORY_CODE)
 
@@ -276,35 +273,7 @@ class SeededProgram:
 
     @property
     def _with_clock(self) -> Compiler:
-        if self.has_real_time not in self._clocks:
-            self._clocks[self.has_real_time] = self._share_clock()
-        # Compilers pass a `-Wl` argument on only when they link.
-        clock = f"-Wl,{self._clocks[self.has_real_time]}"
-        return self._compiler._replace(command=[*self._compiler.command, clock])
-
-    def _share_clock(self) -> Path:
-        """Compile `driver/clock.cpp`, and return the path of its object file inside the sandbox."""
-        flags = ["-std=c++11", "-fPIC", *(["-DRINGSCOPE_REAL_TIME"] if self.has_real_time else [])]
-        sources = DRIVER / "clock.cpp", DRIVER / "system.h"
-        return self._share_compiled(sources, [*flags, "-c"], "clock.o")
-
-    def _share_compiled(self, sources: Sequence[Path], flags: Sequence[str], name: str) -> Path:
-        """Compile the first of `sources` into the file `name`, and return its path in the sandbox.
-
-        The other `sources` are the headers that the first one includes.
-        """
-        texts = [source.read_bytes() for source in sources]
-        command = [*self._compiler.command, *flags, str(sources[0])]
-        job = Job(cache.entry(self._compiler, texts, flags) / name, command)
-        try:
-            run_jobs([job], self._base)
-        except CompilerError:
-            file = sources[0].name
-            raise GraderError(f"the compiler cannot build Ringscope's file {file}") from None
-        folder = Path(tempfile.mkdtemp(prefix="compiled-", dir=self._base))
-        folder.chmod(0o755)
-        Path(shutil.copy(job.made, folder)).chmod(0o444)
-        return self._sandboxes.share(folder) / job.made.name
+        return self._clock.get_compiler(has_real_time=self.has_real_time)
 
     def _run_command(
         self,
@@ -316,7 +285,7 @@ class SeededProgram:
         make_jobs: int = 1,
         variables: Sequence[str] = (),
     ) -> CommandResult:
-        seeded = ["/usr/bin/env", f"RINGSCOPE_SEED={seed}", f"MAKEFLAGS=-j{make_jobs}"]
+        seeded = ["/usr/bin/env", f"{SEED_VARIABLE}={seed}", f"MAKEFLAGS=-j{make_jobs}"]
         seeded += [*variables, *command]
         slot = self._slots.get()
         try:

@@ -5,13 +5,11 @@ These are the skeleton (the assignment's starter code) and the staff's membershi
 
 import re
 from collections.abc import Callable, Mapping, Sequence
-from io import BytesIO
-from typing import BinaryIO, NamedTuple
 
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.submissions.programs.program import Build
 from ringscope.grading.submissions.programs.submission import SOLUTION, Files, Skeleton, Submission
-from ringscope.grading.submissions.programs.workspace import source_text
+from ringscope.grading.submissions.programs.workspace import MemoryFile, source_text
 from ringscope.peers.cpp.hand_in import SUBMITTED_FILES
 from ringscope.support.intake.files import IntakeError
 
@@ -35,17 +33,6 @@ return;
 """
 #: Without a skeleton, the staff's MP1 is tested with the framework files of this many students.
 _MAX_FRAMEWORKS = 3
-
-
-class _Source(NamedTuple):
-    content: bytes
-
-    @property
-    def size(self) -> int:
-        return len(self.content)
-
-    def open(self) -> BinaryIO:
-        return BytesIO(self.content)
 
 
 def check_assignment(
@@ -133,4 +120,4 @@ def _probe(files: Files) -> Files:
     name = SOLUTION["mp2"]
     code = source_text(files[name]) if name in files else ""
     probed = _UPDATE_RING.sub(lambda found: found[0] + _PROBE, code)
-    return {name: _Source(probed.encode())} if probed != code else {}
+    return {name: MemoryFile(probed.encode())} if probed != code else {}

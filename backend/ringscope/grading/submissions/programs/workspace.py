@@ -3,8 +3,10 @@
 import os
 import stat
 from collections.abc import Iterable, Iterator, Sequence
+from io import BytesIO
 from pathlib import Path
 from posixpath import basename
+from typing import BinaryIO, NamedTuple
 
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.submissions.programs.submission import (
@@ -31,6 +33,21 @@ _SOURCES = (".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp", ".cpp",
 
 class IncompleteError(IntakeError):
     """A submission was read successfully, but contains no program that the course accepts."""
+
+
+class MemoryFile(NamedTuple):
+    """A file that Ringscope adds to its copy of a student's folder."""
+
+    content: bytes
+
+    @property
+    def size(self) -> int:
+        """The size in bytes."""
+        return len(self.content)
+
+    def open(self) -> BinaryIO:
+        """Return a stream of the content."""
+        return BytesIO(self.content)
 
 
 def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> Files:

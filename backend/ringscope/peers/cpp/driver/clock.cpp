@@ -4,8 +4,11 @@
 //
 // With RINGSCOPE_REAL_TIME, only the start of `time` depends on the seed.
 #include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <random>
@@ -17,6 +20,30 @@ static time_t first_second() {
   static const time_t second = 1400000000 + (seed ? strtoull(seed, 0, 10) % 100000000 : 0);
   return second;
 }
+
+// Pointers can decide a run, for example as a seed or in a value that was never set. So with
+// RINGSCOPE_FIXED_ADDRESSES, the program restarts before any of the student's code has run.
+__attribute__((constructor(101))) static void fix_addresses(int, char **arguments, char **variables) {
+  if (!getenv("RINGSCOPE_FIXED_ADDRESSES")) return;
+  // The stack begins below the variables, and they contain paths. Padding gives them a fixed size.
+  char padding[16384] = {};
+  size_t used = 0;
+  for (; *variables; variables++) used += strlen(*variables) + 1 + sizeof *variables;
+  memset(padding, '.', sizeof padding - 1 - used % sizeof padding);
+  unsetenv("RINGSCOPE_FIXED_ADDRESSES");
+  setenv("RINGSCOPE_PADDING", padding, 1);
+  memset(padding, 0, sizeof padding);
+  restart_with_fixed_addresses(arguments);
+}
+
+#ifdef __linux__
+// Linux has no process id this large, so a signal to it can never reach another process.
+static pid_t seeded_pid() { return (1 << 22) + first_second() % 1000000; }
+REPLACE(pid_t, getpid, ()) { return seeded_pid(); }
+REPLACE(int, kill, (pid_t pid, int number)) {
+  return syscall(SYS_kill, pid == seeded_pid() ? syscall(SYS_getpid) : pid, number);
+}
+#endif
 
 #ifdef RINGSCOPE_REAL_TIME
 static time_t read_second() {
