@@ -5,7 +5,6 @@ each correction was entered for, and what the book has exported.
 """
 
 import csv
-import html
 import json
 import os
 import re
@@ -65,8 +64,6 @@ _Count = Annotated[int, msgspec.Meta(ge=1)]
 _RULES = re.compile(
     r'<p class="faint">The grade is based on (?:the (\w+) of )?.*? are from edition ([\w-]+)'
 )
-_REPLACED_LINE = re.compile(r">This replaces \d+ grades? in \w+: (.*)")
-_REPLACED_GRADE = re.compile(r"\((\d+)\)(?: in [^;]*?)? from ([^;]+?) to ")
 
 
 class _Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, rename=OPTION_NAMES):
@@ -367,14 +364,11 @@ def recover_options(folder: Path) -> dict[str, str]:
 
 def recover_memory(folder: Path, grading: EarlierGrading) -> GradingMemory:
     """Return who had submitted work, and what the tables in `folder` send to a platform."""
-    # The overview lists the values that the platform had, and that the table was to replace.
-    line = _REPLACED_LINE.search(html.unescape(_read(folder / "index.html")))
-    found = dict(_REPLACED_GRADE.findall(line[1])) if line else {}
     kinds = sorted(grading.maxima)
     sent: dict[str, dict[str, SentGrade]] = {}
 
     def add(column: str, student_id: str, cell: str) -> None:
-        sent.setdefault(column, {})[student_id] = SentGrade(cell, found=found.get(student_id, ""))
+        sent.setdefault(column, {})[student_id] = SentGrade(cell, found="")
 
     canvas = _read_table(folder / "canvas.csv")
     for row in canvas[1:]:

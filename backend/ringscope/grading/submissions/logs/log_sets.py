@@ -290,7 +290,9 @@ class Finder:
             owner = min(sorted(names[key]), key=len) if is_class else ""
             for attempt in _list_attempts(parts):
                 sets += _Attempt(attempt, owner, is_course).build_sets(self._scenario, self._kinds)
-        return LogClass(sets, inventory if self.inventory else None, self._roster)
+        return LogClass(
+            _with_distinct_paths(sets), inventory if self.inventory else None, self._roster
+        )
 
     def _identify_students(self) -> dict[tuple[Path, Student], Student]:
         submissions = []
@@ -324,19 +326,26 @@ def _list_attempts(folders: Sequence[LogFolder]) -> list[list[LogFolder]]:
             paths = tuple(folder.path for folder in attempt)
             attempts[paths] = attempt
             numbers[paths].append(number)
-
-    # One folder can be part of several attempts, whose grades must not share a path.
-    taken = set[str]()
-    newest_first = sorted(attempts, key=lambda paths: numbers[paths][-1], reverse=True)
-    for paths in newest_first:
-        hand_ins = tuple(numbers[paths])
-        suffix = "" if taken.isdisjoint(paths) else f" (hand-in {hand_ins[-1]})"
-        taken.update(paths)
-        attempts[paths] = [
-            part._replace(path=part.path + suffix, student=part.student._replace(hand_ins=hand_ins))
-            for part in attempts[paths]
+    return [
+        [
+            part._replace(student=part.student._replace(hand_ins=tuple(numbers[paths])))
+            for part in parts
         ]
-    return [attempts[paths] for paths in newest_first]
+        for paths, parts in attempts.items()
+    ]
+
+
+def _with_distinct_paths(sets: Sequence[LogSet]) -> list[LogSet]:
+    """Reports identify a grade by its path, so an earlier hand-in's path gets that number."""
+    newest: dict[str, int] = defaultdict(int)
+    for found in sets:
+        newest[found.path] = max((newest[found.path], *found.student.hand_ins))
+    distinct = []
+    for found in sets:
+        number = max(found.student.hand_ins, default=0)
+        suffix = f" (hand-in {number})" if number < newest[found.path] else ""
+        distinct.append(replace(found, path=found.path + suffix))
+    return distinct
 
 
 def _group_distinct(folders: Sequence[LogFolder]) -> list[list[LogFolder]]:
