@@ -152,7 +152,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
                     f"{sheet.maxima[kind]}. If that is a mistake, check the tests and the edition."
                 )
         reported = sheet.hand_ins[added - 1].changes if added else ()
-        known = {(change.student, change.assignment) for change in reported}
+        known = {(c.student, c.assignment) for c in reported if c.before is not None}
         changes = [c for c in self._list_changes(sheet) if (c.student, c.assignment) not in known]
         if changes:
             listed = "; ".join(change.describe() for change in changes)

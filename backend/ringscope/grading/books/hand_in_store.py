@@ -177,7 +177,7 @@ class HandInStore:
         taken: set[str] = set()
         for attempt in _without_renamed(attempts, numbers, roster):
             hand_ins = sorted(set(numbers[attempt.identity]))
-            if self._is_forgotten(attempt) and not attempt.student.attempt:
+            if self._is_forgotten(attempt):
                 hand_ins.insert(0, 0)
             submissions += self._load(attempt, tuple(hand_ins), taken)
         platforms = dict.fromkeys(work.student.platform for work in submissions)
@@ -185,7 +185,8 @@ class HandInStore:
         return FoundClass(submissions, Inventory(list(filter(None, platforms)), unassigned), roster)
 
     def _is_forgotten(self, attempt: Attempt) -> bool:
-        return (attempt.student.name, attempt.digest) in self._list.forgotten
+        student = attempt.student
+        return not student.attempt and (student.name, attempt.digest) in self._list.forgotten
 
     def _load(
         self, attempt: Attempt, hand_ins: tuple[int, ...], taken: set[str]
