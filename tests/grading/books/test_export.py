@@ -56,9 +56,9 @@ def table_of(sheet):
     return table
 
 
-def export(*gradings, **choices):
+def export(*gradings, after=None, **choices):
     """Grade Ann for each pair of her points and her grade in Canvas, and return the last sheet."""
-    sheet = None
+    sheet = after
     for points, existing in gradings:
         roster = canvas({MP2: existing})
         sheet = sheet_of(work_of(ANN, points), roster=roster, after=sheet, **choices)
@@ -76,33 +76,72 @@ def test_tables_have_the_columns_that_the_platforms_import():
 
 
 @pytest.mark.parametrize(("gradings", "cells"), [
-    pytest.param([(60, "40")], ["60"], id="never graded before"),
-    pytest.param([(60, "40"), (60, "40.00")], ["60"], id="not imported yet"),
-    pytest.param([(60, ""), (60, "60.00")], ["60"], id="imported"),
+    pytest.param([(60, "40")], [], id="entered by staff"),
+    pytest.param([(60, "40"), (60, "40.00")], [], id="entered by staff, graded twice"),
+    pytest.param([(60, "40"), (70, "40")], [], id="entered by staff, changed here"),
+    pytest.param([(60, "60.00")], [], id="equal"),
+    pytest.param([(60, ""), (60, "")], ["60"], id="not imported yet"),
+    pytest.param([(60, ""), (60, "60.00")], [], id="imported"),
     pytest.param([(60, ""), (70, "60")], ["70"], id="changed here"),
     pytest.param([(60, ""), (70, ""), (80, "60")], ["80"], id="an older table was imported"),
     pytest.param([(60, ""), (70, "60"), (70, "60")], ["70"], id="the update is not imported yet"),
+    pytest.param([(60, ""), (70, "60"), (60, "60")], ["60"], id="changed back here, same roster"),
     pytest.param([(60, ""), (60, "40")], [], id="changed there"),
     pytest.param([(60, ""), (60, "40"), (60, "40")], [], id="changed there, graded twice"),
     pytest.param([(60, ""), (60, "40"), (60, "")], [], id="changed there, then an older roster"),
     pytest.param([(60, ""), (60, "60"), (60, "")], [], id="deleted there"),
-    pytest.param([(60, "40"), (60, "60"), (60, "40")], [], id="changed back there"),
-    pytest.param([(60, ""), (70, "40")], ["70"], id="changed in both"),
-    pytest.param([(60, ""), (70, "40"), (70, "40")], ["70"], id="changed in both, graded twice"),
-    pytest.param([(60, ""), (60, "40"), (70, "40")], ["70"], id="changed there, then here"),
-    pytest.param([(60, ""), (60, "60"), (60, "EX")], ["EX"], id="excused there"),
+    pytest.param([(60, ""), (70, "40")], [], id="changed in both"),
+    pytest.param([(60, ""), (70, "40"), (70, "40")], [], id="changed in both, graded twice"),
+    pytest.param([(60, ""), (60, "40"), (70, "40")], [], id="changed there, then here"),
+    pytest.param([(60, ""), (60, "60"), (60, "EX")], [], id="excused there"),
     pytest.param([(60, ""), (60, "60"), (60, "EX"), (60, "")], ["60"], id="no longer excused"),
 ])  # fmt: skip
-def test_grade_changed_on_the_platform_stays_unless_ours_has_changed_too(gradings, cells):
+def test_table_only_fills_an_empty_cell_or_changes_a_grade_of_this_book(gradings, cells):
     assert cells_of(export(*gradings)) == cells
+
+
+def test_table_has_no_row_for_an_equal_grade_or_for_a_grade_that_staff_have_entered():
+    students = [
+        Enrolled(who.name, who.id, grades={MP2: grade})
+        for who, grade in ((ANN, "90"), (BOB, "80"), (CY, ""))
+    ]
+    works = work_of(ANN, 90), work_of(BOB, 58), work_of(CY, 58)
+    sheet = sheet_of(*works, roster=Roster(students, "Canvas", {MP2: "90"}))
+    assert write(sheet)[1:] == [["Cy", "3", "", "58"]]
+    table = table_of(sheet)
+    assert [(grade.before, grade.after) for grade in table.kept] == [("80", "58")]
+    assert "leaves out 1 student whose grade in Canvas does not change" in table.routine[0]
+
+
+@pytest.mark.parametrize(("existing", "rows"), [("", 1), ("60.00", 0), ("40.00", 0)])
+def test_table_for_moodle_also_leaves_out_equal_grades_and_those_of_staff(existing, rows):
+    sheet = sheet_of(work_of(ANN_IN_MOODLE, 60), roster=moodle(grades={"Grade": existing}))
+    assert len(write(sheet, "moodle")[1:]) == rows
+
+
+@pytest.mark.parametrize(("later", "cells"), [
+    pytest.param([], ["60"], id="decided"),
+    pytest.param([(60, "40.00"), (60, "40")], ["60"], id="not imported yet"),
+    pytest.param([(70, "40")], ["70"], id="changed here"),
+    pytest.param([(60, "45")], [], id="changed there again"),
+    pytest.param([(60, "60"), (60, "40")], [], id="imported, and changed back there"),
+])  # fmt: skip
+@pytest.mark.parametrize("earlier", [[], [(60, ""), (60, "40")]])
+def test_decision_to_replace_grades_covers_only_the_values_of_that_roster(earlier, later, cells):
+    decided = export((60, "40"), after=export(*earlier), replaces_grades=True)
+    assert cells_of(export(*later, after=decided)) == cells
+
+
+def test_decision_to_replace_grades_ends_no_excuse():
+    assert cells_of(export((60, "EX"), replaces_grades=True)) == []
 
 
 def test_staff_are_told_which_grades_stay_and_which_are_replaced():
     kept = table_of(export((60, ""), (60, "40")))
-    assert "leaves them out: Ann (1) has 40, not 60." in kept.notes[0]
+    assert "not from this grade book: Ann (1) has 40, not 60." in kept.notes[0]
     assert not kept.changes
-    replaced = table_of(export((60, ""), (70, "40")))
-    assert replaced.notes[0].startswith("Warning: this replaces 1 grade in Canvas")
+    replaced = table_of(export((70, "40"), replaces_grades=True))
+    assert replaced.notes[0].startswith("As you have decided, this replaces 1 grade in Canvas")
     assert "Ann (1) from 40 to 70." in replaced.notes[0]
     updated = table_of(export((60, ""), (70, "60")))
     assert updated.notes == []
@@ -160,21 +199,21 @@ def test_renamed_column_is_recognised_by_its_id():
     assert cells_of(sheet) == []
 
 
-@pytest.mark.parametrize(("grade_of_bob", "cells"), [("50", []), ("10", ["60"])])
+@pytest.mark.parametrize(("grade_of_bob", "cells"), [("50", ["70"]), ("10", [])])
 def test_table_without_a_roster_went_into_the_column_with_half_of_its_grades(grade_of_bob, cells):
-    works = work_of(ANN, 60), work_of(BOB, 50)
+    first = sheet_of(work_of(ANN, 60), work_of(BOB, 50), work_of(CY, 40))
     students = [
-        Enrolled("Ann", "1", grades={MP2: "40"}),
+        Enrolled("Ann", "1", grades={MP2: "60"}),
         Enrolled("Bob", "2", grades={MP2: grade_of_bob}),
     ]
     roster = Roster(students, "Canvas", {MP2: "90"})
-    assert cells_of(sheet_of(*works, roster=roster, after=sheet_of(*works))) == cells
+    assert cells_of(sheet_of(work_of(ANN, 70), roster=roster, after=first)) == cells
 
 
-def test_points_of_mp1_in_the_column_of_mp2_are_not_a_change_by_staff():
+def test_points_of_mp1_in_the_column_of_mp2_are_replaced_only_after_a_decision():
     mistake = sheet_of(BOTH[0], roster=canvas({MP2: "60"}), columns=[MP2], after=export((60, "")))
-    assert cells_of(sheet_of(BOTH[1], roster=canvas({MP2: "30"}), after=mistake)) == ["60"]
-    assert cells_of(sheet_of(BOTH[1], roster=canvas({MP2: "31"}), after=mistake)) == []
+    assert cells_of(export((60, "30"), after=mistake)) == []
+    assert cells_of(export((60, "30"), after=mistake, replaces_grades=True)) == ["60"]
 
 
 @pytest.mark.parametrize(("existing", "cells"), [("20", ["25"]), ("21", [])])
@@ -187,7 +226,7 @@ def test_older_release_may_have_sent_the_points_before_the_correction(existing, 
 
 def test_excused_student_stays_excused_unless_a_correction_gives_points():
     excused = export((60, "EX"))
-    assert cells_of(excused) == ["EX"]
+    assert cells_of(excused) == []
     assert table_of(excused).remarks[-1].endswith("stay excused: Ann.")
     corrected = export((60, "EX"), corrections=[Correction("Ann", 50, "seen")])
     assert cells_of(corrected) == ["50"]
@@ -376,12 +415,6 @@ def test_moodle_table_without_a_worksheet_warns_about_groups():
 def test_points_before_a_correction_are_a_change_by_staff_if_we_never_sent_them():
     corrections = [Correction("Ann", 50, "seen")]
     assert cells_of(export((40, ""), (40, "40"), corrections=corrections)) == []
-
-
-def test_grade_in_a_column_without_an_id_is_never_taken_for_the_other_assignment():
-    first = sheet_of(*BOTH, roster=canvas({"MP1": "", "MP2": ""}))
-    sheet = sheet_of(BOTH[1], roster=canvas({"MP1": "", "MP2": "30"}), after=first)
-    assert cells_of(sheet) == []
 
 
 @pytest.mark.parametrize(("before", "after", "is_same"), [

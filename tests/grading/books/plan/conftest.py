@@ -1,4 +1,4 @@
-"""Grade books are searched from the current folder, so each test gets its own."""
+"""Grade books are begun in the current folder, so each test gets its own."""
 
 import pytest
 

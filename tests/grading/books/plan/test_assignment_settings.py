@@ -1,4 +1,4 @@
-"""The settings at the top of a class report, and the warnings about them."""
+"""The settings at the top of a class report."""
 
 import pytest
 from msgspec.structs import replace
@@ -10,42 +10,6 @@ STORE = AssignmentSettings(
     "programs", ["mp2"], {"mp2": 90}, "starter", "tests.toml",
     edition="2023", count="median", has_staff_mp1=False,
 )  # fmt: skip
-
-
-@pytest.mark.parametrize(("fields", "changes"), [
-    ({"logs": True}, ["programs or logs"]),
-    ({"work": "logs", "edition": "2015"}, ["programs or logs"]),
-    ({"maxima": {"mp2": 100}}, ["maximum"]),
-    ({"maxima": {"mp1": 90, "mp2": 80}}, ["maximum"]),
-    ({"maxima": {"mp1": 80}}, []),
-    ({"skeleton": ""}, ["skeleton"]),
-    ({"tests": ""}, ["tests"]),
-    ({"skeleton": "renamed", "tests": "renamed.toml"}, []),
-    ({"attempt": "best"}, ["attempt"]),
-    ({"language": "python"}, ["language"]),
-    ({"edition": "2015"}, ["edition"]),
-    ({"count": "best"}, ["count"]),
-    ({"has_staff_mp1": True}, ["staff MP1"]),
-    ({"edition": None, "count": None, "has_staff_mp1": None}, []),
-])  # fmt: skip
-def test_setting_has_changed_if_both_values_are_known_and_can_affect_points(fields, changes):
-    other = replace(STORE, **fields)
-    assert other.list_changes(STORE) == changes
-    assert STORE.list_changes(other) == changes
-
-
-def test_missing_skeleton_is_a_warning_only_if_students_may_submit_cpp():
-    for language in "auto", "cpp", "any":
-        [warning] = replace(PROGRAMS, language=language).warnings
-        assert "no skeleton" in warning
-    for fields in {"work": "logs"}, {"skeleton": "starter"}, {"language": "python"}:
-        assert replace(PROGRAMS, **fields).warnings == []
-
-
-def test_changed_settings_are_the_first_warning():
-    [warning] = replace(STORE, changed=["count", "tests"]).warnings
-    assert "(count, tests)" in warning
-    assert replace(PROGRAMS, changed=["count", "tests"]).warnings == [warning, *PROGRAMS.warnings]
 
 
 def test_description_states_each_setting():

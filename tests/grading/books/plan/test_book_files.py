@@ -5,7 +5,7 @@ import tomllib
 from pathlib import Path
 
 import pytest
-from tests.grading.books.plan.examples import MP1, MP2, save_book, with_corrections, write
+from tests.grading.books.plan.examples import MP1, MP2, save_book, write
 
 from ringscope.grading.books.corrections import Correction
 from ringscope.grading.books.stored_book import StoredBook
@@ -69,13 +69,6 @@ def test_lost_roster_without_a_copy_is_an_error():
         book.get_missing_options([])
 
 
-def test_repeated_command_with_a_new_correction_is_compared_with_the_last_corrections():
-    first = Correction("ann", 70, "seen", "mp2", 90)
-    second = Correction("bob", 70, "seen", "mp2", 90)
-    book = save_book(BOOK, with_corrections(MP2, first))
-    assert book.find_baseline(with_corrections(MP2, first, second)).corrections == [first]
-
-
 def test_old_book_knows_the_members_of_a_group_and_ignores_superseded_points():
     group = {"student": "class/team", "members": [{"name": "ann", "id": "1", "platform": "Canvas"}]}
     grading = recover(group, group | {"points": 10, "is_superseded": True}).grading
@@ -92,4 +85,3 @@ def test_old_book_has_the_highest_maximum_of_each_known_assignment():
 def test_old_correction_names_a_student_without_an_id_and_may_lack_a_maximum():
     book = recover({"max": 0, "notes": ["Corrected by staff"]})
     assert book.grading.corrections == [Correction("ann", 60, "Corrected by staff", "mp2")]
-    assert book.find_baseline(MP2) == book.grading

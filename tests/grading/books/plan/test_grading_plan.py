@@ -1,5 +1,6 @@
 """What `grade-program` grades, and for which book: "Grade through a term" in the manual."""
 
+import shutil
 from pathlib import Path
 
 import pytest
@@ -24,12 +25,10 @@ from tests.grading.books.plan.examples import (
 
 from ringscope.grading.books.book_choice import UnclearBookError
 from ringscope.grading.books.corrections import Correction
-from ringscope.grading.books.grading_plan import GradingPlan, list_exposed_secrets
-from ringscope.grading.books.nearby_books import NearbyBooks
+from ringscope.grading.books.grading_plan import GradingPlan
 from ringscope.grading.books.stored_book import StoredBook
 from ringscope.grading.students.roster import read_roster
-from ringscope.grading.submissions.programs.own_tests import OwnTest, OwnTests
-from ringscope.grading.submissions.programs.submission import FoundClass, Submission
+from ringscope.grading.submissions.programs.submission import FoundClass, StudentFolder, Submission
 from ringscope.support.intake.files import DiskFile, IntakeError
 from ringscope.support.intake.trees import Student
 
@@ -39,7 +38,6 @@ BOOK = Path("class-grades")
 CANVAS_ROSTER = "Student,ID,Section,Store (3)\nPoints Possible,,,90\nann,1,A,\nbob,2,A,\n"
 #: This script does not look at the program's exit status, so it means the edition 2015.
 SCRIPT = "./Application\ngrep 'create success|delete success|read success|update success' dbg.log"
-CORRECTED = with_corrections(MP2, Correction("ann", 70, "seen", "mp2", 90))
 
 
 def write_class(kind="mp2", names=("ann", "bob"), folder="class"):
@@ -54,7 +52,15 @@ def give_class(monkeypatch):
     def give(kind="mp2", names=("ann", "bob")):
         files = {f"{kind.upper()}Node.cpp": DiskFile(write("source"))}
         works = [
-            Submission(name, Path("class", name), Student(name, "", ""), files, kind, digest=name)
+            Submission(
+                name,
+                Path("class", name),
+                Student(name, "", ""),
+                files,
+                kind,
+                home=StudentFolder(files),
+                digest=name,
+            )
             for name in names
         ]
 
@@ -74,7 +80,14 @@ def plan_of(*folders, **typed):
 def save(plan, sheet):
     # A command creates this folder before the runs.
     plan.book.results.mkdir(parents=True, exist_ok=True)
-    plan.save(sheet)
+    plan.save(sheet, [])
+
+
+def list_notes(plan):
+    """Return the plan's own notes, if Ann and Bob earn 60 points."""
+    grades = [program_of(student, 60, name=student.name) for student in (ANN, BOB)]
+    book = plan.make_book(grades, plan.options)
+    return [*book.notes, *book.routine]
 
 
 def names_in(plan):
@@ -87,7 +100,7 @@ def names_in(plan):
 def test_one_student_is_no_class_and_has_no_book(give_class):
     give_class(names=["ann"])
     plan = plan_of()
-    assert (plan.is_class, plan.students, plan.book) == (False, 1, None)
+    assert (plan.is_class, plan.found.students, plan.book) == (False, 1, None)
     assert (plan.heading, plan.is_notable) == ([], False)
     assert plan.prepare_batch(None, writes_book=True).results is None
 
@@ -95,13 +108,12 @@ def test_one_student_is_no_class_and_has_no_book(give_class):
 def test_two_students_are_a_class_whose_book_is_named_after_the_input():
     write_class()
     plan = plan_of()
-    assert (plan.is_class, plan.students, plan.book.folder) == (True, 2, BOOK)
+    assert (plan.is_class, plan.found.students, plan.book.folder) == (True, 2, BOOK)
     assert not plan.is_notable
     assert plan.is_each_grade_final
-    assert list(plan.list_notes()) == []
-    assignment, warning = plan.heading
+    assert list_notes(plan) == []
+    [assignment] = plan.heading
     assert "MP2 (90 points)" in assignment
-    assert "no skeleton" in warning
 
 
 def test_one_student_with_a_roster_is_a_class_unless_the_command_names_the_student():
@@ -110,32 +122,20 @@ def test_one_student_with_a_roster_is_a_class_unless_the_command_names_the_stude
     plan = plan_of(roster=roster)
     assert plan.is_class
     assert plan.is_notable
-    named = plan_of(roster=roster, student="ann")
-    assert (named.is_class, named.check_result(MP2)) == (False, [])
+    assert not plan_of(roster=roster, student="ann").is_class
 
 
 def test_download_of_a_platform_with_one_student_is_a_class():
     write("class/ann_101_5001_MP2Node.cpp")
     write("class/ann_101_5001_Makefile")
     plan = plan_of()
-    assert (plan.students, plan.is_class, plan.is_notable) == (1, True, True)
+    assert (plan.found.students, plan.is_class, plan.is_notable) == (1, True, True)
 
 
 def test_grade_is_not_final_if_the_student_has_a_second_submission():
     write_program("class/ann/mp1", "mp1")
     write_program("class/ann/mp2")
     assert not plan_of(student="ann").is_each_grade_final
-
-
-def test_one_student_is_not_compared_with_the_books_of_a_class(give_class):
-    give_class(names=["ann"])
-    save_book("older-grades", CORRECTED, "ann,,70,seen", count="best")
-    NearbyBooks([Path("class")]).save_receipt(CORRECTED)
-    plan = plan_of(corrections=write_table())
-    book = plan.make_book([program_of(ANN, 10)], plan.options)
-    assert (list(book.notes), list(book.routine), book.memory.sent) == ([], [], {})
-    plan.save_receipt(MP1)
-    assert len(list(Path(".ringscope-grading").iterdir())) == 1
 
 
 # --- Options --------------------------------------------------------------------------------------
@@ -180,10 +180,10 @@ def test_own_test_for_nodes_allows_nodes_unless_staff_choose_the_language(give_c
 def test_book_supplies_only_the_options_that_staff_leave_out(give_class):
     give_class()
     save_book(BOOK, MP2, count="best", attempt="best", edition="2023")
-    plan = plan_of(attempt="last")
+    plan = plan_of(book=BOOK, attempt="last")
     assert (plan.command.count, plan.options.counted) == ("best", "best")
     assert plan.command.attempt == "last"
-    [note] = plan.list_notes()
+    [note] = list_notes(plan)
     assert note.startswith("Using --count from")
 
 
@@ -195,32 +195,32 @@ def test_edition_is_the_typed_one_or_else_the_books_or_else_that_of_the_script(g
     settings = plan_of(skeleton=skeleton, edition="2023").settings
     assert (settings.edition, settings.script_edition) == ("2023", "2015")
     save_book(BOOK, MP2, edition="2023")
-    assert plan_of(skeleton=skeleton).options.edition == "2023"
+    assert plan_of(book=BOOK, skeleton=skeleton).options.edition == "2023"
 
 
 def test_skeleton_of_the_book_finds_students_who_submit_only_their_node_files():
     write("class/ann/MP2Node.cpp")
     write("class/bob/MP2Node.cpp")
-    skeleton = write_program("starter")
-    BOOK.mkdir()
-    save_book("class-mp2-grades", MP2, skeleton=skeleton)
+    save(plan_of(skeleton=write_program("starter")), MP2)
     assert names_in(plan_of()) == ["ann", "bob"]
-    Path("class-mp2-grades").rename("chosen")
-    assert names_in(plan_of(book=Path("chosen"))) == ["ann", "bob"]
+    write("class/cy/MP2Node.cpp")
+    with pytest.raises(UnclearBookError):
+        plan_of()
+    assert names_in(plan_of(book=BOOK)) == ["ann", "bob", "cy"]
 
 
 def test_moved_skeleton_is_named_if_the_students_cannot_be_found_without_it():
     write("class/ann/MP2Node.cpp")
     save_book(BOOK, MP2, skeleton=Path("lost"))
     with pytest.raises(IntakeError, match=r"lost does not exist any more.*--skeleton"):
-        plan_of()
-    assert names_in(plan_of(skeleton=write_program("moved"))) == ["ann"]
+        plan_of(book=BOOK)
+    assert names_in(plan_of(book=BOOK, skeleton=write_program("moved"))) == ["ann"]
 
 
 def test_roster_of_the_book_is_applied_to_the_submissions(give_class):
     give_class()
     save_book(BOOK, MP2, roster=write("roster.txt", "ann\nbob\ncy\n"))
-    assert plan_of().found.inventory.missing == ["cy"]
+    assert plan_of(book=BOOK).found.inventory.missing == ["cy"]
 
 
 @pytest.mark.parametrize(("stored", "skeleton", "kind"), [
@@ -232,7 +232,7 @@ def test_skeleton_may_choose_the_other_assignment_of_a_book_of_both(
     give_class()
     save_book(BOOK, BOTH, kind=stored)
     typed = {"skeleton": write_program("starter", skeleton)} if skeleton else {}
-    assert plan_of(**typed).command.kind == kind
+    assert plan_of(book=BOOK, **typed).command.kind == kind
 
 
 def test_book_of_both_assignments_keeps_its_kind_with_a_skeleton_of_both(give_class):
@@ -240,7 +240,7 @@ def test_book_of_both_assignments_keeps_its_kind_with_a_skeleton_of_both(give_cl
     write_program("starter/mp1", "mp1")
     write_program("starter/mp2")
     save_book(BOOK, BOTH, kind="both")
-    assert plan_of(skeleton=Path("starter")).command.kind == "both"
+    assert plan_of(book=BOOK, skeleton=Path("starter")).command.kind == "both"
 
 
 @pytest.mark.parametrize(("last", "typed", "is_used"), [
@@ -256,37 +256,60 @@ def test_book_supplies_the_column_and_stores_it_with_its_assignment(give_class):
     give_class()
     roster = write("roster.csv", CANVAS_ROSTER)
     save_book(BOOK, MP2, columns=("Store",))
-    plan = plan_of(roster=roster)
+    plan = plan_of(book=BOOK, roster=roster)
     assert plan.choices.columns == ["mp2=Store"]
-    plan.save(replace(MP2, choices=plan.choices))
+    save(plan, replace(MP2, choices=plan.choices))
     assert StoredBook(BOOK).options["columns"] == ("mp2=Store",)
     with pytest.raises(IntakeError, match="Quiz"):
-        plan_of(roster=roster, columns=["Quiz"])
+        plan_of(book=BOOK, roster=roster, columns=["Quiz"])
 
 
 # --- The choice of the book -----------------------------------------------------------------------
 
 
-def test_next_assignment_gets_a_new_book_and_a_note_about_the_old_one(give_class):
+def test_next_assignment_and_another_name_of_the_download_begin_a_new_book(give_class):
     give_class()
     save_book(BOOK, MP1)
-    plan = plan_of()
-    assert plan.book.folder == Path("class-mp2-grades")
-    [note] = plan.list_notes()
-    assert note.startswith("class-grades is the grade book of another")
-    assert list(plan_of(book=Path("chosen")).list_notes()) == []
+    assert plan_of().book.folder == Path("class-mp2-grades")
+    save(plan_of(), MP2)
+    assert plan_of("class (1)").book.folder == Path("class (1)-grades")
 
 
-def test_folder_without_a_grading_is_not_called_the_book_of_another_assignment(give_class):
+@pytest.mark.parametrize("names", [["ann", "bob"], ["ann"]])
+def test_book_that_has_all_work_of_the_command_is_continued(give_class, names):
     give_class()
-    save_book(BOOK, MP2)
-    Path("class-new-grades").mkdir()
-    assert list(plan_of().list_notes()) == []
+    save(plan_of(), MP2)
+    give_class(names=names)
+    plan = plan_of()
+    assert (plan.book.folder, names_in(plan)) == (BOOK, ["ann", "bob"])
+
+
+def test_second_hand_in_in_the_same_folder_stops_until_staff_choose_the_book():
+    write_class(names=["ann", "bob", "cy"])
+    save(plan_of(), MP2)
+    shutil.rmtree("class/cy")
+    for name in "ann", "bob":
+        write(f"class/{name}/MP2Node.cpp", f"// The final version of {name}\n")
+    with pytest.raises(UnclearBookError) as raised:
+        plan_of()
+    assert (raised.value.books, raised.value.new_book) == ([BOOK], Path("class-mp2-grades"))
+    assert names_in(plan_of(book=raised.value.new_book)) == ["ann", "bob"]
+    assert set(names_in(plan_of(book=BOOK))) == {"ann", "bob", "cy"}
+
+
+def test_command_stops_if_two_books_have_its_work(give_class):
+    give_class()
+    books = [BOOK, Path("class-mp2-grades")]
+    for book in books:
+        save(plan_of(book=book), MP2)
+    with pytest.raises(UnclearBookError) as raised:
+        plan_of()
+    assert raised.value.books == books
 
 
 def test_command_stops_if_it_names_the_book_of_another_assignment(give_class):
     give_class()
-    save_book(BOOK, MP1, kind="mp1")
+    save_book(BOOK, MP1)
     with pytest.raises(IntakeError, match="is the grade book of MP1"):
         plan_of(book=BOOK)
 
@@ -294,16 +317,17 @@ def test_command_stops_if_it_names_the_book_of_another_assignment(give_class):
 def test_command_stops_if_only_the_runs_show_another_assignment(give_class):
     give_class()
     save_book(BOOK, MP2)
+    plan = plan_of(book=BOOK)
     with pytest.raises(IntakeError, match="is the grade book of MP2"):
-        plan_of().check_result(MP1)
+        plan.make_book([program_of(ANN, 60, "mp1", name="ann")], plan.options)
 
 
 def test_download_of_the_next_assignment_replaces_the_earlier_work_only_with_regrade(give_class):
     give_class()
-    StoredBook(BOOK).save_record(MP1, submitted=["mp1"])
+    save_book(BOOK, MP1, kind="mp1").save_record(MP1, submitted=["mp1"])
     with pytest.raises(IntakeError, match=r"look like MP2, but .* as MP1"):
-        plan_of(kind="mp1")
-    assert plan_of(kind="mp1", regrade=True).book.folder == BOOK
+        plan_of(book=BOOK)
+    assert plan_of(book=BOOK, regrade=True).book.folder == BOOK
 
 
 @pytest.mark.parametrize(("before", "kind"), [([], "mp1"), (["mp2"], "mp1"), (["mp1"], "mp2")])
@@ -312,14 +336,14 @@ def test_download_is_accepted_if_it_looks_like_the_earlier_or_the_graded_work(
 ):
     give_class()
     StoredBook(BOOK).save_record(BOTH, submitted=before)
-    assert plan_of(kind=kind).book.folder == BOOK
+    assert names_in(plan_of(book=BOOK, kind=kind)) == ["ann", "bob"]
 
 
 def test_download_is_accepted_if_its_files_show_no_assignment():
     write("class/ann/Makefile")
     write("class/bob/Makefile")
     StoredBook(BOOK).save_record(MP1, submitted=["mp1"])
-    assert plan_of(kind="mp1").book.folder == BOOK
+    assert names_in(plan_of(book=BOOK, kind="mp1")) == ["ann", "bob"]
 
 
 def test_broken_download_stops_the_command_only_if_students_are_missing():
@@ -328,7 +352,7 @@ def test_broken_download_stops_the_command_only_if_students_are_missing():
     with pytest.raises(IntakeError, match="Download the submissions again"):
         plan_of("class.zip", book=BOOK)
     write_class()
-    assert plan_of("class", "class.zip").book.folder == BOOK
+    assert {"ann", "bob"} < set(names_in(plan_of("class", "class.zip", book=BOOK)))
 
 
 def test_broken_archive_of_one_student_is_no_broken_download():
@@ -345,40 +369,11 @@ def test_typed_table_overrides_the_book_but_a_stored_table_does_not(give_class):
     give_class()
     table = write_table("ann,,20,seen")
     save_book(BOOK, MP2, "ann,,10,seen", corrections=table)
-    assert [row.points for row in plan_of().choices.corrections] == [20, 10]
-    plan = plan_of(corrections=table)
+    assert [row.points for row in plan_of(book=BOOK).choices.corrections] == [20, 10]
+    plan = plan_of(book=BOOK, corrections=table)
     assert [row.points for row in plan.choices.corrections] == [10, 20]
     assert plan.is_notable
     assert not plan.is_each_grade_final
-
-
-def test_corrections_of_another_book_stop_the_command_unless_staff_choose_the_book(give_class):
-    give_class()
-    save_book("older-grades", MP2, "ann,,70,seen")
-    with pytest.raises(UnclearBookError) as raised:
-        plan_of()
-    assert (raised.value.books, raised.value.new_book) == ([Path("older-grades")], BOOK)
-    plan = plan_of(book=BOOK)
-    [warning] = plan.check_result(MP2)
-    assert warning.startswith("Warning: the grade book older-grades has corrections")
-    [warning] = plan.check_result(with_corrections(MP2, Correction("ann", 75, "seen")))
-    assert "is 75 here, but 70" in warning
-
-
-def test_correction_in_the_book_of_another_assignment_must_be_moved(give_class):
-    give_class()
-    save_book("older-grades", MP1, "ann,mp2,70,seen")
-    with pytest.raises(IntakeError, match="To keep them, move them to class-grades"):
-        plan_of()
-
-
-def test_correction_that_was_copied_from_the_other_assignment_gets_a_warning(give_class):
-    give_class()
-    save_book("older-grades", with_corrections(MP1, Correction("ann", 70, "late")))
-    save_book(BOOK, MP2, "ann,,70,late")
-    plan = plan_of()
-    [warning] = plan.check_result(replace(MP2, choices=plan.choices))
-    assert "are the same as for the other assignment" in warning
 
 
 # --- The batch ------------------------------------------------------------------------------------
@@ -404,7 +399,7 @@ def test_runs_are_skipped_only_for_a_class_without_a_chosen_number_of_runs(give_
     assert plan_of(book=BOOK).prepare_batch(None, writes_book=True).all_runs
     give_class()
     save_book(BOOK, MP2, runs=3)
-    assert plan_of().prepare_batch(None, writes_book=True).all_runs
+    assert plan_of(book=BOOK).prepare_batch(None, writes_book=True).all_runs
 
 
 def test_inputs_and_all_files_of_the_staff_are_hidden_from_programs(give_class):
@@ -419,23 +414,10 @@ def test_inputs_and_all_files_of_the_staff_are_hidden_from_programs(give_class):
     assert set(secrets) == {tests, scenario, Path("class"), roster, table, BOOK, out}
 
 
-@pytest.mark.parametrize(("is_hidden", "exposed"), [(True, ["twenty.conf"]), (False, [])])
-def test_readable_files_are_exposed_only_if_a_test_is_hidden(monkeypatch, is_hidden, exposed):
-    monkeypatch.setattr(
-        "ringscope.grading.books.grading_plan.is_readable_by_programs",
-        lambda path: path.suffix == ".conf",
-    )
-    tests = OwnTest("open.conf", 10, hidden=False), OwnTest("twenty.conf", 10, hidden=is_hidden)
-    options = command_of().make_batch_options()
-    secrets = Path("tests.toml"), Path("twenty.conf")
-    options = options._replace(tests=OwnTests(tests), secrets=secrets)
-    assert [path.name for path in list_exposed_secrets(options)] == exposed
-
-
 # --- After the runs -------------------------------------------------------------------------------
 
 
-def test_book_records_the_options_the_assignment_and_its_location(give_class):
+def test_book_records_the_options_and_the_assignment(give_class):
     give_class()
     folder = Path("../elsewhere/grades")
     save(plan_of(book=folder, kind="mp1", runs=3), MP1)
@@ -443,30 +425,31 @@ def test_book_records_the_options_the_assignment_and_its_location(give_class):
     assert (book.kinds, book.submitted) == ({"mp1"}, {"mp2"})
     assert (book.options["kind"], book.options["runs"]) == ("mp1", 3)
     assert "memory" not in book.options
-    [other] = NearbyBooks([Path("class")]).list_others(None, MP1)
-    assert other.folder == folder.resolve()
 
 
-def test_book_of_one_student_keeps_no_work_and_leaves_no_note_beside_the_input(give_class):
+def test_book_of_one_student_keeps_no_work(give_class):
     give_class(names=["ann"])
     folder = Path("../elsewhere/grades")
     save(plan_of(book=folder), sheet_of(work_of(ANN, 60)))
     assert list(folder.rglob("*.zip")) == []
-    assert not Path(".ringscope-grading").exists()
 
 
-def test_book_adds_its_copy_of_left_out_work_until_newer_work_replaces_it():
+def test_class_is_the_work_of_all_hand_ins_until_one_is_withdrawn():
     write_class()
     save(plan_of(), MP2)
     write("late/cy/Makefile")
     plan = plan_of("late/cy", book=BOOK)
-    assert (names_in(plan), plan.students, plan.is_class) == (["cy", "ann", "bob"], 1, True)
+    assert (names_in(plan), plan.is_class) == (["cy", "ann", "bob"], True)
     assert "MP2 (90 points)" in plan.heading[0]
-    [note] = plan.check_result(MP2)
-    assert note.startswith("The book has kept work by ann and bob ")
-    write("class/ann/MP2Node.cpp", "// Edited\n")
-    save(plan_of(), MP2)
-    assert len(list(BOOK.rglob("*.zip"))) == 2
+    save(plan, MP2)
+    assert names_in(GradingPlan([], command_of(book=BOOK), [])) == ["cy", "ann", "bob"]
+    assert names_in(GradingPlan([], command_of(book=BOOK, withdraw=[2]), [])) == ["ann", "bob"]
+
+
+def test_command_without_work_needs_a_book_with_hand_ins():
+    save_book(BOOK, MP2)
+    with pytest.raises(IntakeError, match="has no hand-ins; pass the submissions"):
+        GradingPlan([], command_of(book=BOOK), [])
 
 
 @pytest.mark.parametrize(("before", "now", "count"), [
@@ -479,48 +462,32 @@ def test_staff_are_told_if_a_roster_with_grades_was_not_exported_again(
 ):
     give_class()
     save_book(BOOK, MP2, roster=write("roster.csv", before))
-    notes = plan_of(roster=write("roster.csv", now)).check_result(MP2)
+    notes = list_notes(plan_of(book=BOOK, roster=write("roster.csv", now)))
     assert [note[:22] for note in notes] == ["The roster is the same"] * count
 
 
 def test_new_book_has_the_memory_and_the_notes_of_the_last_grading(give_class):
     give_class()
-    last = sheet_of(work_of(ANN, 60, work="old"), work_of(BOB, 60), work_of(CY, 60))
-    save_book(BOOK, last, count="best")
-    plan = plan_of()
-    book = plan.make_book(
-        [program_of(ANN, 70, name="ann"), program_of(BOB, 50, name="bob")], plan.options
-    )
-    left_out, fallen = book.notes
-    assert "leaves out 1 student " in left_out
-    assert "bob from 60 to 50" in fallen
-    improved, reused = book.routine
-    assert improved.startswith("1 student has more points")
+    last = sheet_of(work_of(ANN, 70), work_of(BOB, 60, work="bob"), work_of(CY, 60))
+    save_book(BOOK, with_corrections(last, Correction("bob", 80, "seen")), count="best")
+    plan = plan_of(book=BOOK)
+    changed, left_out, deleted, reused = list_notes(plan)
+    assert "ann from 70 to 60" in changed
+    assert "1 student of the last grading" in left_out
+    assert "They were for bob (80)" in deleted
     assert reused.startswith("Using --count")
-    assert book.memory.seen == plan.book.memory.seen != {}
+    assert plan.make_book([], plan.options).memory.seen == plan.book.memory.seen != {}
 
 
-def test_new_book_is_compared_with_another_book_of_the_class(give_class):
-    give_class()
-    save_book("older-grades", MP2)
-    [warning] = plan_of().check_result(sheet_of(work_of(ANN, 50), work_of(BOB, 60)))
-    assert "older-grades: ann from 60 to 50" in warning
-
-
-@pytest.mark.parametrize(("is_export", "has_roster", "has_table", "has_receipt"), [
-    (True, True, False, True), (False, True, False, False), (True, False, False, False),
-    (False, False, True, True),
+@pytest.mark.parametrize(("names", "has_table", "has_receipt"), [
+    (["ann", "bob"], True, True), (["ann", "bob"], False, False), (["ann"], True, False),
 ])  # fmt: skip
-def test_command_without_a_book_leaves_a_receipt_of_a_table_or_an_export(
-    give_class, is_export, has_roster, has_table, has_receipt
+def test_class_without_a_book_leaves_only_a_receipt_beside_its_table(
+    give_class, names, has_table, has_receipt
 ):
-    give_class()
+    give_class(names=names)
     plan = plan_of(corrections=write_table()) if has_table else plan_of()
-    sheet = replace(MP2, roster=roster_of(ANN, BOB)) if has_roster else MP2
-    if is_export:
-        plan.save_receipt(sheet, is_export=True)
-    else:
-        plan.save_receipt(sheet)
+    plan.save_memory(MP2)
     assert Path(".ringscope-grading").exists() == has_receipt
     assert not BOOK.exists()
 
@@ -529,18 +496,8 @@ def test_export_is_remembered_in_the_book_if_there_is_one(give_class):
     give_class()
     before = save_book(BOOK, MP2)
     sheet = sheet_of(work_of(ANN, 50, work="new"), work_of(BOB, 60), roster=roster_of(ANN, BOB))
-    plan_of().save_receipt(sheet, is_export=True)
+    plan_of(book=BOOK).save_memory(sheet)
     after = StoredBook(BOOK)
     assert after.grading == before.grading
     assert after.memory != before.memory
     assert not Path(".ringscope-grading").exists()
-
-
-def test_export_without_a_table_keeps_the_corrections_of_the_receipt(give_class):
-    give_class()
-    NearbyBooks([Path("class")]).save_receipt(MP2)
-    plan_of(corrections=write_table()).save_receipt(CORRECTED)
-    plan = plan_of()
-    plan.save_receipt(replace(MP2, roster=roster_of(ANN, BOB)), is_export=True)
-    [warning] = plan.check_result(MP2)
-    assert "They were for ann (70)" in warning
