@@ -14,6 +14,7 @@ from ringscope.checking.properties import PROPERTIES
 from ringscope.cli import parallel
 from ringscope.cli.run import FILES, first_difference
 from ringscope.events import TickEnded
+from ringscope.support.testcases import NODES_DIR
 
 #: The only holder of the key comes back without its disk.
 GONE = "MAX_NNB: 1\nTICKS: 150\nAT 40 CREATE k v\nAT 60 FAIL 1\nAT 70 RESTART 1\n"
@@ -246,3 +247,11 @@ def test_progress_bar_appears_only_for_a_slow_run(monkeypatch, capsys) -> None:
 def test_emoji_code_in_a_key_is_printed_literally(invoke: Invoke, tmp_path: Path) -> None:
     (tmp_path / "gone.conf").write_text(GONE.replace(" k ", ' ":smile:" '))
     assert ":smile:" in invoke("run", "gone.conf", "--properties").output
+
+
+@pytest.mark.slow
+def test_plain_run_of_a_solution_prints_no_points(invoke: Invoke) -> None:
+    Path("mine.py").write_bytes((NODES_DIR / "gossip.py").read_bytes())
+    result = invoke("run", "mine.py", "--no-recording")
+    assert result.exit_code == 0
+    assert re.fullmatch(r"mine: seed \d+, run \w+, writing to \S+\n", result.output)

@@ -54,7 +54,7 @@ from ringscope.checking.result import run_verdict
 from ringscope.checking.result.run_verdict import RunChecker, RunVerdict
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import GradingVerdict, verdict_of, worst_of, worst_outcome
-from ringscope.cli.grade import advice_if_unbuilt, join_seeds, print_current_grades, processes_for
+from ringscope.cli.grade import join_seeds, processes_for
 from ringscope.cli.grade_report import Rate, print_result
 from ringscope.cli.group import (
     FAILED,
@@ -160,11 +160,9 @@ def run(
         if names[0].seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
         exit_with_result(context, check_seeds(names, join_seeds(seeds), jobs, in_json))
-    with advice_if_unbuilt(is_shown=not in_json):
-        scenarios = load(names)
+    scenarios = load(names)
     _check_folders_differ(scenarios, out)
     announce(scenarios)
-    print_current_grades(names, err=in_json)
     checked = []
     has_errors = False
     for name in names:

@@ -68,11 +68,10 @@ def test_advice_names_the_step_and_line_at_which_a_store_operation_fails(
     assert (cause.link, text[: len(line)]) == (link, line)
 
 
-@pytest.mark.parametrize("command", ["grade", "run"])
-def test_grade_and_run_commands_begin_with_the_advice(tmp_path, monkeypatch, command):
+def test_grade_command_begins_with_the_advice(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("mine.py").write_text(DETECTOR, "utf-8")
-    output = CliRunner().invoke(main, [command, "mine.py"]).stdout
+    output = CliRunner().invoke(main, ["grade", "mine.py"]).stdout
     assert any(line.startswith("First step") for line in output.splitlines()[:2])
     assert "singlefailure 0/30" in " ".join(output.split())
 

@@ -32,7 +32,8 @@ def test_solution_with_a_missing_include_runs_with_a_warning(
     assert error[:3] == ("MP2Node.cpp", line_of(folder, "mt19937"), "error")
     result = invoke("run", str(folder), "--out", str(tmp_path))
     assert result.exit_code == 0
-    assert f"`make` fails (MP2Node.cpp:{error.line})" in result.stdout
+    assert f"MP2Node.cpp:{error.line}" in result.stderr
+    assert "points" not in result.stdout
     assert result.output.count(error.text) == 1
     assert " and -std=c++11." in result.stderr
 
