@@ -160,3 +160,59 @@ def test_known_headings_of_a_worksheet_overrule_its_layout(read):
         "Participant 7,a@b.example,Ann,,90.00",
     )
     assert names_of(roster) == ["Ann"]
+
+
+CANVAS = "Student,ID,SIS Login ID,Section,MP2 (501)"
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        [CANVAS, '"Lee, Ann",101,ann,A,', "Bob,102,bob,A,", "Ann Lee,101,ANN,B,"],
+        [WORKSHEET, "Participant 1,Ann", "Participant 2,Bob", "Participant 1,Ann"],
+        ["Name,NetID", "Ann,al1", "Bob,bb2", "ann,AL1"],
+        ["Name,ID,Email", "Ann,1,a@b.example", "Bob,2,", "Ann,,A@B.example"],
+        ["Name,ID,Email", "Ann,1,", "Bob,2,", "Ann,,a@b.example", "Ann,1,a@b.example"],
+        ["Name,GitHub", "Ann,al1", "Bob,bb2", "Ann,AL1"],
+        ["ann@b.example", "bob@b.example", "Ann@b.example"],
+        ["Ann <a@b.example>, Bob <b@b.example>, Ann <A@b.example>"],
+    ],
+)
+def test_rows_with_one_id_or_address_are_one_student(read, lines):
+    ann, bob = names_of(read(*lines))
+    assert "ann" in ann.lower()
+    assert "bob" in bob.lower()
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ["Ann Lee", "Ann Lee"],
+        ["Lee, Ann", "Lee, Ann"],
+        ["Name,ID", "Ann,1", "Ann,2"],
+        ["Name,ID", "Ann,N/A", "Bob,N/A"],
+        ["Name,ID,Tutor", "Ann,1,t@b.example", "Ann,2,t@b.example", "Bob,3,t@b.example"],
+    ],
+)
+def test_a_shared_name_tutor_or_placeholder_joins_no_rows(read, lines):
+    headings = int(lines[0].startswith("Name"))
+    assert len(read(*lines).students) == len(lines) - headings
+
+
+def test_repeated_student_keeps_the_grade_and_the_logins_of_all_rows(read):
+    [ann] = read(CANVAS, "Ann,101,ann,A,", "Ann,101,al,B,80", "Ann,101,ann,C,80.00").students
+    assert (ann.grades, ann.aliases) == ({"MP2 (501)": "80"}, ["101", "ann", "al"])
+
+
+@pytest.mark.parametrize(
+    ("lines", "difference"),
+    [
+        ([CANVAS, "Ann,1,ann,A,80", "", "Ann,1,ann,B,90"], 'grades .* MP2 .* ."80" and "90".'),
+        (["Name,ID,Team", "Ann,1,x", "", "Ann,1,y"], "groups"),
+        (["Name,ID,Email", "Ann,1,a@b.example", "", "Ann,2,a@b.example"], "ids"),
+        (["Name,ID", "Ann,1", "", "Bob,1"], "names"),
+    ],
+)
+def test_contradicting_rows_are_one_error_with_both_lines(read, lines, difference):
+    with pytest.raises(IntakeError, match=f"lines 2 and 4 .* {difference}.*; delete one"):
+        read(*lines)

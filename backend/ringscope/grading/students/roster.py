@@ -2,15 +2,18 @@
 
 import csv
 import re
-from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import combinations
 from pathlib import Path
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grading.students.tables import plain_key, rows_of, table_text
+from ringscope.grading.students.tables import Row, plain_key, rows_of, table_text
 from ringscope.support.intake.files import IntakeError
+from ringscope.support.intake.values import UnreadableError, read_number
 from ringscope.support.lazy import lazy_pattern
 
 #: The possible headings of each column, normalised by `plain_key`. The first one listed here that
@@ -42,6 +45,8 @@ _STAFF = lazy_pattern(r"(?i)instructor|teacher|ta|reader|observer|staff")
 #: The names of rows that are not students, normalised by `plain_key`.
 _POINTS_ROW = "pointspossible"
 _NON_STUDENT_ROWS = ("studenttest", "teststudent", "total", "average")
+#: What people write for a missing id, normalised by `plain_key`.
+_PLACEHOLDERS = ("", "0", "na", "nan", "none", "null", "tbd", "unknown")
 #: Canvas writes the id of an assignment after its title.
 _ASSIGNMENT = lazy_pattern(r"\(\d+\)$")
 #: Patterns for Moodle's participant id in any language, such as `Participant 12`, and its full
@@ -117,7 +122,8 @@ class Roster(msgspec.Struct, frozen=True):
 def read_roster(path: Path) -> Roster:
     """Read a roster from a table separated by commas, semicolons or tabs, or from a list of names.
 
-    Raises `IntakeError` if the file cannot be parsed or lists no student.
+    Rows of the same student become one entry. Raises `IntakeError` if such rows contradict each
+    other, or if the file cannot be parsed or lists no student.
     """
     try:
         roster = _parse(table_text(path))
@@ -141,12 +147,12 @@ def _with_ids_for_namesakes(students: Sequence[Enrolled]) -> list[Enrolled]:
 
 
 def _parse(text: str) -> Roster:
-    table = _Table([row.cells for row in rows_of(text, _KNOWN_HEADINGS)])
+    table = _Table(rows_of(text, _KNOWN_HEADINGS))
     if table.has_headings:
         return table.read_roster()
-    if addressees := list(_addressees(text)):
-        return Roster(addressees)
-    return Roster(_parse_name_list([row.cells for row in rows_of(text, ())]))
+    students = list(_addressees(text)) or _parse_name_list([row.cells for row in rows_of(text, ())])
+    # A list has only names and addresses, so no error needs its line numbers.
+    return Roster(_merge_repeated([_Entry(0, student) for student in students]))
 
 
 class _Table:
@@ -156,13 +162,15 @@ class _Table:
         has_headings: Whether a column of names or ids was found.
     """
 
-    def __init__(self, rows: Sequence[list[str]]) -> None:
-        first_row = rows[0] if rows else []
+    def __init__(self, rows: Sequence[Row]) -> None:
+        first_row = rows[0].cells if rows else []
         # An assignment's id may be in full-width parentheses.
         self._titles = [re.sub(r"\uff08(\d+)\uff09$", r"(\1)", title) for title in first_row]
         self._headings = [plain_key(title) for title in self._titles]
         width = len(self._titles)
-        self._rows = [row + [""] * (width - len(row)) for row in rows[1:] if row != self._titles]
+        body = [row for row in rows[1:] if row.cells != self._titles]
+        self._lines = [row.line for row in body]
+        self._rows = [row.cells + [""] * (width - len(row.cells)) for row in body]
         self._columns = self._find_columns()
         self._platform = self._detect_platform()
         self._grade_columns = self._find_grade_columns()
@@ -170,10 +178,10 @@ class _Table:
         self.has_headings = has_names or not _IDS.isdisjoint(self._headings)
 
     def read_roster(self) -> Roster:
-        students = []
+        entries = []
         maxima = {self._titles[column]: "" for column in self._grade_columns}
         words = MoodleWords()
-        for row in self._rows:
+        for line, row in zip(self._lines, self._rows, strict=True):
             student = self._read_row(row)
             if _POINTS_ROW in (plain_key(row[0]), plain_key(student.name)):
                 maxima = dict(student.grades)
@@ -185,10 +193,10 @@ class _Table:
                 else:
                     words = self._read_moodle_words(words.participant)
                 maxima = {words.grade: self._cell(row, "maximum")}
-                students.append(self._with_moodle_fields(student, row))
+                entries.append(_Entry(line, self._with_moodle_fields(student, row)))
             else:
-                students.append(student)
-        return Roster(students, self._platform, maxima, words)
+                entries.append(_Entry(line, student))
+        return Roster(_merge_repeated(entries), self._platform, maxima, words)
 
     def _find_columns(self) -> dict[str, int]:
         """Return the index of the column for each field of `_HEADINGS` that the table has."""
@@ -324,3 +332,117 @@ def _parse_name_list(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
 
 def _without_titles(rows: Sequence[Sequence[str]]) -> Sequence[Sequence[str]]:
     return [row for row in rows if "@" in "".join(row) or not _TITLE.search(" ".join(row).strip())]
+
+
+# --- a student in several rows --------------------------------------------------------------------
+
+
+class _Entry(NamedTuple):
+    """A student as one row describes them, with the number of that row's line in the file."""
+
+    line: int
+    student: Enrolled
+
+
+def _merge_repeated(entries: Sequence[_Entry]) -> list[Enrolled]:
+    """Return each student once, in the order of their first rows.
+
+    A roster may have a row for each section of a student. Raises `IntakeError` if the rows of a
+    student contradict each other.
+    """
+    rows_by_index = {index: {index} for index in range(len(entries))}
+    for indexes in _find_repeated([entry.student for entry in entries]):
+        joined = set[int]().union(*(rows_by_index[index] for index in indexes))
+        rows_by_index.update(dict.fromkeys(joined, joined))
+    return [
+        _merge([entries[row] for row in sorted(rows)])
+        for index, rows in rows_by_index.items()
+        if index == min(rows)
+    ]
+
+
+def _find_repeated(students: Sequence[Enrolled]) -> Iterator[set[int]]:
+    """Yield sets of indexes of `students` that have the same id, address or login.
+
+    A name alone is not enough, because two students may have the same name.
+    """
+    by_id = defaultdict[str, set[int]](set)
+    by_alias = defaultdict[str, set[int]](set)
+    for index, student in enumerate(students):
+        if plain_key(student.id) not in _PLACEHOLDERS:
+            by_id[student.id.casefold()].add(index)
+        for alias in student.aliases:
+            is_login = not student.id and alias not in (student.name, *student.name.split(", "))
+            if "@" in alias or (is_login and plain_key(alias) not in _PLACEHOLDERS):
+                by_alias[alias.casefold()].add(index)
+    yield from by_id.values()
+    for indexes in by_alias.values():
+        # An address that stands beside several names is that of a team or of a tutor.
+        pairs = combinations((students[index] for index in indexes), 2)
+        if all(_have_same_name(first, second) for first, second in pairs):
+            yield indexes
+
+
+def _have_same_name(first: Enrolled, second: Enrolled) -> bool:
+    """Return whether the names agree, in any order of words. One may have more words."""
+    shorter, longer = sorted((_list_name_words(first), _list_name_words(second)), key=len)
+    return shorter <= longer
+
+
+def _list_name_words(student: Enrolled) -> set[str]:
+    if "@" in student.name:  # The row has no name, so its address stands in for one.
+        return set()
+    return set(map(plain_key, re.split(r"[\s,.-]+", student.name))) - {""}
+
+
+def _merge(entries: Sequence[_Entry]) -> Enrolled:
+    """Combine the rows of one student. An empty cell takes its value from another row."""
+    students = [entry.student for entry in entries]
+    if len(students) == 1:
+        return students[0]
+    for first, second in combinations(entries, 2):
+        if difference := _find_contradiction(first.student, second.student):
+            raise IntakeError(
+                f"lines {first.line} and {second.line} both list {first.student.name}, but have "
+                f"different {difference}; delete one of these rows"
+            )
+    names = [student.name for student in students]
+    sections = dict.fromkeys(student.section for student in students if student.section)
+    return Enrolled(
+        _first_filled(name for name in names if "@" not in name) or names[0],
+        _first_filled(student.id for student in students),
+        list(dict.fromkeys(alias for student in students for alias in student.aliases)),
+        group=_first_filled(student.group for student in students),
+        section=", ".join(sections),
+        modified=_first_filled(student.modified for student in students),
+        grades={
+            title: _first_filled(student.grades[title] for student in students)
+            for title in students[0].grades
+        },
+        is_locked=any(student.is_locked for student in students),
+        is_late=any(student.is_late for student in students),
+    )
+
+
+def _find_contradiction(first: Enrolled, second: Enrolled) -> str | None:
+    """Return what differs between two rows of a student, such as `groups ("A" and "B")`."""
+    if not _have_same_name(first, second):
+        return f'names ("{first.name}" and "{second.name}") for the id {first.id}'
+    cells = {"ids": (first.id, second.id), "groups": (first.group, second.group)}
+    for title, grade in first.grades.items():
+        cells[f"grades in the column {title}"] = grade, second.grades[title]
+    for subject, (left, right) in cells.items():
+        if left and right and _read_cell(left) != _read_cell(right):
+            return f'{subject} ("{left}" and "{right}")'
+    return None
+
+
+def _read_cell(cell: str) -> float | str:
+    try:
+        return read_number(cell)
+    except UnreadableError:
+        return cell.casefold()
+
+
+def _first_filled(cells: Iterable[str]) -> str:
+    return next(filter(None, cells), "")
