@@ -197,3 +197,32 @@ def test_every_python_is_started_without_the_working_folder_on_its_path():
     starts = r'sys\.executable, "-[mc]"|(import|from) multiprocessing|ProcessPoolExecutor'
     sources = Path(ringscope.__file__).parent.rglob("*.py")
     assert [path.name for path in sources if re.search(starts, path.read_text("utf-8"))] == []
+
+
+SCRIPT_WITH_OWN_CODE = """
+import functools
+from concurrent.futures import ProcessPoolExecutor
+from ringscope.support.parallel.map import map_parallel
+
+class Number(int): ...
+class TooLarge(Exception): ...
+
+@functools.cache
+def factorial(n):
+    if n > 4:
+        raise TooLarge(n)
+    return Number(n * factorial(n - 1) if n else 1)
+
+with ProcessPoolExecutor(1) as executor:
+    try:
+        for found in map_parallel(factorial, map(Number, [3, 4, 5]), executor):
+            print(found, type(found) is Number)
+    except TooLarge as error:
+        print(error)
+"""
+
+
+@pytest.mark.slow
+def test_standard_process_pool_gets_and_returns_the_code_of_a_script():
+    printed = subprocess.check_output([sys.executable, "-c", SCRIPT_WITH_OWN_CODE], text=True)
+    assert printed.splitlines() == ["6 True", "24 True", "5"]

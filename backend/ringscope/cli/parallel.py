@@ -14,7 +14,7 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 
 from ringscope import __version__
 from ringscope.cli.group import BadInput, console_on
-from ringscope.support.parallel.map import same_release
+from ringscope.support.parallel.map import Task
 from ringscope.support.parallel.pool import ProcessPool
 
 #: Seconds until `late_progress` shows its bar.
@@ -65,7 +65,7 @@ def _cluster(address: str) -> Iterator[Executor]:
         executor = client.get_executor()
         # This fails on another release. Release 0.6, or a machine without Ringscope, cannot even
         # unpickle the call.
-        if executor.submit(same_release(int)).exception() is not None:
+        if Task(executor, int).future.exception() is not None:
             raise BadInput(
                 f"the Dask cluster at {address} cannot run Ringscope {__version__}; "
                 "install that release on its scheduler and all its workers"

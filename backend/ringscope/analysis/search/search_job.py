@@ -3,15 +3,13 @@
 from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import Executor
 from contextlib import AbstractContextManager, contextmanager
-from functools import partial
 from math import inf
 from typing import Any, NamedTuple
 
 from ringscope.analysis.search.schedules import SchedulePlan
 from ringscope.peers.python.branches.recorder import exclusively
 from ringscope.simulation.scenario import Scenario
-from ringscope.support.parallel.map import same_release
-from ringscope.support.system.signals import result_of
+from ringscope.support.parallel.map import Task
 from ringscope.support.time_limit import until
 
 #: Returns a context manager in which runs are executed; see `within` in `rs.hunt`.
@@ -51,5 +49,4 @@ class SearchJob(NamedTuple):
 
 def call[T](executor: Executor | None, work: Callable[..., T], *arguments: object) -> T:
     """Return `work(*arguments)`, computed by `executor`, or in this process if that is None."""
-    task = partial(work, *arguments)
-    return task() if executor is None else result_of(executor.submit(same_release(task)))
+    return work(*arguments) if executor is None else Task(executor, work, *arguments).result()

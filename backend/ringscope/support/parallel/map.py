@@ -1,10 +1,16 @@
-"""A parallel `map` that works with any `concurrent.futures` executor."""
+"""A parallel `map` that works with any `concurrent.futures` executor.
 
+The executors of the standard library pickle a function or class by its name, which a worker cannot
+find if it is from a script or a notebook. So a `Task` sends its call, and gets the outcome back, as
+a pickle that contains such code. An executor with threads pickles nothing.
+"""
+
+import pickle
 from collections import deque
 from collections.abc import Callable, Generator, Iterable
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, cast
 
 import ringscope
 from ringscope.support.system.signals import result_of
@@ -17,23 +23,82 @@ class ReleaseError(RuntimeError):
     """A remote worker has a different Ringscope release than the process that sent it the work."""
 
 
-def same_release[Result](work: Callable[..., Result]) -> Callable[..., Result]:
-    """Wrap `work`, a function for remote workers, so that it first checks the worker's release.
+class Task[Result]:
+    """A call of `work` that has been submitted to `executor`.
 
-    The wrapper raises `ReleaseError` if that Ringscope release differs from the one running here.
+    Attributes:
+        future: The executor's future. Its result may be pickled, so use `result` instead.
     """
-    return partial(_call_in_release, ringscope.__version__, work)
+
+    def __init__(
+        self, executor: "Executor", work: Callable[..., Result], *arguments: object
+    ) -> None:
+        self.future = executor.submit(_Call(partial(work, *arguments)))
+
+    def result(self) -> Result:
+        """Wait for the call, and return its result or raise its exception.
+
+        Raises `ReleaseError` if the worker has another release of Ringscope.
+        """
+        outcome = result_of(self.future)
+        if isinstance(outcome, _PickledOutcome):
+            outcome = outcome.load()
+        return cast(Result, outcome)
 
 
-def _call_in_release[Result](
-    release: str, work: Callable[..., Result], *arguments: object
-) -> Result:
+class _Call:
+    def __init__(self, call: Callable[[], object]) -> None:
+        self._release = ringscope.__version__
+        self._call = call
+
+    def __call__(self) -> object:
+        _check_release(self._release)
+        return self._call()
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # The call is unpickled only when it runs. An earlier error would break the whole executor.
+        return partial, (_call_pickled, self._release, _pickle_by_value(self._call))
+
+
+class _PickledOutcome:
+    """A result, or an exception together with the text of its `traceback`."""
+
+    def __init__(self, outcome: object, traceback: str | None = None) -> None:
+        self._pickled = _pickle_by_value(outcome)
+        self._traceback = traceback
+
+    def load(self) -> object:
+        outcome = pickle.loads(self._pickled)
+        if self._traceback is not None:
+            raise outcome from RuntimeError(f"in a worker process:\n{self._traceback}")
+        return outcome
+
+
+def _call_pickled(release: str, call: bytes) -> _PickledOutcome:
+    _check_release(release)
+    try:
+        result = pickle.loads(call)()
+    except Exception as error:
+        if type(error).__module__ != "__main__":
+            raise
+        from traceback import format_exc
+
+        return _PickledOutcome(error, format_exc())
+    return _PickledOutcome(result)
+
+
+def _check_release(release: str) -> None:
     if release != ringscope.__version__:
         raise ReleaseError(
             f"a worker has Ringscope {ringscope.__version__} and its client {release}; "
             "install the same release on all machines"
         )
-    return work(*arguments)
+
+
+def _pickle_by_value(value: object) -> bytes:
+    from ringscope.support.parallel.pickling import pickle_by_value  # It loads cloudpickle.
+
+    return pickle_by_value(value)
 
 
 def map_parallel[Item, Result](
@@ -56,19 +121,18 @@ def map_parallel[Item, Result](
     if executor is None:
         yield from map(work, items)
         return
-    run_batch = same_release(partial(_map_batch, work))
     remaining = iter(items)
     batches = iter(lambda: list(islice(remaining, batch)), [])
-    futures = (executor.submit(run_batch, chunk) for chunk in batches)
-    pending = deque(futures if max_ahead is None else islice(futures, max(1, max_ahead // 4)))
+    tasks = (Task(executor, _map_batch, work, chunk) for chunk in batches)
+    pending = deque(tasks if max_ahead is None else islice(tasks, max(1, max_ahead // 4)))
     try:
         while pending:
-            yield from result_of(pending.popleft())
+            yield from pending.popleft().result()
             if max_ahead is not None:
-                pending.extend(islice(futures, min(2, max_ahead - len(pending))))
+                pending.extend(islice(tasks, min(2, max_ahead - len(pending))))
     finally:
-        for future in pending:
-            future.cancel()
+        for task in pending:
+            task.future.cancel()
 
 
 def _map_batch[Item, Result](work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
