@@ -11,6 +11,11 @@ test.each([
   ["1..3", "1 2 3"],
   ["0 to 0.3 by 0.1", "0 0.1 0.2 0.3"],
   ["0,0.5", "0 0.5"],
+  ["10%, 50 %, 5%", "5% 10% 50%"],
+  ["0.2, 10%, 0.1, 7%, 0.07", "7% 10% 0.2"],
+  ["0% to 50% by 10%", "0% 10% 20% 30% 40% 50%"],
+  ["10-30 % by 10", "10% 20% 30%"],
+  ["0 to 0.2 by 10%", "0% 10% 20%"],
   ["gossip, ALL_TO_ALL", "GOSSIP ALL_TO_ALL"],
 ])("the values %s are read", (text, values) => expect(parseValues(text, 6).join(" ")).toBe(values));
 
@@ -56,6 +61,20 @@ test.each([
 ])("the conclusion from %j and %j says only what the intervals support", (single, four, sentence) =>
   expect(conclusions([...runsOf("1", ...single), ...runsOf("4", ...four)], [FANOUT], ["latency"])).toEqual([sentence]),
 );
+
+test("the conclusion considers the values between the first and the last", () => {
+  const factor = { setting: "FANOUT", values: ["1", "2", "4"] };
+  const conclude = (...means: number[]) =>
+    conclusions(
+      factor.values.flatMap((value, i) => runsOf(value, ...Array<number>(5).fill(means[i]!))),
+      [factor],
+      ["latency"],
+    )[0];
+  expect(conclude(3, 9, 3)).toMatch(/^With 2 instead of 1 .* rise from 3 to 9\.$/);
+  expect(conclude(3, 9, 1)).toMatch(/^With 4 instead of 2 .* fall from 9 to 1\.$/);
+  expect(conclude(3, 9, 9)).toMatch(/^With 4 instead of 1 .* rise from 3 to 9\.$/);
+  expect(conclude(3, 3, 3)).toMatch(/^With 1, 2 and 4 .* no clear difference\.$/);
+});
 
 test("exported text is not interpreted as a formula by a spreadsheet", async () => {
   expect(await csvFile([["=1+1", 'a, "b"', null, -1]]).text()).toBe(`'=1+1,"a, ""b""",,-1\n`);

@@ -99,8 +99,8 @@
         {#if question}<h3>{question.ask}</h3>{/if}
         {#each concluded as sentence (sentence)}<p class="wrap">{sentence}</p>{/each}
         <p class="quiet small">
-          These numbers are averages for this scenario. A measure is mentioned only if it has a value in every run and
-          it changes clearly. A change is clear if the two confidence intervals do not overlap.
+          These numbers are averages for this scenario. For each measure, the largest clear change between two values is
+          named. A change is clear if the two confidence intervals do not overlap.
         </p>
       </div>
     {/if}

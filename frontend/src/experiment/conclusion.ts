@@ -1,6 +1,7 @@
 /** Summarises an experiment's results in sentences. It reports only changes that the confidence intervals support. */
+import { groupBy } from "../run/attributes";
 import { measureTitle } from "../run/measures";
-import { joinWords } from "../run/phrasing";
+import { joinWords, plural } from "../run/phrasing";
 import type { MeasuredRun } from "../wire";
 import { estimate, type Factor, split } from "./curves";
 import { settingTitle } from "./settingNames";
@@ -50,10 +51,32 @@ function describeChange(measure: string, ...groups: (readonly MeasuredRun[])[]):
   return [`${lower(measureTitle(measure))} ${direction} from ${from} to ${to}`];
 }
 
+/** A clear change of a measure. `values` names the two compared values of the setting, as in "4 instead of 1". */
+interface Change {
+  readonly values: string;
+  readonly phrase: string;
+  readonly size: number;
+}
+
+/** Return the largest clear change of a measure between any two `groups`, or null if there is none. */
+function findLargestChange(measure: string, groups: ReturnType<typeof split>): Change | null {
+  const meanOf = (runs: readonly MeasuredRun[]) => estimate(runs.map(({ numbers }) => numbers[measure]!)).y;
+  let largest: Change | null = null;
+  for (const [index, from] of groups.entries())
+    // Among equal changes, the one between the most distant values comes first, and is kept.
+    for (const to of groups.slice(index + 1).reverse()) {
+      const [phrase] = describeChange(measure, from.runs, to.runs);
+      const size = Math.abs(meanOf(to.runs) - meanOf(from.runs));
+      if (phrase && size > (largest?.size ?? 0))
+        largest = { values: `${to.name} instead of ${from.name}`, phrase, size };
+    }
+  return largest;
+}
+
 /**
- * Return sentences that compare the runs at the first and the last value of the first varied setting.
+ * Return texts that name the largest change of each measure among all values of the first varied setting.
  *
- * There is one sentence for each value of the second setting, or just one if there is no second setting. With too few
+ * There is one text for each value of the second setting, or just one if there is no second setting. With too few
  * seeds, a single sentence says so. If the first setting has only one value, the result is empty.
  *
  * @param measures The names of the measures to compare, the most important first.
@@ -67,13 +90,21 @@ export function conclusions(
   const curves = split(allRuns, second).map(({ name, runs }) => ({ name, groups: split(runs, first) }));
   if (curves.some(({ groups }) => groups.some(({ runs }) => runs.length < MIN_SEEDS)))
     return [`A conclusion needs at least ${MIN_SEEDS} seeds for each point.`];
-  return curves.map(({ name, groups }) => {
-    const [from, to] = [groups[0]!, groups.at(-1)!];
+  return curves.flatMap(({ name, groups }) => {
     const where = second ? ` and ${name} for ${lower(settingTitle(second.setting))}` : "";
-    const compared = `With ${to.name} instead of ${from.name} for ${lower(settingTitle(first!.setting))}${where}`;
-    const changes = measures.flatMap((measure) => describeChange(measure, from.runs, to.runs));
-    if (!changes.length) return `${compared}, these runs show no clear difference.`;
-    const unnamedCount = changes.length - MAX_NAMED;
-    return `${compared}, ${joinWords(changes.slice(0, MAX_NAMED))}${unnamedCount > 0 ? `. The charts show ${unnamedCount} more ${unnamedCount === 1 ? "change" : "changes"}` : ""}.`;
+    const setting = `for ${lower(settingTitle(first!.setting))}${where}`;
+    const changes = measures.flatMap((measure) => findLargestChange(measure, groups) ?? []);
+    if (!changes.length) {
+      const names = groups.map((group) => group.name);
+      const values = names.length > 2 ? joinWords(names) : `${names[1]} instead of ${names[0]}`;
+      return [`With ${values} ${setting}, these runs show no clear difference.`];
+    }
+    const byValues = groupBy(changes.slice(0, MAX_NAMED), ({ values }) => values);
+    const sentences = [...byValues].map(
+      ([values, named]) => `With ${values} ${setting}, ${joinWords(named.map(({ phrase }) => phrase))}.`,
+    );
+    if (changes.length > MAX_NAMED)
+      sentences.push(`The charts show ${plural(changes.length - MAX_NAMED, "more change")}.`);
+    return [sentences.join(" ")];
   });
 }

@@ -1,7 +1,7 @@
 /** Turns the runs of an experiment into chart data: means over the seeds, with confidence intervals. */
 import type { ChartCurve, ChartPoint } from "../ui/chartShapes";
 import type { MeasuredRun } from "../wire";
-import { areNumbers } from "./values";
+import { areNumbers, numberOf } from "./values";
 
 /** A setting that an experiment varies. The first factor is the x axis, and the second gets one curve per value. */
 export interface Factor {
@@ -75,7 +75,7 @@ export function meanCurves(
       return [
         {
           ...mean,
-          x: areNumbers(first!.values) ? +first!.values[i]! : i,
+          x: areNumbers(first!.values) ? numberOf(first!.values[i]!) : i,
           run,
           label: `mean of ${runs.length} of ${group.runs.length} runs`,
         },

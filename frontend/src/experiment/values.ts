@@ -1,4 +1,5 @@
 /** Parses and suggests the lists of values in the experiment form. */
+import { groupBy } from "../run/attributes";
 import type { NodeSetting } from "../wire";
 
 /** The maximum number of values of the first and of the second setting. More would make the charts unreadable. */
@@ -8,7 +9,7 @@ export const MAX_VALUES = [MAX_POINTS, MAX_CURVES] as const;
 /** The tolerance for floating-point errors, so that a range such as `0 to 0.6 by 0.2` includes its end. */
 const EPSILON = 1e-9;
 
-const NUMBER = String.raw`(\d*\.?\d+)`;
+const NUMBER = String.raw`(\d*\.?\d+%?)`;
 const RANGE = new RegExp(String.raw`${NUMBER}\s*(?:to|\.{2,3}|[-–…])\s*${NUMBER}(?:\s*(?:by|step)\s*${NUMBER})?`, "gi");
 
 /**
@@ -24,28 +25,45 @@ export function parseValues(text: string, maxCount: number, keepsCase = false): 
     throw new RangeError(
       "Write a decimal number with a point, as in 0.1. In a list, put a space after each comma, as in 0, 1.",
     );
-  const expanded = text.normalize("NFKC").replace(RANGE, (range, from: string, to: string, by?: string) => {
-    const step = Number(by ?? 1);
-    const count = Math.floor((+to - +from) / step + EPSILON) + 1;
-    if (!step || count < 2)
-      throw new RangeError(`“${range}” is not a valid range. Write, for example, “2 to 10” or “0 to 0.5 by 0.1”.`);
-    return Array.from({ length: Math.min(count, maxCount + 1) }, (_, i) =>
-      Number((+from + i * step).toPrecision(12)),
-    ).join(" ");
-  });
-  const words = expanded
+  const words = text
+    .normalize("NFKC")
     .replace(/\s+%/g, "%")
+    .replace(RANGE, (range, from: string, to: string, by?: string) => expandRange(range, [from, to, by], maxCount))
     .split(/[\s,;[\]]+/)
-    .filter(Boolean);
-  const values = [
-    ...new Set(words.map((word) => (!isNaN(+word) ? String(+word) : keepsCase ? word : word.toUpperCase()))),
-  ];
+    .filter(Boolean)
+    .map((word) => (!isNaN(+word) ? String(+word) : keepsCase ? word : word.toUpperCase()));
+  // `10%` and `0.1` are one value.
+  const byValue = groupBy(words, (word) => (areNumbers([word]) ? numberOf(word) : word));
+  const values = [...byValue.values()].map(([first]) => first!);
   if (!values.length || values.length > maxCount)
     throw new RangeError(`Enter 1 to ${maxCount} values, such as 2, 4, 8.`);
-  return areNumbers(values) ? values.sort((a, b) => +a - +b) : values;
+  return areNumbers(values) ? values.sort((a, b) => numberOf(a) - numberOf(b)) : values;
 }
 
-export const areNumbers = (values: readonly string[]): boolean => values.every((value) => Number.isFinite(+value));
+/**
+ * Return the values of a range as a list. It has percentages if a part of the range is one, as in `0 to 50% by 10%`.
+ *
+ * @throws RangeError if the range has fewer than two values.
+ */
+function expandRange(range: string, parts: [string, string, string | undefined], maxCount: number): string {
+  const unit = range.includes("%") ? "%" : "";
+  // Among percentages, `10` means 10%, and so does `0.1`.
+  const read = (part: string) => (unit && !part.endsWith("%") && +part < 1 ? 100 * +part : parseFloat(part));
+  const [from, to, step] = [read(parts[0]), read(parts[1]), read(parts[2] ?? "1")];
+  const count = Math.floor((to - from) / step + EPSILON) + 1;
+  if (!step || count < 2)
+    throw new RangeError(`“${range}” is not a valid range. Write, for example, “2 to 10” or “0 to 0.5 by 0.1”.`);
+  const length = Math.min(count, maxCount + 1);
+  return Array.from({ length }, (_, i) => `${rounded(from + i * step)}${unit}`).join(" ");
+}
+
+/** Remove the errors of floating-point arithmetic, so that three steps of 0.1 give 0.3. */
+const rounded = (value: number): number => Number(value.toPrecision(12));
+
+/** Return the number that a value stands for, such as 0.1 for `10%`, or NaN for a word. */
+export const numberOf = (value: string): number => (/.%$/.test(value) ? rounded(+value.slice(0, -1) / 100) : +value);
+
+export const areNumbers = (values: readonly string[]): boolean => values.map(numberOf).every(Number.isFinite);
 
 const SUGGESTED: Readonly<Record<string, string>> = {
   MAX_NNB: "10, 20, 40",
