@@ -8,7 +8,8 @@ import {
   sharedMarks,
   splitBands,
 } from "../src/compare/differences";
-import type { Comparison } from "../src/wire";
+import { distinctTitles } from "../src/compare/titles";
+import type { Comparison, RunInfo } from "../src/wire";
 import { key, mark, peer, snapshot } from "./fixtures";
 
 describe("two snapshots of one tick", () => {
@@ -89,4 +90,17 @@ it("the ticks in which both runs lose messages belong to neither run alone", () 
     onlyA: [],
     onlyB: [band(30, 50)],
   });
+});
+
+it("runs with the same title are told apart by a setting, an action or the id", () => {
+  const run = (id: string, name: string, ...injected: object[]) => ({ id, name, injected }) as unknown as RunInfo;
+  const nameOf = ({ name }: RunInfo) => name;
+  const runs = [run("x", "read"), run("y", "read"), run("z", "create")];
+  const seeds = [{ name: "SEED", values: ["7", "8", "7"] }];
+  expect(distinctTitles(runs, nameOf, seeds)).toEqual(["read (SEED 7)", "read (SEED 8)", "create"]);
+  expect(distinctTitles(runs, nameOf)).toEqual(["read (run x)", "read (run y)", "create"]);
+  expect(distinctTitles([runs[0]!, run("y", "read", { tick: 9, words: "FAIL 3" })], nameOf)).toEqual([
+    "read (no added action)",
+    "read (FAIL 3 at tick 9)",
+  ]);
 });

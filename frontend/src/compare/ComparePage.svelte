@@ -21,6 +21,7 @@
   import { sharedMarks, splitBands } from "./differences";
   import RunPane from "./RunPane.svelte";
   import { RunPair } from "./runPair.svelte";
+  import { distinctTitles } from "./titles";
 
   let { route }: { route: CompareRoute } = $props();
 
@@ -61,7 +62,7 @@
   });
   $effect(() => router.syncUrl({ ...route, tick: pair.cursor }));
   $effect(() => {
-    document.title = a.info && b.info ? `${branchTitle(a.info)} and ${branchTitle(b.info)} · Ringscope` : "Ringscope";
+    document.title = pair.titles.length ? `${pair.titles[0]} and ${pair.titles[1]} · Ringscope` : "Ringscope";
   });
   // Both runs share the selection.
   let selected = untrack(() => a.selection);
@@ -88,8 +89,13 @@
   });
 
   const choose = (side: "a" | "b", id: string) => router.go({ ...route, tick: pair.cursor, [side]: id });
-  const choicesFor = (side: RunInfo | null, other: string) =>
-    a.family.filter((run) => run.id !== other || run.id === side?.id);
+  function choicesFor(side: RunInfo | null, other: string) {
+    const titles = distinctTitles(a.family, branchTitle);
+    const choices = a.family.map(({ id }, index) => ({ id, title: titles[index]! }));
+    // The menu has only the relatives of run A, so it cannot show an unrelated run.
+    if (!choices.some(({ id }) => id === side?.id)) return [];
+    return choices.filter(({ id }) => id !== other || id === side?.id);
+  }
 </script>
 
 <svelte:window onkeydown={(event) => pair.ready && handleTimeKey(pair, event)} />

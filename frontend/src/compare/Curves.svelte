@@ -8,6 +8,7 @@
   import { branchName, branchTitle } from "../run/family";
   import OutcomeWord from "../run/OutcomeWord.svelte";
   import { letterOf, type RunPair } from "./runPair.svelte";
+  import { distinctTitles } from "./titles";
 
   let { pair }: { pair: RunPair } = $props();
 
@@ -21,14 +22,23 @@
   const describeRules = ({ rules }: RunInfo) =>
     pair.runs.some((run) => run.info!.rules !== rules) ? `, rules ${rules}` : "";
 
+  const titlesBy = (titleOf: (run: RunInfo) => string) =>
+    distinctTitles(
+      pair.runs.map(({ info }) => info!),
+      (run) => titleOf(run) + describeRules(run),
+      pair.settings,
+    );
+  const names = $derived(titlesBy(branchName));
+  const titles = $derived(titlesBy(branchTitle));
+
   const plots = $derived.by(() => {
     const nonEmptyPlots = PLOTS.filter(([, column]) =>
       pair.runs.some((run) => (column !== "missing" || run.has.ring) && run.model.series[column].some(Boolean)),
     );
     return nonEmptyPlots.map(([title, column]) => ({
       title,
-      curves: pair.runs.map(({ info, model: { series } }, index) => ({
-        name: `${letterOf(index)}: ${branchName(info!)}${describeRules(info!)}`,
+      curves: pair.runs.map(({ model: { series } }, index) => ({
+        name: `${letterOf(index)}: ${names[index]}`,
         points: countPoints(series.start, series[column]),
       })),
     }));
@@ -41,7 +51,7 @@
     {#each pair.runs as { info, lastGrade }, index (index)}
       <span>
         <strong>{letterOf(index)}</strong>
-        <a {...link(runRoute(info!.id))}>{branchTitle(info!)}{describeRules(info!)}</a>
+        <a {...link(runRoute(info!.id))}>{titles[index]}</a>
         <OutcomeWord grade={lastGrade} />
       </span>
     {/each}

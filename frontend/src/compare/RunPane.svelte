@@ -10,8 +10,6 @@
   import type { Run } from "../run/run.svelte";
   import Attributes from "../views/attributes/Attributes.svelte";
   import RunRing from "../views/ring/RunRing.svelte";
-  import type { RunInfo } from "../wire";
-  import { branchTitle } from "../run/family";
   import type { RunPair } from "./runPair.svelte";
 
   let {
@@ -30,7 +28,7 @@
     /** Show the attributes of a node over time, instead of the ring. */
     attributes: boolean;
     /** The runs that the menu offers. */
-    choices: readonly RunInfo[];
+    choices: readonly { id: string; title: string }[];
     onchoose: (id: string) => void;
   } = $props();
 
@@ -44,10 +42,10 @@
     <span class="letter">{letter}</span>
     {#if choices.length > 1 && info}
       <select aria-label="Run {letter}" value={info.id} onchange={(event) => onchoose(event.currentTarget.value)}>
-        {#each choices as choice (choice.id)}<option value={choice.id}>{branchTitle(choice)}</option>{/each}
+        {#each choices as choice (choice.id)}<option value={choice.id}>{choice.title}</option>{/each}
       </select>
     {:else if info}
-      <strong>{branchTitle(info)}</strong>
+      <strong>{pair.titles[pair.runs.indexOf(run)]}</strong>
     {/if}
     <OutcomeWord grade={run.lastGrade} />
     {#if info}<a class="small" {...link(runRoute(info.id))}>Open</a>{/if}

@@ -3,6 +3,7 @@ import { compareRuns, ApiError } from "../run/api";
 import type { CompareRoute } from "../routing/routes";
 import { openRun } from "../run/socketSource";
 import { Cursor, NORMAL_SPEED } from "../run/cursor.svelte";
+import { branchTitle } from "../run/family";
 import type { Run } from "../run/run.svelte";
 import type { Comparison } from "../wire";
 import {
@@ -12,6 +13,7 @@ import {
   type SettingValues,
   settingsOf,
 } from "./differences";
+import { distinctTitles } from "./titles";
 
 interface PairDifferences {
   readonly peers: readonly SnapshotDifference<number>[];
@@ -43,6 +45,11 @@ export class RunPair extends Cursor {
   error: string | null = $state(null);
 
   readonly ready = $derived.by(() => this.runs.every((run) => run.shown !== null && run.info !== null));
+  /** The titles of the runs, which differ from each other. The list is empty until the runs are loaded. */
+  readonly titles = $derived.by(() => {
+    const infos = this.runs.flatMap(({ info }) => info ?? []);
+    return infos.length === this.runs.length ? distinctTitles(infos, branchTitle, this.settings) : [];
+  });
   readonly end = $derived.by(() => Math.max(this.a.end, this.b.end));
   readonly ticks = $derived.by(() => Math.max(1, this.end, this.a.info?.ticks ?? 1, this.b.info?.ticks ?? 1));
   /** Whether `a` or `b` ends before the cursor. */
