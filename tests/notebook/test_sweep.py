@@ -1,6 +1,7 @@
 """Many runs: every combination with the same seeds, on any executor, and never twice."""
 
 import importlib
+import json
 import os
 import subprocess
 import sys
@@ -90,11 +91,12 @@ def test_an_interrupted_sweep_resumes_with_the_unfinished_runs(tmp_path: Path) -
     crashes.measured = 0
     whole = rs.sweep(SMALL, crashes, seeds=range(4), resume=kept)
     lines = kept.read_bytes().splitlines(keepends=True)
-    kept.write_bytes(b"".join(lines[:3]) + lines[3][:9])  # killed while it wrote
+    kept.write_bytes(b"".join(lines[:-1]) + lines[-1][:9])  # killed while it wrote
     crashes.measured = 0
     assert rs.sweep(SMALL, crashes, seeds=range(4), resume=kept).equals(whole)
     assert crashes.measured == 1
-    assert kept.read_bytes() == b"".join(lines)
+    assert kept.read_bytes().startswith(b"".join(lines[:-1]))
+    assert all(map(json.loads, kept.read_bytes().splitlines()))
 
 
 class Counting(ThreadPoolExecutor):

@@ -1,8 +1,15 @@
 """Hash the code that computes a run's statistics, to detect stored results that are outdated."""
 
+__lazy_modules__ = [
+    "ringscope.peers.python.loading.code",
+    "ringscope.support.parallel.pickling",
+    "ringscope.support.scratch",
+]
+
 import dis
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from functools import cached_property
 from hashlib import blake2b
 from pathlib import Path
@@ -11,6 +18,9 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 from ringscope.checking.history.measures import REVISIONS, Measure
+from ringscope.peers.python.loading.code import NodeCode
+from ringscope.support.parallel.pickling import CACHED_FUNCTION
+from ringscope.support.scratch import spare_root
 from ringscope.support.user_classes import closure_values, with_stored_paths
 
 #: Attributes of a class that do not change what it computes.
@@ -35,6 +45,37 @@ def fingerprint(measure: type[Measure]) -> str:
     return f"{name}@{blake2b(description.encode(), digest_size=8).hexdigest()}"
 
 
+def fingerprint_of_node(code: NodeCode) -> str:
+    """Return a hash of the values that a Python node refers to. For other peers, the reference."""
+    if code.language != NodeCode.language:
+        return code.reference
+    package = code.cls.__module__.partition(".")[0]
+    try:
+        description = _Describer(_module_of(code.cls)).describe(code.cls)
+    except Exception:  # As for a measure.
+        description = token_hex()
+    if code.sources:
+        # These differ between processes, and between the copies of a node.
+        description = description.replace(package, "").replace(spare_root().name, "")
+    return blake2b(description.encode(), digest_size=8).hexdigest()
+
+
+def clear_caches(owner: type) -> None:
+    """Empty the `functools` caches that a node or a measure uses, so that it reads files again."""
+    describer = _Describer(_module_of(owner))
+    with suppress(Exception):  # Then its fingerprint matches no stored result.
+        describer.describe(owner)
+    for _, value in describer._seen.values():
+        if type(value) is CACHED_FUNCTION and not describer._is_library(value.__module__):
+            value.cache_clear()
+
+
+def _module_of(owner: type) -> str:
+    """Return the user's module that defines `owner`, or the class that Ringscope has frozen."""
+    modules = (cls.__module__ for cls in getattr(owner, "__mro__", [owner]))
+    return next((name for name in modules if name.partition(".")[0] != "ringscope"), "")
+
+
 class _Describer:
     """Converts a value to a string for hashing, avoiding details that differ between processes.
 
@@ -44,7 +85,7 @@ class _Describer:
     def __init__(self, module: str) -> None:
         self._module = module
         # Keeping a reference to each value prevents its `id` from being reused.
-        self._seen: dict[int, tuple[int, object]] = {}
+        self._seen: dict[int, tuple[int, Any]] = {}
 
     def describe(self, value: object) -> str:
         if isinstance(value, int | float | str | bytes | None):

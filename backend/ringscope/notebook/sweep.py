@@ -1,8 +1,11 @@
 """Measure many runs, over parameters and seeds, on all local cores or on a cluster."""
 
-__lazy_modules__ = ["ringscope.support.parallel.pool"]
+__lazy_modules__ = [
+    "ringscope.notebook.resuming",
+    "ringscope.peers.python.loading.code",
+    "ringscope.support.parallel.pool",
+]
 
-import json
 import logging
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
@@ -10,9 +13,9 @@ from contextlib import AbstractContextManager, closing, nullcontext, suppress
 from functools import partial
 from itertools import groupby
 from numbers import Integral
-from os import PathLike
+from os import PathLike, urandom
 from time import process_time
-from typing import Any, BinaryIO, cast
+from typing import Any, cast
 
 from ringscope.analysis.runs.sweep import (
     combinations,
@@ -22,12 +25,13 @@ from ringscope.analysis.runs.sweep import (
     note_varied,
 )
 from ringscope.checking.history.measures import Measure, Numbers
-from ringscope.events import to_json_value
 from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.progress import ProgressLine
+from ringscope.notebook.resuming import RecordedMeasuring, ResumeFile
 from ringscope.notebook.run import ScenarioSource, load_quietly
 from ringscope.notebook.tables import table
+from ringscope.peers.python.loading.code import in_place_of_loaded
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError
@@ -37,7 +41,6 @@ from ringscope.simulation.scenario.run_id import run_id
 from ringscope.simulation.scenario.settings import MAX_SEED, ScenarioSettings
 from ringscope.support.intake.decoding import NotedText
 from ringscope.support.intake.values import UnreadableError, read_choice, read_range, read_whole
-from ringscope.support.output import check_output
 from ringscope.support.parallel.map import map_parallel
 from ringscope.support.parallel.pool import reused_pool
 from ringscope.support.tracebacks import brief
@@ -45,6 +48,8 @@ from ringscope.support.tracebacks import brief
 #: A context manager that provides an executor, or None to work in this process. It is entered only
 #: when the work begins.
 Workers = AbstractContextManager[Executor | None]
+#: A function of `work` and `runs` that yields `work(run)` for each run in order.
+type Mapper = Callable[..., Generator[Any]]
 
 #: The maximum number of runs that a worker gets at once. A sweep with at most this many runs stays
 #: in this process.
@@ -79,8 +84,8 @@ def sweep(
         executor: A `concurrent.futures` executor, such as `client.get_executor()` for a Dask
             cluster. None uses all cores of this machine, unless the sweep is very small.
         resume: A file that stores the results of each finished run, so that an interrupted sweep
-            can continue. If a measure has changed, all runs are measured again. None stores
-            nothing.
+            can continue. A run is repeated if its code has changed, or a file, an environment
+            variable or a package that this code uses. None stores nothing.
         **values: Settings, as for `load`. For a list or array, as in `fanout=[1, 2, 3]`, each value
             is tried. `node=` runs your own code.
 
@@ -90,7 +95,7 @@ def sweep(
 
     Raises:
         ScenarioError: If a combination, a seed or a measure's name is invalid. This is checked
-            before anything runs.
+            before anything runs. With `resume`, also if an input has changed during the sweep.
         TypeError: If no measure is given, or if a keyword is not the name of a setting.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
@@ -101,7 +106,7 @@ def sweep(
     check_types(str | bytes | PathLike | None, "the path of a file", resume=resume)
     try:
         with briefly(KeyboardInterrupt):
-            mapper = _make_mapper(executor, chosen)
+            mapper = _make_mapper(executor, chosen, is_resumed=resume is not None)
             return table(*sweep_rows(scenario, chosen, seeds, values, mapper, resume))
     except SweepStopped as stopped:
         raise interrupt_with_table(stopped.columns, stopped.rows) from None
@@ -188,45 +193,78 @@ def sweep_rows(
     measures: Sequence[type[Measure]],
     seeds: Iterable[int] | str,
     values: Mapping[str, object],
-    share: Callable[..., Generator[Numbers]] | None = None,
+    share: Mapper | None = None,
     resume: PathLike[str] | str | None = None,
 ) -> tuple[list[str], list[list[object]]]:
     """Run a sweep like `sweep`, but return the column names and a list with one row per run.
 
-    `share(work, runs)` must yield `work(run)` for each run in order, and may do so in parallel.
-    With None, this machine is used. Raises `SweepStopped` on Ctrl-C.
+    `share` may work in parallel. With None, this machine is used. Raises `SweepStopped` on Ctrl-C.
     """
-    share = share or _make_mapper(None, measures)
+    share = share or _make_mapper(None, measures, is_resumed=resume is not None)
     measures = list(dict.fromkeys(measures))
-    plan = _Plan(scenario, seeds, values)
-    with briefly(OSError):
-        results = SweepResults(measures, resume)
-    with closing(results):
-        missing = {run.run_id: run for run in plan.runs if run.run_id not in results}
-        if missing:
-            unused = results.keys() - {run.run_id for run in plan.runs}
-            if unused:
-                _warn_of_other_rules(list(missing.values()), unused)
-        try:
-            with closing(share(partial(measure_run, measures), list(missing.values()))) as measured:
-                for run, numbers in zip(missing, measured, strict=True):
-                    results.add(run, numbers)
-        except KeyboardInterrupt:
-            raise SweepStopped(*plan.tabulate(results)) from None
-        for note in note_empty(measures, [results[run.run_id] for run in plan.runs]):
-            logging.getLogger("ringscope").warning("%s", note)
-        return plan.tabulate(results)
+    measuring = None if resume is None else RecordedMeasuring.of(measures)
+    plan = _Plan(scenario, seeds, values, measuring)
+    runs = {run.run_id: run for run in plan.runs}
+    if resume is None or measuring is None:
+        measured = _measure_all(runs, share, measures)
+    else:
+        with briefly(OSError):
+            file = ResumeFile(resume, measuring)
+        measured = _measure_missing(runs, share, file)
+    results: dict[str, Numbers] = {}
+    try:
+        with closing(measured):
+            for run, numbers in measured:
+                results[run] = numbers
+    except KeyboardInterrupt:
+        raise SweepStopped(*plan.tabulate(results)) from None
+    for note in note_empty(measures, [results[run.run_id] for run in plan.runs]):
+        logging.getLogger("ringscope").warning("%s", note)
+    return plan.tabulate(results)
+
+
+def _measure_all(
+    runs: Mapping[str, RunInputs], share: Mapper, measures: Sequence[type[Measure]]
+) -> Generator[tuple[str, Numbers]]:
+    with closing(share(partial(measure_run, measures), list(runs.values()))) as measured:
+        yield from zip(runs, measured, strict=True)
+
+
+def _measure_missing(
+    runs: Mapping[str, RunInputs], share: Mapper, file: ResumeFile
+) -> Generator[tuple[str, Numbers]]:
+    """Yield the id and the numbers of each run, measuring those that `file` lacks. Close `file`."""
+    with closing(file):
+        missing = []
+        for run in runs.values():
+            if (numbers := file.find(run)) is None:
+                missing.append(run)
+            else:
+                yield run.run_id, numbers
+        if missing and (unused := file.list_run_ids() - runs.keys()):
+            _warn_of_other_rules(missing, unused)
+        with closing(share(file.measuring, missing)) as measured:
+            for run, (numbers, inputs) in zip(missing, measured, strict=True):
+                file.add(run, numbers, inputs)
+                yield run.run_id, numbers
+        file.check_same_inputs()
 
 
 class _Plan:
     """The runs of a sweep: one for each combination of `values` and each seed.
 
-    Creating the plan loads and checks all combinations, and logs each warning once.
+    Creating the plan loads and checks all combinations, and logs each warning once. `measuring` is
+    None unless the results are stored.
     """
 
     def __init__(
-        self, scenario: ScenarioSource, seeds: Iterable[int] | str, values: Mapping[str, object]
+        self,
+        scenario: ScenarioSource,
+        seeds: Iterable[int] | str,
+        values: Mapping[str, object],
+        measuring: RecordedMeasuring | None,
     ) -> None:
+        self._measuring = measuring
         settings = dict(values)
         seeds = _choose_seeds(seeds, settings.pop("seed", None))
         self._varied = _find_varied(settings)
@@ -246,6 +284,11 @@ class _Plan:
     def _load(self, scenario: ScenarioSource, settings: dict[str, Any]) -> Scenario:
         timeline = settings.pop("timeline", "")
         loaded, parser_notes = load_quietly(scenario, timeline, settings)
+        if self._measuring and loaded.code:
+            copy = self._measuring.renew(loaded.code)
+            if copy.scenario != loaded.code.scenario:  # It comes from a file that has changed.
+                with in_place_of_loaded(copy):
+                    loaded, parser_notes = load_quietly(scenario, timeline, settings)
         check_scenario(loaded)  # A saved run is not exempt, because a table has no room for this.
         notes = dict.fromkeys([*parser_notes, *note_varied(loaded, self._varied)])
         new_notes = tuple(note for note in notes if note not in self._logged_notes)
@@ -364,8 +407,11 @@ def map_on_demand[Item, Result](
 
 
 def _make_mapper(
-    executor: Executor | None, measures: Sequence[type[Measure]]
-) -> Callable[..., Generator[Numbers]]:
+    executor: Executor | None, measures: Sequence[type[Measure]], *, is_resumed: bool
+) -> Mapper:
+    if is_resumed:
+        # Earlier workers may have other modules, variables and cached files than new ones.
+        return partial(map_on, executor, code=urandom(8).hex())
     fingerprints = [fingerprint(measure) for measure in measures if not _is_shipped(measure)]
     return partial(map_on, executor, code=" ".join(fingerprints))
 
@@ -380,59 +426,3 @@ def map_on[Item, Result](
     if executor is not None or len(runs) <= BATCH:
         return map_runs(work, runs, nullcontext(executor))
     return map_runs(work, runs, reused_pool(code))
-
-
-class SweepResults(dict[str, Numbers]):
-    """The measured numbers of each run, keyed by run id, and optionally saved in a file.
-
-    The file at `path` has one line of JSON per run, and existing results are loaded from it. Lines
-    for other measures are ignored, as are damaged lines, which an interruption can leave.
-    """
-
-    def __init__(
-        self, measures: Sequence[type[Measure]], path: PathLike[str] | str | None = None
-    ) -> None:
-        super().__init__()
-        self._names = list(map(fingerprint, measures))
-        self._file: BinaryIO | None = None
-        if path is not None:
-            check_output(path, "sweep")
-            self._file = open(path, "a+b")  # noqa: SIM115  see close
-            for line in _read_finished_lines(self._file):
-                self._load_line(line)
-
-    def _load_line(self, line: bytes) -> None:
-        try:
-            names, run, numbers = json.loads(line)
-        except TypeError, ValueError:
-            return
-        if names == self._names and isinstance(run, str) and isinstance(numbers, dict):
-            self[run] = numbers
-
-    def close(self) -> None:
-        """Close the file, if any."""
-        if self._file is not None:
-            self._file.close()
-
-    def add(self, run: str, numbers: Numbers) -> None:
-        """Store the numbers for the run id `run`, and append them to the file, if any."""
-        self[run] = numbers
-        if self._file is not None:
-            # We do not use msgspec here, because it writes infinity as null.
-            row = (self._names, run, dict(numbers))
-            line = json.dumps(row, separators=(",", ":"), default=to_json_value)
-            self._file.write(f"{line}\n".encode())
-            self._file.flush()
-
-
-def _read_finished_lines(file: BinaryIO) -> list[bytes]:
-    """Return the lines of a file of results, and repair its end so that a line can be appended."""
-    file.seek(0)
-    text = file.read()
-    last = text.rpartition(b"\n")[2]
-    if b'[["'.startswith(last[:3]):  # The last line is empty or an unfinished result.
-        text = text.removesuffix(last)
-        file.truncate(len(text))
-    else:  # The user has written the last line, so we keep it.
-        file.write(b"\n")
-    return text.splitlines()

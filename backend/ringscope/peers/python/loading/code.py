@@ -7,11 +7,11 @@ import linecache
 import re
 import sys
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import ExitStack, nullcontext, suppress
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from functools import cached_property
 from hashlib import sha256
 from inspect import iscoroutinefunction, isfunction, isgeneratorfunction, signature
-from itertools import filterfalse
+from itertools import count, filterfalse
 from pathlib import Path, PurePath
 from traceback import walk_stack, walk_tb
 from types import CodeType, FrameType, ModuleType
@@ -38,7 +38,7 @@ from ringscope.peers.python.loading.frozen_class import (
     is_compiled_from,
     without_default_assumptions,
 )
-from ringscope.peers.python.loading.importer import NodeImporter
+from ringscope.peers.python.loading.importer import NodeImporter, folder_of
 from ringscope.peers.python.loading.sources import NodeSources, may_hide_files
 from ringscope.peers.python.node import Node
 from ringscope.peers.python.values import describe_error, is_plain_container
@@ -60,6 +60,7 @@ LOADED: dict[str, "NodeCode"] = {}
 _enclosed: dict[str, str] = {}
 #: Maps the reference of a class to the one that release 0.11 gave it, if these differ.
 EARLIER_CLASS_REFERENCES: dict[str, str] = {}
+_copy_numbers = count(1)
 
 
 class NodeCode:
@@ -461,6 +462,34 @@ def from_folder(name: str, folder: NodeFolder) -> NodeCode:
                 code = from_source(name, text)
             _report_default_encodings(code, folder)
             return code
+
+
+def import_again(code: NodeCode) -> NodeCode:
+    """Execute the files of a Python node again, and return the result as a separate copy.
+
+    `code` keeps working, because the copy's modules have other names. A class from a notebook, a
+    program and C++ are returned as they are. Raises `ScenarioError` if loading fails.
+    """
+    if code.sources is None or code.language != NodeCode.language:
+        return code
+    alias = f"{code.reference}-{next(_copy_numbers)}"
+    importer = NodeImporter(alias, code.sources, folder_of(code.reference))
+    copy = _execute(alias, code.sources, importer)
+    del LOADED[alias]
+    copy.reference = code.reference
+    copy._is_from_users_file = code._is_from_users_file
+    return copy
+
+
+@contextmanager
+def in_place_of_loaded(copy: NodeCode) -> Iterator[None]:
+    """Make the scenarios that are parsed in the `with` block use a `copy` from `import_again`."""
+    loaded = LOADED[copy.reference]
+    LOADED[copy.reference] = copy
+    try:
+        yield
+    finally:
+        LOADED[copy.reference] = loaded
 
 
 def _report_default_encodings(code: NodeCode, folder: NodeFolder) -> None:

@@ -174,6 +174,11 @@ def _open(*arguments: Any, **options: Any) -> Any:
 _IMPORTERS: dict[str, NodeImporter] = {}
 
 
+def folder_of(reference: str) -> Path:
+    """Return the folder that `__file__` points into, for the loaded node with this reference."""
+    return _IMPORTERS[reference]._folder
+
+
 class _Finder:
     """The single entry in `sys.meta_path` for all nodes. It delegates to their importers."""
 
