@@ -1,4 +1,4 @@
-"""Unusual points reach the table for Canvas unchanged, and the staff get a warning."""
+"""Unusual points reach the table for Canvas unchanged, unless they must be a typing mistake."""
 
 from pathlib import Path
 
@@ -35,8 +35,8 @@ def test_column_for_extra_credit_gets_the_unscaled_points():
     assert "cannot be scaled" in result.stderr
 
 
-def test_very_high_correction_is_written_with_a_warning():
+def test_correction_above_twice_the_maximum_is_not_applied():
     Path("corrections.csv").write_text("student,points,reason\n101,200,bonus\n")
     result = grade_for_canvas("", "--corrections corrections.csv")
-    assert (result.exit_code, result.stdout.splitlines()[-1]) == (0, '"Student, A",101,A,200')
-    assert "Warning: the correction gives" in result.stderr
+    assert (result.exit_code, "Student, A" in result.stdout) == (2, False)
+    assert "gives 200 of 90 points, but even with a bonus it may give at most 180" in result.stderr

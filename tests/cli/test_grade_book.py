@@ -224,9 +224,11 @@ def test_canvas_table_changes_only_the_column_of_the_graded_assignment(invoke):
         "Points Possible,,,,90.00,90.00,100.00\n"
         '"One, Ann",101,aone,A,70.00,EX,88.00\n"Two, Bob",102,btwo,A,85.00,40.00,81.00\n'
     )
-    result = invoke("grade-log", "class", "--roster", "canvas.csv", "--format", "canvas")
+    result = invoke(
+        "grade-log", "class", "--roster=canvas.csv", "--format=canvas", "--replace-grades"
+    )
     assert result.stdout.splitlines() == [
-        "Student,ID,Section,Key-Value Store (501)", '"One, Ann",101,A,EX', '"Two, Bob",102,A,90',
+        "Student,ID,Section,Key-Value Store (501)", '"Two, Bob",102,A,90',
     ]  # fmt: skip
     for message in "column Key-Value Store (501)", "Bob (102) from 40.00 to 90", "MP1 is not in":
         assert message in result.stderr

@@ -292,7 +292,9 @@ def test_folder_name_is_valid_on_every_system(path, name):
     assert folder_name(path) == name
 
 
-def test_solutions_are_compared_only_between_different_students(tmp_path, monkeypatch):
+def test_solutions_are_compared_only_between_different_students_and_reported_once(
+    tmp_path, monkeypatch
+):
     def list_all_pairs(solutions, starter_code):
         return [SimpleNamespace(first=a, second=b) for a, b in combinations(solutions, 2)]
 
@@ -307,7 +309,7 @@ def test_solutions_are_compared_only_between_different_students(tmp_path, monkey
         submission_of(CY, "no solution"),
     ]
     book = GradeBook.of([], works, BatchOptions.of("mp2", 1, None, None))
-    assert [(pair.first, pair.second) for pair in book.similar] == [("old", "bob"), ("new", "bob")]
+    assert [(pair.first, pair.second) for pair in book.similar] == [("old", "bob")]
 
 
 def test_student_is_late_or_has_the_staffs_mp1_if_one_assignment_has():

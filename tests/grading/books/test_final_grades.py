@@ -27,7 +27,7 @@ from ringscope.support.testcases import NODES_DIR
 
 ROSTER = (
     "Student,ID,SIS Login ID,Section,MP2 (501)\nPoints Possible,,,,100\n"
-    "Ann,101,sa,A,\nBob,102,sb,A,88\nCy,103,sa2,A,\n"
+    "Ann,101,sa,A,\nBob,102,sb,A,\nCy,103,sa2,A,\n"
 )
 CANVAS = "--roster", "roster.csv", "--format", "canvas"
 NODES_ONLY = (

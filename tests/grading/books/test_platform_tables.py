@@ -58,7 +58,7 @@ def cells(sheet, form="canvas"):
 def test_a_column_is_taken_only_if_its_title_names_no_other_work(title, is_taken):
     [table] = platform_tables(sheet_of([{"mp2": 90}], {f"{title} (5)": ["88"]}))
     assert table.columns == {"mp2": f"{title} (5)" if is_taken else "MP2"}
-    assert len(table.changes) == is_taken
+    assert len(table.kept) == is_taken
     assert table.columns["mp2"] in table.remarks[0]
 
 
@@ -101,14 +101,18 @@ def test_export_never_deletes_a_grade_or_excused_status_and_lists_each_change():
         before = {
             title: chance.choices(["", "EX", "70.00", "0.00", "85,5"], k=4) for title in titles
         }
-        sheet, changed = sheet_of(points, before), set()
+        is_decided = seed % 2 == 0
+        sheet = sheet_of(points, before, replaces_grades=is_decided)
+        changed = set()
         for name, row in cells(sheet).items():
             for title, cell in row.items():
                 old = before[title][NAMES.index(name)]
                 own = points[NAMES.index(name)].get(title[:3].lower())
-                assert cell == (old if old == "EX" or own is None else str(own)), seed
+                is_replaceable = old == "" or (is_decided and old != "EX")
+                is_new = own is not None and old != f"{own}.00"
+                assert cell == (str(own) if is_replaceable and is_new else old), seed
                 assert "Report" not in title
-                if old not in ("", cell, f"{cell}.00"):
+                if old not in ("", cell):
                     changed.add((f"{name} ({NAMES.index(name)})", title, old, cell))
         [table] = platform_tables(sheet)
         assert {(c.student, c.column, c.before, c.after) for c in table.changes} == changed, seed
@@ -139,11 +143,13 @@ def test_student_who_is_excused_in_a_moodle_worksheet_gets_no_row(grade):
 ])  # fmt: skip
 def test_points_are_scaled_to_the_maximum_of_the_column(form, full, points, cell):
     title = "MP2 (5)" if form == "canvas" else "Grade"
-    sheet = sheet_of([{"mp2": points}], {title: [cell.replace(".", ",")]}, form.title(), full)
-    assert cells(sheet, form)["Ann"] in (cell, {title: cell})
+    sheet = sheet_of(
+        [{"mp2": points}] * 2, {title: ["", cell.replace(".", ",")]}, form.title(), full
+    )
+    assert cells(sheet, form) in ({"Ann": cell}, {"Ann": {title: cell}})
     [table] = platform_tables(sheet)
     assert f"worth {table.maxima[title]}" in table.remarks[0]
-    assert not table.changes
+    assert (table.changes, table.kept) == ([], [])
 
 
 @pytest.mark.parametrize("full", ["0.00", "-5", "inf", "(read only)", "1,000"])
@@ -174,17 +180,17 @@ def test_correction_is_in_ringscope_points_and_may_be_fractional():
 
 
 @pytest.mark.parametrize(("platform", "title", "most", "message"), [
-    ("Canvas", "MP2 (5)", 180, "Warning"),
+    ("Canvas", "MP2 (5)", 180, "Ann. The reason is that their grades are in doubt"),
     ("Moodle", "Grade", 90, "Ann. The reason is that Moodle does not import grades above"),
 ])  # fmt: skip
-def test_correction_above_the_platforms_limit_is_reported(platform, title, most, message):
+def test_correction_above_the_limit_is_left_out_and_reported(platform, title, most, message):
     for points in most, most + 0.5:
         corrections = [Correction("Ann", points, "bonus")]
         sheet = sheet_of([{"mp2": 9}], {title: []}, platform, "10.00", corrections=corrections)
         [table] = platform_tables(sheet)
         assert not table.problem
         assert any(message in note for note in table.remarks) == (points > most)
-        assert bool(cells(sheet, table.form)) == (points == most or platform == "Canvas")
+        assert bool(cells(sheet, table.form)) == (points == most)
 
 
 @pytest.mark.parametrize("row", ["67.5,late", '"67,5",late', "67,5,late", "67.4999999,late"])

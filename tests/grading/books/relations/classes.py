@@ -163,13 +163,13 @@ def pack(course):
 
 
 def roster_of(course):
-    """Return Canvas's export of the grades, in which everybody has 88 so far."""
+    """Return Canvas's export of the grades, in which nobody has a grade so far."""
     groups = dict(course.groups)
     rows = [
         f"Student,ID,SIS Login ID,Section,Group,{COLUMNS['mp1']},{COLUMNS['mp2']}",
         f"Points Possible,,,,,{WORTH},{WORTH}",
         *(
-            f"Student {login.upper()},{id_of(login)},{login},A,{groups.get(login, '')},88,88"
+            f"Student {login.upper()},{id_of(login)},{login},A,{groups.get(login, '')},,"
             for login in course.roster
         ),
     ]

@@ -52,7 +52,7 @@ class Graded:
             (logins[row["ID"]], kind): float(row[title])
             for row in csv.DictReader(StringIO(self.report("canvas")))
             for kind, title in COLUMNS.items()
-            if row.get(title, "88") != "88"
+            if row.get(title)
         }
 
     @cached_property
