@@ -78,6 +78,7 @@ class GradingPlan:
         self._given = set(given)
         self._read_with: object = None
         self._unmatched = FoundClass([])
+        self._store: HandInStore | None = None
         self.book = StoredBook(command.book) if command.book else self._choose_book(command)
 
         self._sent_table: Path | None = None
@@ -89,7 +90,6 @@ class GradingPlan:
         self._read_for_book(command, self.book)
 
         self._submitted = preview_class(self.found, []).assignments
-        self._store: HandInStore | None = None
         if self.book:
             self._check_download_is_intact(self.book)
             self._check_download_is_for_book(self.book)
@@ -102,7 +102,8 @@ class GradingPlan:
         """Whether staff are grading a class, and not one student's folder."""
         found = self.found
         has_course = found.roster or found.inventory.platforms
-        return found.students > 1 or bool(has_course and not self.command.student)
+        is_named_class = bool(has_course and not self.command.student)
+        return found.students > 1 or is_named_class or self._store is not None
 
     # --- Making the plan --------------------------------------------------------------------------
 

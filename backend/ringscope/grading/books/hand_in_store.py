@@ -10,6 +10,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
+from posixpath import basename
 
 import msgspec
 from msgspec.structs import replace
@@ -244,12 +245,15 @@ def _with_known_names(given: Sequence[Attempt], known: Sequence[Attempt]) -> lis
     """
     given_names = {attempt.student.name for attempt in given}
     known_names = {attempt.student.name for attempt in known}
-    absent = [old for old in known if not old.student.id and old.student.name not in given_names]
+    absent = defaultdict(list)
+    for old in known:
+        if not old.student.id and old.student.name not in given_names:
+            absent[basename(old.student.name)].append(old)
     pairs: dict[str, dict[tuple[str, str], bool]] = defaultdict(dict)
     for new in given:
         if new.student.id or new.student.name in known_names:
             continue
-        for old in absent:
+        for old in absent[basename(new.student.name)]:
             short, long = sorted((new.student.name, old.student.name), key=len)
             if long.endswith(f"/{short}"):
                 names = new.student.name, old.student.name

@@ -95,7 +95,7 @@ def with_changes(
     changes: dict[int, list[ChangedGrade]] = {hand_in.number: [] for hand_in in hand_ins}
     for who, graded in people.items():
         before: dict[Assignment, Earned] = {}
-        for number in sorted({n for student, _ in graded for n in student.hand_ins if n}):
+        for number in _list_differing(graded):
             mark = PersonMark.of(who, list(_select_until(graded, number)), rule)
             after = _collect_earned(mark, maxima)
             for kind in maxima:
@@ -104,6 +104,16 @@ def with_changes(
                     changes[number].append(change)
             before = after
     return [replace(hand_in, changes=changes[hand_in.number]) for hand_in in hand_ins]
+
+
+def _list_differing(graded: _Graded) -> Iterator[int]:
+    """Yield the hand-ins in which a person has other attempts than in the person's previous one."""
+    previous = None
+    for number in sorted({n for student, _ in graded for n in student.hand_ins if n}):
+        members = [number in student.hand_ins for student, _ in graded]
+        if members != previous:
+            yield number
+        previous = members
 
 
 def _select_until(graded: _Graded, last: int) -> Iterator[tuple[Student, GradedLogSet]]:

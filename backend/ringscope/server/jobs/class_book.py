@@ -29,6 +29,7 @@ from ringscope.grading.submissions.logs.log_sets import LogClass
 from ringscope.grading.submissions.programs.discovery import BOOK_STATE
 from ringscope.grading.submissions.programs.submission import FoundClass, Submission
 from ringscope.server.jobs.staff_choices import load_class, uploaded_tables
+from ringscope.server.problems import invalid
 from ringscope.server.storage.log_storage import ContinuedClass, KeptBook
 from ringscope.server.wire.submissions import LogGrading
 from ringscope.support.intake.files import IntakeError
@@ -37,7 +38,7 @@ from ringscope.support.phrasing import blank_unprintable, join_words
 #: For each form field, the saved paths by uploaded file name.
 Files = Mapping[str, Mapping[str, str]]
 _STAFF_FIELDS = "skeleton", "staff_mp1", "tests"
-#: SQLite stores no value above 1 GB. A larger book is not kept, like that of an older release.
+#: SQLite stores no value above 1 GB. A larger first upload is graded, but its files are not kept.
 _MAX_BOOK_BYTES = 500_000_000
 _MAX_NAMES = 5
 
@@ -172,8 +173,16 @@ class ClassBook:
                 method = zipfile.ZIP_STORED if path.suffix == ".zip" else zipfile.ZIP_DEFLATED
                 archive.write(path, path.relative_to(self._folder), method, 1)
                 if content.tell() > _MAX_BOOK_BYTES:
-                    return KeptBook(b"", logs)
-        return KeptBook(content.getvalue(), logs)
+                    break
+        if content.tell() <= _MAX_BOOK_BYTES:
+            return KeptBook(content.getvalue(), logs)
+        if self._has_files:
+            raise invalid(
+                f"with this upload, the class would keep over {_MAX_BOOK_BYTES:,} bytes of work; "
+                "upload only the new submissions, or begin a new class",
+                "too-large",
+            )
+        return KeptBook(b"", logs)
 
 
 def keep_columns(sheet: MarkSheet, roster: Roster | None) -> Sequence[str]:

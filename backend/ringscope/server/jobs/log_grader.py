@@ -249,12 +249,18 @@ class UploadArchiver:
         ids |= self._earlier_pages
         grades = []
         kept_logs = []
+        uncounted = set[str]()
+        if sheet and not book:
+            uncounted.update(path for mark in sheet.marks for path in mark.paths)
+            uncounted -= {work.path for mark in sheet.marks for work in mark.counted.values()}
         for log_set, graded in sets:
             page = ids[graded.path]
             counted = log_set.with_logs(graded.counted)
             # A program that was run again has new logs, even if its points are the same.
             has_new_logs = book and counted.logs
-            if not has_new_logs and (listed := self._find_stored_logs(graded, page)):
+            if graded.path in uncounted:  # No page shows these logs.
+                logs = []
+            elif not has_new_logs and (listed := self._find_stored_logs(graded, page)):
                 logs = list(map(_ReadLog, listed))
                 kept_logs += [log.replay for log in listed if log.replay]
             else:
